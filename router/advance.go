@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// keptDone is how many positions behind the cursor the rows of done events are kept. These rows let a repeated
-	// settlement learn which commit settled the event first.
+	// keptDone is how far behind a subscription's cursor, in positions, the router keeps the rows of finished events.
+	// If a member acknowledges an event twice, the row tells it which commit finished the event first.
 	keptDone = 10_000
-	// trimStep is the minimum number of positions that are worth trimming. It also limits the work: one operation
-	// examines trimStep events, plus twice the number of events that it adds.
+	// trimStep is the minimum number of positions for which trim deletes the rows of finished events. It also limits
+	// the work: one operation examines trimStep events, plus twice the number of events that it adds.
 	trimStep = 1000
 )
 
@@ -45,7 +45,7 @@ func (m *Machine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
 	return nil, nil
 }
 
-// events returns the events of an advance, with the hashes of their keys.
+// events returns the events that the operation makes pending, with the hashes of their ordering keys.
 func (o *advanceOp) events() ([]matched, error) {
 	list, keys := make([]matched, 0, len(o.positions)), o.keys
 	err := unpackPositions(o.positions, o.from, o.to, func(p event.Position) error {
@@ -65,8 +65,8 @@ func (o *advanceOp) events() ([]matched, error) {
 	return list, err
 }
 
-// deleteRematchedDead deletes the dead letters of earlier generations whose events this advance makes pending again.
-// An event cannot be both pending and dead. Dead letters that the advance does not list are kept.
+// deleteRematchedDead deletes the dead letters whose events the operation o makes pending again. This happens after a
+// backward seek. An event cannot be both pending and a dead letter. Dead letters that o does not list are kept.
 func (g *progress) deleteRematchedDead(tx *core.Tx, o *advanceOp) error {
 	if g.lastOldDead == 0 {
 		return nil
@@ -95,8 +95,8 @@ func (g *progress) deleteRematchedDead(tx *core.Tx, o *advanceOp) error {
 	return nil
 }
 
-// trim deletes the rows of done events that are far behind the cursor. It examines at most limit events, and the next
-// call continues from there.
+// trim deletes the rows of finished events that are far behind the subscription's cursor. The argument limit caps the
+// number of events that it examines. The next call continues where this call stopped.
 func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 	if g.cursor < g.trimmed+keptDone+trimStep {
 		return nil
@@ -120,7 +120,8 @@ func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 	return deletePending(tx, generation, done...)
 }
 
-// checkpoint moves cursors over positions that had no matching event, and moves the retention pins forward.
+// checkpoint moves the cursors of subscriptions over positions that had no matching event. It also lets retention
+// delete the events that these subscriptions no longer need.
 func (m *Machine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
 	for _, o := range moves {
 		g, ok, err := getProgress(tx, o.generation)

@@ -11,13 +11,14 @@ const (
 	// announceTries is how many ids the machine tries for an event that it appends. A client may already have used an
 	// id. Such a conflict must not stop the node, or keep it trying for long.
 	announceTries = 3
-	// maxForgotten is how many obsolete announcement rows each new announcement deletes. A row is obsolete when
-	// retention has deleted its event.
+	// maxForgotten is how many obsolete rows each call of announce deletes. Such a row marks an event that announce
+	// appended earlier. It is obsolete once retention has deleted that event.
 	maxForgotten = 4
 )
 
 // announce appends an event to the subscription's dead-letter stream. Each call appends a new event, even if the
-// content is the same. A row marks the event's position as an announcement, because apply cannot read the journal.
+// content is the same. It also stores the event's position in a row. The state machine cannot read the journal, so it
+// needs that row to recognize the event later.
 func announce(tx *core.Tx, config *event.Subscription, typ string, data []byte) error {
 	e := event.Event{
 		Source: deadSource, Type: typ, Subject: config.Name,

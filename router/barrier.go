@@ -8,16 +8,16 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A barrier is a row that holds back the later events of a dead letter's ordering key. Only subscriptions with
-// on_dead set to hold have barriers. The layout is:
+// A barrier is a row that holds back the later events of a dead letter's ordering key. Only subscriptions with the
+// setting on_dead=hold have barriers. The stored layout is:
 //
 //	BE8 hash of the key
 //
-// A barrier belongs to the generation in which the event became a dead letter. So a seek removes it, together with
-// all pending events. Redrive and dismiss also delete it.
+// A seek removes all barriers of the subscription, together with all pending events. Redriving or dismissing a dead
+// letter also deletes its barrier.
 
-// putBarrier stores a barrier for a new dead letter, and returns the hash of its ordering key. It returns 0 if the
-// event needs no barrier.
+// putBarrier stores a barrier, which makes later events with the same ordering key wait behind a new dead letter. It
+// returns the hash of that key, or 0 if the event needs no barrier.
 func (c *pendingUpdate) putBarrier(config *event.Subscription) uint64 {
 	key := c.pending.key
 	if key == 0 || config.OnDead != event.OnDeadHold {
@@ -27,8 +27,8 @@ func (c *pendingUpdate) putBarrier(config *event.Subscription) uint64 {
 	return key
 }
 
-// takeBarrier deletes the barrier at a position and returns the hash of its key, 0 if there is
-// none.
+// takeBarrier deletes the row by which the dead letter at a position blocks its ordering key. It returns the hash of
+// that key, or 0 if there is no such row.
 func takeBarrier(tx *core.Tx, generation uint64, position event.Position) (uint64, error) {
 	row, err := tx.Get(eventKey(kindBarrier, generation, position))
 	if row == nil || err != nil {
@@ -45,7 +45,7 @@ func parseBarrier(row []byte) (uint64, error) {
 	return key, r.Done(errRow, "barrier")
 }
 
-// anyBarrier reports whether a generation has a barrier.
+// anyBarrier reports whether any dead letter of the subscription blocks its ordering key.
 func anyBarrier(tx *core.Tx, generation uint64) (bool, error) {
 	it := tx.Scan(eventKey(kindBarrier, generation, 0), eventsEnd(kindBarrier, generation), false)
 	defer it.Close()

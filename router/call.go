@@ -19,10 +19,11 @@ import (
 //  3. After that, no other attempt is acknowledged with such a response. Later attempts get the first one.
 //  4. If a cluster may have begun an attempt, all later attempts go to that cluster.
 
-// callKept is how long other clusters remember a run's call after each attempt.
+// callKept is how long other clusters remember a run's request after each attempt, so that they recognize a retry.
 const callKept = 30 * 24 * time.Hour
 
-// CallAttempt is a request that another machine makes for a call.
+// CallAttempt is a request that another state machine sends as one attempt of a call. A call groups a request with its
+// retries, which all share one response.
 type CallAttempt struct {
 	// Call is the position of the first attempt. It is 0 if this is the first attempt.
 	Call event.Position
@@ -32,7 +33,8 @@ type CallAttempt struct {
 	Timeout       time.Duration
 }
 
-// CallIn is SendIn for an attempt of a call. The router keeps the call until ReleaseIn.
+// CallIn is like SendIn, but sends the request as one attempt of a call. A call groups a request with its retries,
+// which all share one response. The router stores the call until ReleaseIn is called.
 func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
 	tx = tx.In(machineName)
 	c := &call{hash: a.Hash, owner: ownerRun, keep: int64(callKept)}
@@ -50,8 +52,9 @@ func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
 	return p, m.addAttempt(tx, c, p, &o)
 }
 
-// AdoptIn turns a request from SendIn into the first attempt of a call. The router keeps the call until ReleaseIn.
-// AdoptIn returns false if the request already belongs to a call.
+// AdoptIn turns a request from SendIn into the first attempt of a call. A call groups a request with its retries, which
+// all share one response. The router stores the call until ReleaseIn is called. AdoptIn returns false if the request
+// already belongs to a call.
 func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted bool, _ error) {
 	tx = tx.In(machineName)
 	if c, err := getCall(tx, p); c != nil || err != nil {
@@ -63,8 +66,8 @@ func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted
 	return true, err
 }
 
-// NameIn gives a call hash to a request that SendIn has just sent. In this cluster the request has no other attempt.
-// Linked clusters treat it as a call, so they recognize it if a restored cluster sends it again.
+// NameIn attaches an identifying hash to a request that SendIn has just sent. This cluster never retries the request.
+// But a restored cluster may send it again, and linked clusters then recognize it by the hash.
 func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 	tx = tx.In(machineName)
 	r, _, err := getRequest(tx, p)
@@ -75,7 +78,8 @@ func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 	return m.forgetCall(tx, p)
 }
 
-// ReleaseIn says that no more attempts of a call will come.
+// ReleaseIn tells the router that a request will not be retried again, so the rows that connect its attempts may
+// expire. The argument first is the position of the first attempt.
 func (m *Machine) ReleaseIn(tx *core.Tx, first event.Position) error {
 	tx = tx.In(machineName)
 	c, err := ownCall(tx, first)
@@ -95,8 +99,9 @@ func ownCall(tx *core.Tx, first event.Position) (*call, error) {
 	return c, err
 }
 
-// sendWithUniqueID appends a request. If another event has its id, as after a retry or at a second site, the
-// request gets a new id: the call decides whether it is a repeat.
+// sendWithUniqueID appends a request. After a retry, or in a second cluster, another event may already have the
+// request's id. The request then gets a new id. This is safe, because the router does not recognize retries by their
+// event ids; see the type call.
 func (m *Machine) sendWithUniqueID(tx *core.Tx, o sendOp) (event.Position, error) {
 	p, duplicate, err := m.sendRequest(tx, o)
 	if !isTaken(duplicate, err) {
@@ -117,7 +122,7 @@ func isTaken(duplicate bool, err error) bool {
 	return duplicate && err == nil || event.CodeOf(err) == event.CodeExists || event.CodeOf(err) == event.CodeIDConflict
 }
 
-// withFreshID returns a request with a new id, and with the correlation that it had.
+// withFreshID returns a copy of an encoded request with a new event id. The correlation id stays the same.
 func withFreshID(tx *core.Tx, encoded []byte) ([]byte, error) {
 	e, err := event.DecodeEvent(encoded)
 	if err != nil {
@@ -131,7 +136,8 @@ func withFreshID(tx *core.Tx, encoded []byte) ([]byte, error) {
 	return event.AppendEvent(nil, &e), err
 }
 
-// addAttempt makes the new request at a position an attempt of a call.
+// addAttempt records the new request at position p as the latest attempt of the call c. A call groups a request with
+// its retries, which all share one response.
 func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) error {
 	now := max(tx.Now(), 0)
 	c.until = max(c.until, now+o.timeout+int64(outcomeKept))
@@ -155,7 +161,8 @@ func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) 
 	return m.inherit(tx, c, p)
 }
 
-// inherit gives a new attempt the response or the claim of the earlier attempts.
+// inherit passes the state of a request's earlier attempts to the new attempt at p. That state is either their
+// response, or the linked cluster that has claimed the work.
 func (m *Machine) inherit(tx *core.Tx, c *call, p event.Position) error {
 	r, _, err := getRequest(tx, p)
 	switch {
@@ -164,7 +171,8 @@ func (m *Machine) inherit(tx *core.Tx, c *call, p event.Position) error {
 	case c.response != 0 && c.owner == ownerTimer:
 		r.state, r.responses = requestAnswered, []event.Position{c.response}
 	case c.isClosed(tx.Now()):
-		// A run needs the response's bytes, which only the leader can read.
+		// Leave the answer to the leader. A run needs the response's bytes, and the state machine cannot read the
+		// journal.
 		tx.Put(unansweredKey(p), unanswered{}.append(nil))
 		tx.Note(noteUnanswered{p})
 	default:
@@ -174,13 +182,15 @@ func (m *Machine) inherit(tx *core.Tx, c *call, p event.Position) error {
 	return nil
 }
 
-// isClosed reports whether no handler may get another attempt. Either the call is answered, or the
-// cluster that may have done the work of a run no longer knows the call.
+// isClosed reports whether further attempts of the request must be kept from handlers. This is true once an attempt has
+// a successful response. It is also true if a linked cluster claimed a run's request so long ago that it would not
+// recognize a retry.
 func (c *call) isClosed(now int64) bool {
 	return c.response != 0 || c.owner == ownerRun && !c.holder.IsZero() && now > c.claimedAt+c.keep
 }
 
-// forgetCall deletes the rows of a call, or sets the timer that will.
+// forgetCall deletes the rows that connect the attempts of a request. If they must be kept longer, it sets a timer to
+// delete them later.
 func (m *Machine) forgetCall(tx *core.Tx, first event.Position) error {
 	c, err := ownCall(tx, first)
 	if err != nil {
@@ -200,8 +210,8 @@ func (m *Machine) forgetCall(tx *core.Tx, first event.Position) error {
 	return err
 }
 
-// noteClaim records which cluster has claimed an attempt, so that later attempts go there too. It writes the call's
-// row.
+// noteClaim records which linked cluster has claimed an attempt of a request, so that retries go to the same cluster.
+// It also stores c.
 func (c *call) noteClaim(tx *core.Tx, attempt event.Position, holder event.Epoch) {
 	c.holder, c.claimedBy, c.claimedAt = holder, cmp.Or(c.claimedBy, attempt), max(tx.Now(), 0)
 	if holder.IsZero() {

@@ -17,8 +17,9 @@ func succeeds(response []byte) bool {
 	return err == nil && !bytes.HasPrefix(h.DataContentType, []byte("application/problem+json"))
 }
 
-// checkOnlyAnswer refuses an acknowledgement whose commit would do the work of a request a second time.
-// The settlement fails, not the response, so that members drop the delivery without reporting a failure.
+// checkOnlyAnswer refuses an acknowledgement whose commit would do the work of a request a second time. The error
+// belongs to the acknowledgement and not to the response in the same commit. So the member drops the delivery without
+// reporting a failure.
 func checkOnlyAnswer(tx *core.Tx, o *settleOp, generation uint64) error {
 	body := tx.Beside(ops.Respond)
 	if body == nil || tx.Feature() < feature.Calls {
@@ -67,7 +68,8 @@ func checkUnclaimed(tx *core.Tx, o *settleOp, c *call) error {
 	return staleToken("cluster %s has claimed request %d", r.holder, o.position)
 }
 
-// answerCall appends the successful response of a call, and gives it to the attempt that is open.
+// answerCall appends the successful response to a request that may have several attempts. The attempt that is still
+// waiting gets this response too.
 func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position, error) {
 	position, _, err := tx.Append(string(o.stream), event.ExpectAny, o.event)
 	if err != nil {
@@ -84,7 +86,8 @@ func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position,
 	return position, nil
 }
 
-// share answers an attempt with the response of its call, unless the attempt is already answered.
+// share gives one attempt of a request the response that all its attempts share. It does nothing if that attempt is
+// already answered.
 func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) error {
 	r, ok, err := getRequest(tx, attempt)
 	if !ok || err != nil || r.state == requestAnswered {
@@ -99,8 +102,8 @@ func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) err
 	return m.ended(tx, attempt, end)
 }
 
-// closeAttempt executes close_attempt, by which the leader answers an attempt that must not reach a handler.
-// Repeating the operation changes nothing.
+// closeAttempt executes the operation close_attempt. With it, the leader itself answers a retried request whose work
+// must not be done again. Repeating the operation changes nothing.
 func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	switch {
@@ -112,8 +115,8 @@ func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
 	return nil, m.share(tx, o.request, RequestEnd{Response: c.response, Event: o.event})
 }
 
-// CloseAttempt returns the body of the operation close_attempt for a request, or nil if handlers may get
-// the request. now is the cluster's time.
+// CloseAttempt encodes the operation close_attempt, which answers a retried request whose work must not be done again.
+// It returns nil if handlers may get the request. The argument now is the cluster's time.
 func CloseAttempt(v *core.View, p event.Position, now int64) ([]byte, error) {
 	c, err := viewCall(v, p)
 	if c == nil || err != nil || !c.isClosed(now) {
@@ -131,7 +134,7 @@ func CloseAttempt(v *core.View, p event.Position, now int64) ([]byte, error) {
 	return encodeAnswer(p, 0, event.AppendEvent(nil, &e)), nil
 }
 
-// goneType is the type of the response that stands for an outcome that is no longer known.
+// goneType is the event type of the error response that a caller gets if its request's outcome is no longer known.
 const goneType = "edri.request.gone"
 
 // ResponseGone is the error of an answered request whose response was deleted.
@@ -140,13 +143,13 @@ func ResponseGone(request event.Position) *event.Error {
 		"request %d was answered, but a purge or retention has deleted the response; a new request would repeat the work", request)
 }
 
-// GoneProblem returns the data of the problem event.ProblemGone.
+// GoneProblem returns the JSON body of the error response which says that a request's outcome is no longer known.
 func GoneProblem(detail string) []byte {
 	data := []byte(`{"type":"` + event.ProblemGone + `","title":"the request's outcome is gone","status":410,"detail":`)
 	return append(event.AppendQuoted(data, detail), '}')
 }
 
-// answerID is the id of the response to a request that was given up.
+// answerID returns the event id for an error response that the router itself gives to the request at p.
 func answerID(id, generation uint64, p event.Position) string {
 	return fmt.Sprintf("%d/%d/%d", id, generation, p)
 }

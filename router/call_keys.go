@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// This file maps idempotency keys to calls. A new key from a client starts a call. A key from a link identifies one
-// attempt, and contains the hash of the attempt's call.
+// This file maps idempotency keys to calls. A call groups a request with its retries, which all share one response. A
+// new key from a client starts a call. A key from a link identifies one attempt, and contains the hash of the attempt's
+// call.
 
 // sendKeyed appends a request whose idempotency key is new.
 func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
@@ -34,7 +35,7 @@ func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate 
 	hash := ids.KeyedCall(cluster, o.once.usedKey(tx.Principal()), event.ScanNames(o.event).Type, o.once.digest)
 	c := &call{hash: hash, keep: o.once.keep}
 	if o.gather > 1 {
-		c.owner = ownerSingle // The first of several responses must not end the call.
+		c.owner = ownerSingle // The request expects several responses, so the first must not end it.
 	}
 	return p, false, m.addAttempt(tx, c, p, &o)
 }
@@ -56,7 +57,7 @@ func (m *Machine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplic
 	p, duplicate, err = m.sendRequest(tx, o)
 	if duplicate && err == nil && c == nil {
 		if other, err := getCall(tx, p); other == nil {
-			return p, true, err // The request first arrived before its cluster supported calls.
+			return p, true, err // The request first arrived before its cluster had reached feature.Calls.
 		}
 	}
 	if isTaken(duplicate, err) {
@@ -72,8 +73,8 @@ func (m *Machine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplic
 	return p, false, m.addAttempt(tx, c, p, &o)
 }
 
-// callIndexKey returns the key of the row that has the position of a forwarded call. It depends on the
-// stream, so a link gets only responses to requests that it may make.
+// callIndexKey returns the key of the row that leads from a forwarded request's hash to its first attempt. The key
+// includes the stream. So a link cannot obtain a response from a stream to which it may not send requests.
 func callIndexKey(hash ids.Hash, o *sendOp) ([]byte, error) {
 	stream := o.stream
 	if len(stream) == 0 {

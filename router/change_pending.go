@@ -52,8 +52,8 @@ func checkChangePending(o changePendingOp) error {
 	return checkName(o.name)
 }
 
-// changePending executes change_pending. A skip competes with settlements as they do with each
-// other: the first in the log wins.
+// changePending executes change_pending, by which an operator skips a pending event or retries it at once. If a member
+// acknowledges the event while an operator skips it, the first operation in the Raft log wins.
 func (m *Machine) changePending(tx *core.Tx, o changePendingOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {

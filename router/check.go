@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// maxNoteBytes is the length of the longest note of a pause.
+// maxNoteBytes limits the explanation that an operator may give when pausing a subscription.
 const maxNoteBytes = 8 << 10
 
 func checkName(name []byte) error { return event.CheckName("subscription", name) }

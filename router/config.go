@@ -14,7 +14,7 @@ import (
 )
 
 // decodeConfig decodes an edri.v1.SubscriptionConfig without adding defaults. It returns the filter unparsed, because
-// apply does not need it.
+// the state machine never evaluates filters.
 func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 	var ordering, deadLetters, description, stream, prefix, onDead []byte
 	var ackWait int64
@@ -123,7 +123,7 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 		}
 	}
 	if hasHeadersWithoutPush(s.Target) {
-		// retarget drops or rejects such headers.
+		// Headers are invalid without a push URL. Ignore them here, because retarget drops or rejects them later.
 		s.Target.Headers = ""
 	}
 	s.Name = string(name)
@@ -152,9 +152,9 @@ func levelOfConfig(config []byte) uint32 {
 	return feature.First
 }
 
-// appliedConfig decodes a stored config for apply. It adds the defaults and leaves out the filter. The results of log
-// entries therefore depend on the defaults of max_deliver, backoff and dead_letter_stream, which must never change.
-// Limits may change between versions, so apply does not check them again.
+// appliedConfig decodes a stored config for the state machine. It adds the defaults and leaves out the filter. The
+// defaults of max_deliver, backoff and dead_letter_stream must never change, because the results of Raft log entries
+// depend on them. The values are not validated again, because their allowed ranges may differ between versions.
 func appliedConfig(name, config []byte) (event.Subscription, error) {
 	s, _, err := decodeConfig(config)
 	if err != nil {

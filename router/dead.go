@@ -21,7 +21,7 @@ const (
 	deadSource = "/edri/router"
 )
 
-// giveUpAs looks up the subscription by name, and calls giveUp.
+// giveUpAs makes the event a dead letter of the subscription with the given name.
 func (c *pendingUpdate) giveUpAs(name []byte) error {
 	s, err := ownSubscription(c.tx, name)
 	if err != nil {
@@ -58,9 +58,9 @@ func (c *pendingUpdate) giveUp(config *event.Subscription, id uint64, linked boo
 	return nil
 }
 
-// announce appends the event that reports a new dead letter, unless the dead letter is itself an announcement.
-// Otherwise a subscription that fails on announcements would create new ones forever. So would two subscriptions that
-// fail on each other's announcements.
+// announce appends an event that reports a new dead letter. It appends nothing if the failed event is itself such a
+// report. Otherwise a subscription that fails on these reports would create new reports forever. So would two
+// subscriptions that fail on each other's reports.
 func (c *pendingUpdate) announce(config *event.Subscription) error {
 	own, err := isAnnounced(c.tx, c.position)
 	if own || err != nil {
@@ -140,8 +140,8 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	return redriven(len(positions)), nil
 }
 
-// redrivable returns the positions of at most maxRedrive dead letters up to the cursor, without duplicates. If wanted
-// is not empty, it returns only positions from wanted.
+// redrivable returns the positions of at most maxRedrive dead letters up to the cursor, without duplicates. If the
+// argument wanted is not empty, the result has only positions from that list.
 func redrivable(tx *core.Tx, id uint64, cursor event.Position, wanted []event.Position) ([]event.Position, error) {
 	var list []event.Position
 	if len(wanted) == 0 {

@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A handler's error often quotes its event. So an erasure also empties the reasons of failed attempts
-// whose events are gone. The attempts and their times stay. Apply does not read the journal: a node
-// finds the rows, and proposes erase_reasons with their keys.
+// A handler's error message often quotes its event. So an erasure also empties the stored error messages (reasons) of
+// deleted events. The failed attempts and their times stay. The state machine cannot read the journal, so a node first
+// finds the affected rows. It then proposes the operation erase_reasons with their keys.
 
 const (
 	// maxEraseReasons is how many rows one operation changes.
@@ -20,10 +20,11 @@ const (
 	eventKeyBytes   = 17
 )
 
-// leftovers implements core.StateMachine.Leftovers.
+// leftovers implements core.StateMachine.Leftovers. It returns the work that remains before an erasure is complete.
 func leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err error) {
 	if _, found, err := GarbageOf(v); found || err != nil {
-		return []core.Leftover{{}}, err // The erasure waits until the leader has swept the garbage.
+		// The erasure waits until the leader has deleted the rows that seeks and deleted subscriptions left behind.
+		return []core.Leftover{{}}, err
 	}
 	if v.Feature < feature.EraseReasons {
 		return nil, nil

@@ -6,13 +6,14 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// The pending and done events of a generation are one table, by position. Only this file and events_scan.go
-// know where an event is stored: in a block, or in a row of its own, never in both.
+// The router stores the state of a subscription's pending and finished events, and looks it up by position. An event is
+// stored either in a row of its own or in a block, never in both. A block is one row for several consecutive positions.
+// Only this file and events_scan.go know the difference.
 //
-// An advance puts its events into blocks. An event leaves its block when an attempt fails, and never
-// returns. Below feature.EventBlocks there are no blocks.
+// A newly matched event goes into a block. When an attempt fails, the event moves to its own row for good. Below the
+// feature level feature.EventBlocks there are no blocks.
 
-// getPending reads the state of a pending or done event. It returns false if the generation has no row for it.
+// getPending reads the delivery state of a pending or finished event. It returns false if no state is stored.
 func getPending(tx *core.Tx, generation uint64, position event.Position) (pending, bool, error) {
 	var b block
 	if err := b.load(tx, generation, position); err != nil {
@@ -24,7 +25,7 @@ func getPending(tx *core.Tx, generation uint64, position event.Position) (pendin
 	return ownRow(tx.Get(eventKey(kindPending, generation, position)))
 }
 
-// viewPending is getPending for a view.
+// viewPending is like getPending, but reads from a read-only view instead of a transaction.
 func viewPending(v *core.View, generation uint64, position event.Position) (pending, bool, error) {
 	var b block
 	row, err := v.Get(machineName, eventKey(kindBlock, generation, blockOf(position)))
@@ -40,7 +41,7 @@ func viewPending(v *core.View, generation uint64, position event.Position) (pend
 	return ownRow(v.Get(machineName, eventKey(kindPending, generation, position)))
 }
 
-// ownRow parses the result of a Get for an event that is stored outside a block.
+// ownRow parses the result of a Get for an event that has its own row, instead of sharing a row with its neighbours.
 func ownRow(row []byte, err error) (pending, bool, error) {
 	if row == nil || err != nil {
 		return pending{}, false, err
@@ -49,7 +50,7 @@ func ownRow(row []byte, err error) (pending, bool, error) {
 	return p, err == nil, err
 }
 
-// putPending adds or replaces an event.
+// putPending stores the delivery state of an event, and replaces any earlier state.
 func putPending(tx *core.Tx, generation uint64, position event.Position, p *pending) error {
 	var b block
 	if err := b.load(tx, generation, position); err != nil {
@@ -71,13 +72,13 @@ func putOwnRow(tx *core.Tx, generation uint64, position event.Position, p *pendi
 	tx.Put(eventKey(kindPending, generation, position), p.append(make([]byte, 0, 24)))
 }
 
-// matched is an event that an advance makes pending, with the hash of its ordering key.
+// matched is an event that a subscription has newly selected, with the hash of its ordering key.
 type matched struct {
 	position event.Position
 	key      uint64
 }
 
-// addPending adds events beyond the cursor, in ascending order.
+// addPending stores newly matched events as pending. They must be beyond the cursor, and in ascending order.
 func addPending(tx *core.Tx, generation uint64, cursor event.Position, list []matched) error {
 	if tx.Feature() < feature.EventBlocks {
 		for _, e := range list {
@@ -87,7 +88,8 @@ func addPending(tx *core.Tx, generation uint64, cursor event.Position, list []ma
 	}
 	for len(list) > 0 {
 		b := block{first: blockOf(list[0].position)}
-		// A block beyond the cursor has no row to load yet.
+		// A block is one row for several consecutive positions. If they are all beyond the cursor, the row does not
+		// exist yet.
 		if b.first <= cursor {
 			if err := b.load(tx, generation, b.first); err != nil {
 				return err
@@ -101,7 +103,7 @@ func addPending(tx *core.Tx, generation uint64, cursor event.Position, list []ma
 	return nil
 }
 
-// deletePending deletes events, in ascending order.
+// deletePending deletes the delivery state of events. The positions must be in ascending order.
 func deletePending(tx *core.Tx, generation uint64, positions ...event.Position) error {
 	for len(positions) > 0 {
 		var b block
@@ -121,7 +123,8 @@ func deletePending(tx *core.Tx, generation uint64, positions ...event.Position) 
 	return nil
 }
 
-// sweepEvents deletes the events of a generation that is over. limit and left count rows, as in sweepRows.
+// sweepEvents deletes the event rows that a seek or a deleted subscription has left behind. The argument limit caps the
+// number of rows, and the result is the unused part of that limit.
 func (m *Machine) sweepEvents(tx *core.Tx, generation uint64, limit int) (left int, err error) {
 	left, err = sweepRows(tx, kindPending, generation, limit, func(_, row []byte) error { return m.sweepPending(tx, row) })
 	if err != nil {

@@ -8,21 +8,21 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// noEnd is an end beyond all positions.
+// noEnd is larger than any real position. It stands for "no upper bound" or "no more events".
 const noEnd = event.Position(1<<64 - 1)
 
-// eventScan goes through the pending and done events of a generation, oldest first. It is used like
-// a store.Iterator, and sees no later changes.
+// eventScan iterates over the pending and finished events of a subscription, oldest first. Use it like a
+// store.Iterator. It does not see changes that are made after its creation.
 type eventScan struct {
-	// position and pending are the current event. Its failures are valid until Close.
+	// The fields position and pending describe the current event. pending.failures is valid until Close.
 	position event.Position
 	pending
 
 	from, end    event.Position
 	rows, blocks *store.Iterator
 	block        block
-	// nextRow is the next event that has its own row, and nextInBlock is the next event in a block. Each is 0 if it
-	// has not been read yet, and noEnd if there are no more events.
+	// nextRow is the next event that has its own row. nextInBlock is the next event in a block, which is a row that
+	// several events share. Each field is 0 if it has not been read yet, and noEnd if there are no more events.
 	nextRow, nextInBlock event.Position
 	err                  error
 }
@@ -32,7 +32,7 @@ func scanEvents(tx *core.Tx, generation uint64, from, end event.Position) *event
 	return newEventScan(func(lo, hi []byte) *store.Iterator { return tx.Scan(lo, hi, false) }, generation, from, end)
 }
 
-// viewEvents is scanEvents for a view.
+// viewEvents is like scanEvents, but reads from a read-only view instead of a transaction.
 func viewEvents(v *core.View, generation uint64, from, end event.Position) *eventScan {
 	return newEventScan(func(lo, hi []byte) *store.Iterator { return v.Scan(machineName, lo, hi, false) }, generation, from, end)
 }
@@ -77,7 +77,8 @@ func (s *eventScan) readRow() event.Position {
 	return noEnd
 }
 
-// readBlock returns the position of the next event in a block. s.block has the events that are still to come.
+// readBlock returns the position of the next event that is stored in a block. A block is one row for several
+// consecutive positions. s.block holds the events of the current block that the scan has not returned yet.
 func (s *eventScan) readBlock() event.Position {
 	for s.err == nil {
 		switch p := s.block.oldest(); {

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// fail counts a failed attempt for deliveries that ended without a settlement. It ignores done events. It also
-// ignores events that wait for a retry, because no member had them.
+// fail counts a failed attempt for deliveries whose members never reported a result. It ignores finished events. It
+// also ignores events that wait for a retry, because no member had them.
 func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 	g, ok, err := getProgress(tx, o.generation)
 	if !ok || err != nil {
@@ -56,7 +56,8 @@ func leaderOpError(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, fatalError{err})
 }
 
-// fatalError hides an *event.Error from errors.As. errors.Is still sees the error.
+// fatalError hides an *event.Error from errors.As, so that the error stops the node instead of only failing the
+// operation. errors.Is still sees the error.
 type fatalError struct{ error }
 
 func (u fatalError) Is(target error) bool { return errors.Is(u.error, target) }

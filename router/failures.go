@@ -15,7 +15,7 @@ const (
 	maxReasonsBytes = 32 << 10
 )
 
-// failures holds the failed attempts of an event, in the encoding that rows use:
+// failures holds the failed attempts of an event in encoded form. The stored layout is:
 //
 //	uvarint count | for each: uvarint stamp | uvarint length, reason
 type failures struct {
@@ -33,7 +33,7 @@ func (f failures) append(dst []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(f.count)), f.list...)
 }
 
-// readFailures reads the rest of a row.
+// readFailures decodes the failed attempts of an event, which fill the rest of the row.
 func readFailures(r *wire.Row) failures {
 	count, list := r.Uvarint(), r.Rest()
 	each, n := wire.ReadRow(list), 0
@@ -57,7 +57,7 @@ func (f failures) all() []failure {
 	return list
 }
 
-// last returns the last failure, zero if there is none. The reason aliases f.
+// last returns the time and reason of the last failure, or zeros if there is none. The reason shares memory with f.
 func (f failures) last() (stamp int64, reason []byte) {
 	for r := wire.ReadRow(f.list); r.More(); {
 		stamp, reason = int64(r.Uvarint()), r.Text()

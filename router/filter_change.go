@@ -15,17 +15,19 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A new filter takes effect at once. Apply cannot see which events the change drops, so it stores the old filter. The
-// leader counts the dropped events (lead_filters.go), and apply announces each count once.
+// A subscription's new filter takes effect at once, so it may drop events that the old filter selected. The state
+// machine cannot read these events, so it only stores the old filter. The leader counts the dropped events
+// (lead_filters.go). The state machine then reports each count once, by appending an event.
 
-// maxOldFilters is how many old filters a generation keeps. One more replaces the oldest.
+// maxOldFilters is how many replaced filters a subscription keeps. At the limit, each filter change deletes the oldest.
 const maxOldFilters = 16
 
-// anyProgram is a placeholder for consumer programs that the leader cannot know. It sorts last, and is ignored once
-// wantedFor has passed since the filter changed.
+// anyProgram is a placeholder in the list of consumer programs that still expect a replaced filter. It stands for
+// programs that the leader cannot identify, and it sorts last. The leader ignores it once the filter change is older
+// than wantedFor.
 const anyProgram uint64 = math.MaxUint64
 
-// getOldFilters returns the old filters of a generation, the oldest first.
+// getOldFilters returns the replaced filters of a subscription, oldest first.
 func getOldFilters(tx *core.Tx, generation uint64) ([]oldFilter, error) {
 	if tx.Feature() < feature.FilterLosses {
 		return nil, nil
@@ -33,8 +35,8 @@ func getOldFilters(tx *core.Tx, generation uint64) ([]oldFilter, error) {
 	return readOldFilters(tx.Scan(numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
 }
 
-// keepOldFilter stores the current filter of s if config replaces it. It ignores the subscriptions of links, which
-// change their filters whenever handlers come and go.
+// keepOldFilter saves the current filter of s if config replaces it, so that the leader can count the events that the
+// change drops. It ignores the subscriptions of links, which change their filters whenever handlers come and go.
 func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) error {
 	if tx.Feature() < feature.FilterLosses || s.linked {
 		return nil
@@ -53,7 +55,8 @@ func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) er
 	f := oldFilter{stamp: tx.Stamp(), byStart: byStart, end: tx.Position(), config: s.config}
 	f.skipTally = skipTally{passed: g.cursor, counted: g.cursor, through: f.end}
 	if byStart {
-		f.programs = []uint64{anyProgram} // The leader fills in the actual programs later.
+		// The leader later fills in the consumer programs that still expect the old filter.
+		f.programs = []uint64{anyProgram}
 	}
 	if len(older) > 0 {
 		f.stamp = max(f.stamp, older[len(older)-1].stamp+1)
@@ -75,9 +78,9 @@ func sameFilter(before, after []byte) (bool, error) {
 	return bytes.Equal(filterA, filterB) && a.Stream == b.Stream && a.StreamPrefix == b.StreamPrefix && a.Where == b.Where, nil
 }
 
-// acceptFilter clears the alarms about earlier filter changes. If the leader is still counting the backlog that a
-// change dropped, it continues. An update that keeps the filter accepts the changes only up to the last change whose
-// skipped events were announced.
+// acceptFilter runs when an operator updates a subscription. It clears the alarms about events that earlier filter
+// changes have skipped. If the leader is still counting the backlog that a change dropped, the count continues. An
+// update that keeps the filter accepts only the changes up to the last change with reported skips.
 func acceptFilter(tx *core.Tx, name []byte, s *subscription, config []byte) error {
 	list, err := getOldFilters(tx, s.generation)
 	if len(list) == 0 || err != nil {
@@ -112,13 +115,14 @@ func deleteOldFilters(tx *core.Tx, generation uint64) error {
 	return err
 }
 
-// tallyOp is the leader's operation tally_skipped. It may be repeated.
+// tallyOp is the operation tally_skipped, by which the leader saves how many events a filter change has skipped.
+// Repeating it is harmless. The encoded layout is:
 //
 //	uvarints: generation, stamp, from | closes | tally
 type tallyOp struct {
 	generation uint64
 	stamp      int64          // stamp identifies the old filter.
-	from       event.Position // the first skipped event that no earlier tally has counted
+	from       event.Position // the first skipped event that has not been reported yet
 	closes     bool           // true if the old filter's row is to be deleted
 	skipTally
 }

@@ -11,8 +11,9 @@ const (
 	maxGone = 100_000
 	// maxForget is how many dead letters one forget operation deletes.
 	maxForget = 1000
-	// A checkpoint examines no further subscription after it has read maxForgetLooked rows. It deletes at most
-	// maxForgetAtOnce dead letters of one subscription.
+	// These constants limit the leader's periodic search for dead letters to delete. The search examines no further
+	// subscription after it has read maxForgetLooked rows. It deletes at most maxForgetAtOnce dead letters of one
+	// subscription.
 	maxForgetLooked = 10_000
 	maxForgetAtOnce = 10_000
 )
@@ -38,8 +39,8 @@ func goneUpTo(tx *core.Tx, id uint64, through event.Position) (list []event.Posi
 		if err != nil {
 			return nil, err
 		}
-		// Keep a dead letter with a barrier until an operator decides. Otherwise the later events of its ordering key
-		// would be delivered without it.
+		// If the dead letter blocks its ordering key, keep it until an operator decides. Otherwise the later events of
+		// that key would be delivered without it.
 		barrier, err := tx.Get(eventKey(kindBarrier, d.generation, positionOf(it.Key())))
 		if err != nil {
 			return nil, err

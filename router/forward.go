@@ -22,18 +22,18 @@ import (
 //	  │   └─────────────────┘ C declines, and may never claim it again
 //	  └─▶ no_responder: the leader finds no cluster that may claim it
 //
-// At the answering side, the idempotency key records either the request or its withdrawal, whichever arrived first. A
-// cluster declines only after a withdrawal, or after its own no_responder. So a copy that was delayed in the network
-// cannot start the request later.
+// In the answering cluster, the request's idempotency key records either the request or its withdrawal, whichever
+// arrived first. That cluster declines only after a withdrawal, or after it has itself answered no_responder. So a copy
+// of the request that was delayed in the network cannot start the work later.
 
 // maxDeclined is how many clusters may decline a request. After that no cluster gets it.
 const maxDeclined = 64
 
-// forwardedKeys replaces the principal in the idempotency keys of forwarded requests. The real principal is not
-// stable: a link's token or maker may change while a request is in flight.
+// forwardedKeys replaces the principal in the idempotency keys of forwarded requests. The real principal may change
+// while a request is in flight: the link may get a new token, or another principal may redefine it.
 const forwardedKeys = "link/"
 
-// claims records which cluster has claimed a request, and which clusters have declined it.
+// claims records which linked cluster has the sole right to handle a request, and which clusters have declined it.
 type claims struct {
 	holder   event.Epoch // the cluster that may have begun the request; zero: none
 	declined []event.Epoch
@@ -47,7 +47,7 @@ func (c *claims) allows(cluster event.Epoch) bool {
 	return len(c.declined) < maxDeclined && !slices.Contains(c.declined, cluster)
 }
 
-// rightToConnect returns the right to bring requests over a link.
+// rightToConnect returns the permission that a caller needs to forward requests into this cluster over a link.
 func rightToConnect(link []byte) core.Right {
 	return core.Right{Verb: core.Connect, Object: core.Links, Name: string(link)}
 }
@@ -61,7 +61,7 @@ func rightsToSend(o sendOp) []core.Right {
 	return rights
 }
 
-// checkForwarded checks the fields of a request from another cluster, if it has any.
+// checkForwarded validates the fields that only a request from another cluster has. A local request always passes.
 func checkForwarded(o *sendOp) error {
 	switch {
 	case o.origin == "" && len(o.link) == 0:
@@ -115,7 +115,8 @@ func checkClaim(o claimOp) error {
 	return checkName(o.name)
 }
 
-// claimRequest executes claim_request. A repeat changes nothing and succeeds.
+// claimRequest executes claim_request, by which a linked cluster takes the sole right to handle a request, or declines
+// the request. Repeating the operation changes nothing and succeeds.
 func claimRequest(tx *core.Tx, o claimOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	if err != nil {
@@ -131,7 +132,8 @@ func claimRequest(tx *core.Tx, o claimOp) ([]byte, error) {
 	case !r.allows(o.cluster):
 		return nil, event.Errorf(event.CodeExists, "request %d is claimed by another cluster, or cluster %s has declined it", o.request, o.cluster)
 	case o.decline && c != nil && c.claimedBy != 0 && c.claimedBy != o.request:
-		// The cluster stays the holder: it may have begun an earlier attempt.
+		// The cluster keeps its claim although it declines, because it may have begun an earlier attempt of the
+		// request.
 		r.declined = append(r.declined, o.cluster)
 		putRequest(tx, o.request, &r)
 	case o.decline:
@@ -182,7 +184,8 @@ func checkWithdraw(o withdrawOp) error {
 	return cmp.Or(event.CheckName("link", o.link), event.CheckName("idempotency key", o.key))
 }
 
-// withdraw executes withdraw_request. The row of a withdrawn key has the position 0.
+// withdraw executes withdraw_request, which keeps a forwarded request from starting here if it has not arrived yet. It
+// stores the request's idempotency key with position 0, which means "withdrawn".
 func (m *Machine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
 	once := &onceOp{key: o.key, forwarded: true}
 	first, used, err := m.reserveKey(tx, once)

@@ -5,18 +5,19 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// A garbage row has a number in its key, and these flags as its value. They say what to delete: the events of the
-// generation with that number, the dead letters of the subscription with that id, or both. Both can apply, because a
-// subscription's id is the number of its first generation.
+// A garbage row marks other rows for deletion in the background. Its key has a number, and its value has these flags.
+// garbagePending selects the events of the generation with that number. A generation is a subscription's progress
+// between two seeks. garbageDead selects the dead letters of the subscription with that id. Both flags can be set,
+// because a subscription's id is the number of its first generation.
 const (
 	garbagePending = 1 << iota
 	garbageDead
 )
 
-// maxSweep is how many rows one operation sweeps.
+// maxSweep is how many obsolete rows one sweep operation deletes.
 const maxSweep = 1000
 
-// discard marks rows to be swept.
+// discard marks a subscription's event rows or dead letters as obsolete, so that the leader deletes them in batches.
 func discard(tx *core.Tx, number uint64, what byte) error {
 	key := numberKey(kindGarbage, number)
 	row, err := tx.Get(key)
@@ -30,7 +31,7 @@ func discard(tx *core.Tx, number uint64, what byte) error {
 	return nil
 }
 
-// sweep deletes a batch of discarded rows. After the last batch, it also deletes the garbage row.
+// sweep deletes a batch of the rows that discard has marked as obsolete. After the last batch, it deletes the marker.
 func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	key := numberKey(kindGarbage, o.number)
 	row, err := tx.Get(key)
@@ -60,8 +61,8 @@ func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	return nil, nil
 }
 
-// sweepRows deletes at most limit rows of a generation or subscription id, and returns the unused part of limit. If
-// that is 0 or less, rows may remain.
+// sweepRows deletes the rows whose keys begin with the given kind and number. The argument limit caps the number of
+// rows. The result is the unused part of that limit. If it is 0 or less, rows may remain.
 func sweepRows(tx *core.Tx, kind byte, number uint64, limit int, each func(key, row []byte) error) (left int, err error) {
 	it := tx.Scan(eventKey(kind, number, 0), eventsEnd(kind, number), false)
 	defer it.Close()

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// deletionKey is the key of the row whose value changes whenever a subscription is deleted; see ids.Subscription.
+// deletionKey is the key of a row whose value changes whenever a subscription is deleted. The value goes into the
+// effect ids of new subscriptions, so a recreated subscription gets new ids; see ids.Subscription.
 var deletionKey = []byte{kindDeletion}
 
 // putInitialKey stores the key from which a new subscription's effect ids are derived.
@@ -30,7 +31,7 @@ func putInitialKey(tx *core.Tx, name []byte, generation uint64) error {
 	return nil
 }
 
-// putKeyAfterSeek stores a fresh effect id key for the generation that a seek starts.
+// putKeyAfterSeek stores a new key from which effect ids are derived, so that events get new effect ids after a seek.
 func putKeyAfterSeek(tx *core.Tx, generation uint64) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
@@ -47,7 +48,8 @@ func putKey(tx *core.Tx, generation uint64, key ids.Hash) {
 	tx.Put(numberKey(kindForms, generation), f.append(nil))
 }
 
-// markDeletion changes the deletion mark, so that subscriptions that are created later get different effect id keys.
+// markDeletion stores a new value under deletionKey. A subscription that is created again with the same name then gets
+// different effect ids.
 func markDeletion(tx *core.Tx) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
@@ -59,7 +61,8 @@ func markDeletion(tx *core.Tx) error {
 	return err
 }
 
-// earlierForms returns the forms of a generation that has no row, because it began before feature.DeliveryIDs.
+// earlierForms returns the effect id formats of a subscription that has none stored. Such a subscription began before
+// the cluster reached feature.DeliveryIDs.
 func earlierForms(cluster event.Epoch, generation uint64, lastBefore event.Position) idForms {
 	return idForms{key: ids.Generation(cluster, generation), spans: []span{{0, formPlain}, {lastBefore + 1, formOpen}}}
 }
@@ -80,7 +83,8 @@ func getForms(tx *core.Tx, generation uint64) (idForms, error) {
 	return earlierForms(cluster, generation, lastBefore), err
 }
 
-// getRecipe returns the inputs for a pending event's effect id. Below feature.DeliveryIDs it returns the zero recipe.
+// getRecipe returns the inputs from which a pending event's effect id is computed. It returns the zero value if the
+// cluster has not reached feature.DeliveryIDs.
 func getRecipe(tx *core.Tx, generation uint64, p event.Position) (recipe, error) {
 	if tx.Feature() < feature.DeliveryIDs {
 		return recipe{}, nil
@@ -99,8 +103,9 @@ func getRecipe(tx *core.Tx, generation uint64, p event.Position) (recipe, error)
 	return f.at(generation, p), nil
 }
 
-// keepRecipe lets a dead letter keep its effect id if it is redriven into a later generation. The row stays
-// as long as that generation, because a tunnel may hand the event back after it is done.
+// keepRecipe lets a dead letter keep its effect id if it is redriven after a seek. It stores the inputs of that id in a
+// row. The row stays until the next seek or the subscription's deletion, because a tunnel may return even a finished
+// event for another attempt.
 func keepRecipe(tx *core.Tx, s *subscription, p event.Position) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
@@ -120,7 +125,8 @@ func keepRecipe(tx *core.Tx, s *subscription, p event.Position) error {
 	return nil
 }
 
-// setFormOp is the leader's operation set_id_form: 1 generation, 2 from, 3 form. It may be repeated.
+// setFormOp is the operation set_id_form, by which the leader sets the format of effect ids from a position on.
+// Repeating it is harmless. Its protobuf fields are: 1 generation, 2 from, 3 form.
 type setFormOp struct {
 	generation uint64
 	span
@@ -155,7 +161,7 @@ func decodeSetForm(b []byte) (setFormOp, error) {
 	return o, f.Err()
 }
 
-// setForm sets the format of a generation's effect ids from a position on.
+// setForm sets the format of a subscription's effect ids from a position on.
 func setForm(tx *core.Tx, o setFormOp) ([]byte, error) {
 	if _, ok, err := getProgress(tx, o.generation); !ok || err != nil {
 		return nil, err

@@ -50,14 +50,14 @@ func numberKey(kind byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), n)
 }
 
-// eventKey returns the key of a row about an event. For a pending event, a block or a barrier, n is the generation.
-// For a dead letter, n is the subscription's id.
+// eventKey returns the key of a row about an event. For a dead letter, n is the subscription's id. For the other kinds
+// of row, n is the subscription's generation, a number that changes at each seek.
 func eventKey(kind byte, n uint64, p event.Position) []byte {
 	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), n)
 	return binary.BigEndian.AppendUint64(key, uint64(p))
 }
 
-// eventsEnd is the end of all event keys of a generation or id.
+// eventsEnd returns the upper bound for a scan of all keys that eventKey makes from this kind and n.
 func eventsEnd(kind byte, n uint64) []byte {
 	return append(eventKey(kind, n, 1<<64-1), 0)
 }

@@ -17,23 +17,24 @@ import (
 )
 
 const (
-	// adoptionTime is how long a new leader waits for members to present their deliveries from the previous leader. A
-	// member whose stream broke has the same time to reconnect.
+	// adoptionTime is how long a new leader waits for members to reconnect and report the events that they are still
+	// handling. A member whose connection broke has the same time to reconnect.
 	adoptionTime = 2 * time.Second
-	// leaseTick is how often the leader checks for expired leases. checkpointTick is how often it commits cursors
-	// that have moved without a match.
+	// leaseTick is how often the leader checks for deliveries that have timed out. checkpointTick is how often it saves
+	// the cursors of subscriptions that have scanned further without finding a matching event.
 	leaseTick      = 100 * time.Millisecond
 	checkpointTick = 5 * time.Second
-	// idleTick is the longest sleep while there are no subscriptions. The limit is needed because the cluster's time
-	// may jump.
+	// idleTick is the dispatcher's longest sleep while there are no subscriptions. The limit is needed because the
+	// cluster's time may jump.
 	idleTick = time.Second
 	// A read of one subscription's backlog stops after batchEvents matches or batchLooked examined events, so that
 	// other subscriptions get their turn.
 	batchEvents = 256
 	batchLooked = 4096
-	// batchFed is how many new positions are read at a time for the queues that have caught up.
+	// batchFed is how many new events the leader reads at a time for the subscriptions that have caught up.
 	batchFed = 512
-	// batchExamined also ends both kinds of batch, once where conditions have examined this many bytes.
+	// batchExamined ends a read of the journal early, once the subscriptions' `where` conditions have examined this
+	// many bytes. It applies to backlogs and to new events.
 	batchExamined = 1 << 20
 )
 
@@ -43,8 +44,8 @@ type Node interface {
 	Applied() <-chan struct{}
 	View() *core.View
 	Enqueue(op uint32, body []byte, done func(*event.Error))
-	// Alarm raises an alarm. ClearAlarms ends the alarms whose subjects begin with kind
-	// and are not in keep.
+	// Alarm raises an alarm. ClearAlarms ends all alarms whose subjects have the prefix `kind`, except for the subjects
+	// in the list `keep`.
 	Alarm(subject, what string)
 	ClearAlarms(kind string, keep []string)
 }
@@ -56,10 +57,11 @@ type Router struct {
 	logger  *slog.Logger
 	leading atomic.Pointer[dispatcher] // nil while this node does not lead
 	waiting waiting
-	change  atomic.Pointer[forward.Change] // the next change of a subscription; nil: nobody waits for it
+	change  atomic.Pointer[forward.Change] // signals the next change of a subscription; nil if nobody waits
 	counts  counts
 	targets chan struct{} // see TargetsChanged
-	// changing is true while views may show a subscription change whose note has not arrived yet.
+	// changing is true while readers of the state may already see a subscription change that the dispatcher has not
+	// been told about.
 	changing atomic.Bool
 
 	pushMemory int64 // see SetPushMemory
@@ -138,54 +140,59 @@ type dispatcher struct {
 	// These fields are set once, before the first member joins.
 	term   uint64
 	loaded atomic.Bool
-	// start is the journal's last position when this node began to lead: events at or
-	// below it may have been handed out before.
+	// start is the journal's last position when this node became leader. An earlier leader may have delivered the
+	// events up to it.
 	start event.Position
 
 	mu     sync.Mutex
 	closed bool
 	queues map[string]*queue
-	// byGeneration indexes the queues by generation, which is how notes refer to them.
+	// byGeneration finds a subscription by its generation, a unique number that changes at each seek. The state
+	// machine's notifications identify subscriptions by this number.
 	byGeneration map[uint64]*queue
 	matcher      matcher
-	// live is the position up to which the live (caught-up) queues have received all matching events.
+	// live is the position up to which the subscriptions that have caught up have received all matching events.
 	live       event.Position
 	liveQueues int
-	// work are the queues that may have something to hand out.
+	// work lists the subscriptions that may have events to deliver.
 	work []*queue
-	// effectKeys is nil below feature.DeliveryIDs.
+	// effectKeys computes effect ids. It is nil until the cluster reaches feature.DeliveryIDs.
 	effectKeys *effectKeys
-	// leases counts the granted leases. Each lease's number goes into its token.
+	// leases counts this leader's deliveries. Each delivery's number goes into the token that identifies it.
 	leases uint32
-	// unwritten are the queues whose cursors are to be written, some at each tick.
+	// unwritten lists the subscriptions whose cursors still have to be committed. Each tick handles some of them.
 	unwritten  []*queue
 	answering  answering
 	unrecorded unrecordedRequests
 	aside      map[event.Position]aside
 	fetches    fetches
 	pushMemory pushMemory
-	// unrecordedFirst is true in the steps that serve unrecorded requests before events. Only the dispatcher's
-	// goroutine uses it.
+	// unrecordedFirst is true if the current pass of the dispatcher's loop serves in-memory (unrecorded) requests
+	// before journal events. Only the dispatcher's goroutine uses it.
 	unrecordedFirst bool
-	// changes holds the replaced filters of each queue, oldest first. counting lists the queues that may have skipped
-	// events left to count. Only the dispatcher's goroutine uses these fields.
+	// The field changes holds the replaced filters of each subscription, oldest first. The field counting lists the
+	// subscriptions for which the leader may still have to count events that a new filter skips. Only the dispatcher's
+	// goroutine uses these fields.
 	changes  map[*queue][]*filterChange
 	counting []*queue
 	// retries are run at the next tick.
 	retries []func()
-	// garbage is true if there may be rows to sweep. sweeping is true while a sweep operation is in flight.
+	// garbage is true if seeks or deleted subscriptions may have left rows to delete. sweeping is true while an
+	// operation that deletes such rows is in flight.
 	garbage, sweeping bool
-	// looked is the last pin that releaseHeld has checked. releasing is the number of release operations in flight.
+	// The field looked is the last pin that releaseHeld has checked. A pin is a row that keeps retention from deleting
+	// events. The field releasing counts the operations in flight that remove pins.
 	looked    core.Pin
 	releasing int
-	// deadToCount lists the queues whose dead letters forgetDead has yet to count. forgetting is the number of forget
-	// operations in flight. keepGone equals maxGone, except in tests.
+	// These fields belong to forgetDead, which deletes surplus dead letters. deadToCount lists the subscriptions that
+	// it has yet to check. The field forgetting counts its operations in flight. keepGone equals maxGone, except in
+	// tests.
 	deadToCount []*queue
 	forgetting  int
 	keepGone    int
 	// watches are the callers that wait until a subscription has handled a position.
 	watches []*watch
-	// These are the cluster times of the next lease check and the next checkpoint.
+	// These are the cluster times at which the leader next checks for timed-out deliveries, and next saves cursors.
 	nextLease, nextCheckpoint int64
 }
 
@@ -203,7 +210,7 @@ func (d *dispatcher) run(ctx context.Context) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		// Get the channel before the step, so that no entry applied during the step is missed.
+		// Get the channel before calling d.step, so that a Raft entry that is applied meanwhile still wakes this loop.
 		applied := d.node.Applied()
 		busy, err := d.step(d.inbox.take())
 		if err != nil {
@@ -212,7 +219,7 @@ func (d *dispatcher) run(ctx context.Context) error {
 		if !busy {
 			d.wait(ctx, applied)
 		} else if d.inbox.changing.Load() {
-			runtime.Gosched() // Yield to the apply goroutine, which alone can clear the flag.
+			runtime.Gosched() // Yield to the goroutine that applies Raft entries, because only it can clear the flag.
 		}
 	}
 	return nil
@@ -226,8 +233,8 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if err := d.tick(); err != nil {
 		return false, err
 	}
-	// Unrecorded requests get the members' credits first in every second step, so that neither requests nor events
-	// starve.
+	// In-memory (unrecorded) requests and journal events compete for the members' capacity. They take turns at going
+	// first, so that neither kind starves.
 	if d.unrecordedFirst = !d.unrecordedFirst; d.unrecordedFirst {
 		d.askMembers()
 	}
@@ -308,7 +315,8 @@ func (d *dispatcher) tick() error {
 		if err := d.checkHeldBack(now); err != nil {
 			return err
 		}
-		// Move the cursors first, so that no subscription reports the loss of events that it does not need.
+		// Commit the cursors before releaseHeld gives old events up to retention. Otherwise a subscription could report
+		// the loss of events that it does not need.
 		d.checkpoint()
 		if err := d.releaseHeld(now); err != nil {
 			return err
@@ -318,7 +326,7 @@ func (d *dispatcher) tick() error {
 	return nil
 }
 
-// close ends all members.
+// close disconnects all members and waiting callers when this node stops being the leader.
 func (d *dispatcher) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -9,8 +9,9 @@ func (r *Router) admits(op uint32) bool {
 	return op == ops.Settle || op == ops.SendRequest || op == ops.ClaimRequest
 }
 
-// admit checks an operation on the leader before it enters the log. It checks settlements against the leases. It
-// checks calls against the subscriptions, so that a caller does not wait for a request that nobody receives.
+// admit checks an operation on the leader before it enters the Raft log. An acknowledgement or failure report must
+// belong to the event's current delivery. A request whose caller waits must match a subscription, so that the caller
+// does not wait in vain.
 func (r *Router) admit(op uint32, body []byte) *event.Error {
 	d := r.leading.Load()
 	if d == nil {
@@ -35,8 +36,8 @@ func (r *Router) admit(op uint32, body []byte) *event.Error {
 	return d.admitSettle(&s)
 }
 
-// admitSettle rejects a settlement whose lease has been replaced. Before it admits a settlement, it proposes the
-// advance that makes the event pending.
+// admitSettle checks a member's result for a delivery, such as an acknowledgement. It rejects the result if the event
+// has been delivered again since. If the event is not stored as pending yet, admitSettle first proposes to store it.
 func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	t, err := tokenOf(s.token, s.position)
 	if err != nil {
@@ -47,7 +48,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	}
 	q := d.byGeneration[t.generation]
 	if q == nil || q.Config.Name != string(s.name) {
-		return nil // Apply rejects the settlement, unless it repeats an executed commit.
+		return nil // The state machine will reject the operation, unless it repeats an executed commit.
 	}
 	it := q.open[s.position]
 	switch {
@@ -59,7 +60,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 		}
 		return event.Errorf(event.CodeInvalid, "position %d was never delivered to subscription %q", s.position, q.Config.Name)
 	case it == nil:
-		return nil // The event is not open, so apply decides the result.
+		return nil // The leader does not track the event as unfinished, so the state machine decides the result.
 	case it.state == stateLeased && !it.lease.is(t):
 		return staleToken("position %d is with another member, or delivered once more", s.position)
 	case t.term > d.term:
@@ -74,7 +75,8 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 		it.settling = true
 	case stateFailing, stateWaiting:
 	default:
-		// The event has no lease any more. Lease it briefly, so that it is not delivered while it is being settled.
+		// No member holds the event any more. Reserve it briefly, so that it is not delivered again while this result
+		// is being committed.
 		d.holdBriefly(q, it, t)
 	}
 	if s.position > q.proposed {
@@ -83,9 +85,10 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	return nil
 }
 
-// counted reports whether an attempt whose lease has ended must not be counted again. This is true if the attempt was
-// counted, is being counted, or was given back. For a token from an earlier leader, the attempt number decides. If
-// the token has no number, any counted failure is enough, because a new leader counts such deliveries anyway.
+// counted reports whether the ended delivery with token t must not be counted as a failed attempt now. This is true if
+// it was already counted, is being counted, or the member gave the event back. For a token from an earlier leader, the
+// token's attempt number decides. If the token has no such number, any recorded failure is enough, because a new leader
+// counts interrupted deliveries anyway.
 func (d *dispatcher) counted(it *item, t token) bool {
 	switch it.state {
 	case stateReady, stateAside, stateUncovered, stateSuspect:
@@ -94,7 +97,7 @@ func (d *dispatcher) counted(it *item, t token) bool {
 	return true
 }
 
-// admitRequest refuses a call that no subscription would receive.
+// admitRequest refuses a request if its caller waits for a response and no subscription would receive it.
 func (d *dispatcher) admitRequest(body []byte) *event.Error {
 	s, err := decodeSend(body)
 	if err != nil {
@@ -120,8 +123,8 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 	return event.Errorf(event.CodeNoResponder, "no subscription receives a request of type %s", h.Type)
 }
 
-// notFound returns the error for an unknown subscription. The error is unavailable if the dispatcher has changes left
-// to load, because the subscription may be new.
+// notFound returns the error for an unknown subscription. If the dispatcher has not loaded all subscription changes
+// yet, the subscription may be new. The error then has the code "unavailable", so that the client retries.
 func (d *dispatcher) notFound(name string) *event.Error {
 	if d.inbox.behind() {
 		return errBehind()

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// answerType is the type of a response that says that its request was given up.
+// answerType is the event type of the error response that a caller gets if a subscription stops retrying its request.
 const answerType = "edri.request.given_up"
 
 // answering tracks the open requests on which a subscription has given up. The leader sends an error response only
@@ -18,11 +18,11 @@ const answerType = "edri.request.given_up"
 // work.
 type answering struct {
 	open map[event.Position]bool
-	// look lists the requests that the next steps must check.
+	// look lists the requests that the dispatcher must check next.
 	look []event.Position
 }
 
-// lookAt schedules a check of a request for the next step.
+// lookAt starts to track a failed request. The dispatcher will soon check whether its caller must get an error.
 func (a *answering) lookAt(p event.Position) {
 	if a.open == nil {
 		a.open = map[event.Position]bool{}
@@ -47,7 +47,7 @@ func (a *answering) lookAtAll() {
 	}
 }
 
-// loadUnanswered loads the given-up requests that the previous leader did not answer.
+// loadUnanswered loads the requests that became dead letters, and whose callers the previous leader did not tell.
 func (d *dispatcher) loadUnanswered(v *core.View) error {
 	it := v.Scan(machineName, []byte{kindUnanswered}, []byte{kindUnanswered + 1}, false)
 	defer it.Close()
@@ -58,8 +58,8 @@ func (d *dispatcher) loadUnanswered(v *core.View) error {
 	return it.Err()
 }
 
-// answerSome looks at some of the requests that were given up, and reports whether there
-// are more.
+// answerSome checks a batch of the requests that became dead letters, and proposes the error responses that are due. It
+// reports whether more requests wait for a check.
 func (d *dispatcher) answerSome() (more bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -142,7 +142,8 @@ func (d *dispatcher) proposeAnswer(p event.Position, op uint32, body []byte) {
 	})
 }
 
-// supersede revokes and skips the other delivered attempts of a call that has been answered.
+// supersede runs when one attempt of a retried request has been answered. It tells the members that work on the other
+// attempts to stop, and skips these attempts.
 func (d *dispatcher) supersede(n noteSuperseded) {
 	q := d.byGeneration[n.generation]
 	if q == nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// waiting holds the callers on this node that wait for requests to end. They wake when this node applies the end,
-// whichever node is the leader.
+// waiting holds the callers on this node that wait until a request is answered or expires. They wake when this node
+// applies that change, whichever node is the leader.
 type waiting struct {
 	mu sync.Mutex
 	at map[event.Position][]chan struct{}

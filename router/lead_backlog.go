@@ -31,8 +31,9 @@ type PendingEvent struct {
 	Attempts int     // the number of failed attempts
 	Last     Attempt // the last failed attempt, if any
 	Due      int64   // the time of the next attempt, in nanoseconds since 1970; 0 means now
-	// Only the leader sets the next fields. InFlight is true if a member has the event. Behind is the event with the
-	// same ordering key that must finish first, or 0. Held is true if Behind is a dead letter.
+	// Only the leader sets the next three fields. InFlight is true if a member has the event. The field Behind is the
+	// position of the event with the same ordering key that must finish first, or 0. The field Held is true if that
+	// earlier event is a dead letter.
 	InFlight bool
 	Behind   event.Position
 	Held     bool
@@ -82,7 +83,7 @@ func countMatching(v *core.View, s *Subscription, most, look int) (count int, mo
 	return count, false, ignoreCompacted(r.Err())
 }
 
-// firstPending returns the first pending events of a generation.
+// firstPending returns the oldest pending events of a subscription.
 func firstPending(v *core.View, generation uint64, limit int) (list []PendingEvent, err error) {
 	it := viewEvents(v, generation, 0, noEnd)
 	defer it.Close()

@@ -12,8 +12,9 @@ import (
 // letters. The alarm is raised when these events reach half of max_pending, max_hold_age or max_hold_bytes.
 const heldAlarm = "events held back of "
 
-// loadBarriers loads the queue's barriers from the state. If on_dead is no longer hold, it removes all barriers
-// instead. Notes that arrive later may report the same barriers again.
+// loadBarriers loads the subscription's barriers, which are the dead letters that block their ordering keys. If the
+// setting on_dead is no longer "hold", it removes all barriers instead. The state machine may later report the same
+// barriers again.
 func (q *queue) loadBarriers(v *core.View) error {
 	if q.Config.OnDead != event.OnDeadHold {
 		for p := range q.barriers {
@@ -33,7 +34,7 @@ func (q *queue) loadBarriers(v *core.View) error {
 	return it.Err()
 }
 
-// addBarrier holds the events of a key back behind a dead letter.
+// addBarrier makes the events of an ordering key wait behind the dead letter at p.
 func (q *queue) addBarrier(p event.Position, key uint64) {
 	if _, known := q.barriers[p]; known {
 		return
@@ -47,8 +48,8 @@ func (q *queue) addBarrier(p event.Position, key uint64) {
 	l.barriers = append(l.barriers, p)
 }
 
-// removeBarrier removes a barrier. If its dead letter was redriven, that event comes first among the events of its
-// ordering key.
+// removeBarrier stops the dead letter at p from blocking its ordering key. If the dead letter was redriven, its event
+// is delivered before the other events of that key.
 func (q *queue) removeBarrier(p event.Position) {
 	key, known := q.barriers[p]
 	if !known {
@@ -62,7 +63,7 @@ func (q *queue) removeBarrier(p event.Position) {
 	}
 }
 
-// heldBy returns the dead letter behind which an open event is held back, 0 if it is not.
+// heldBy returns the position of the dead letter that blocks an unfinished event, or 0 if no dead letter blocks it.
 func (q *queue) heldBy(it *item) event.Position {
 	if !it.blocked || len(q.barriers) == 0 {
 		return 0
@@ -74,7 +75,8 @@ func (q *queue) heldBy(it *item) event.Position {
 	return holder
 }
 
-// held counts the open events that are held back, and returns the first barrier.
+// held counts the events that wait behind dead letters. It also returns the position of the oldest dead letter that
+// blocks an ordering key.
 func (q *queue) held() (count int, first event.Position) {
 	for p, key := range q.barriers {
 		if first == 0 || p < first {
@@ -82,7 +84,9 @@ func (q *queue) held() (count int, first event.Position) {
 		}
 		l := q.keys[key]
 		if l.holder != p {
-			continue // The key's events are counted only once, at the barrier that holds the key.
+			// An ordering key may have several dead letters. Count its events only for the dead letter that is first in
+			// line.
+			continue
 		}
 		for _, w := range l.waiting {
 			if q.open[w] != nil {

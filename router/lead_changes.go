@@ -2,8 +2,8 @@ package router
 
 import "github.com/edri-io/edri/internal/forward"
 
-// NextChange returns the next change of a subscription that this node applies. Call it before you
-// take the view that the change will outdate. A snapshot is a change without a stamp.
+// NextChange returns a value that signals when this node next applies a change to any subscription. Call it before you
+// read the subscriptions, so that you miss no change. Installing a Raft snapshot also counts as a change, with Stamp 0.
 func (r *Router) NextChange() *forward.Change {
 	for {
 		if c := r.change.Load(); c != nil {

@@ -7,15 +7,16 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// advance proposes to move the cursor to the position that the queue has scanned, and to store the matched events as
-// pending. Operations that are enqueued after it may settle these events.
+// advance proposes to move the subscription's cursor as far as the leader has scanned, and to store the matched events
+// as pending. Operations that are enqueued afterwards may acknowledge these events.
 //
-// The rows exist once noteAdvanced arrives. If an advance is rejected, the later advances have no effect either, and
-// all are proposed again.
+// The events are stored once the state machine sends noteAdvanced. If one such proposal is rejected, the later
+// proposals have no effect either, and the leader repeats them all.
 func (d *dispatcher) advance(q *queue) {
 	to := q.position(d.live)
 	if n := len(q.fresh); n > 0 {
-		// The queue's position does not yet include the event that is being processed, which may need a skip now.
+		// q.position does not yet include the event that the leader is processing. Include it, because the leader may
+		// be about to skip it.
 		to = max(to, q.fresh[n-1].position)
 	}
 	if to <= q.proposed {
@@ -30,7 +31,7 @@ func (d *dispatcher) advance(q *queue) {
 	})
 }
 
-// encodeFresh encodes the advance for the matched events that have not been proposed yet.
+// encodeFresh encodes the operation that moves the cursor and stores the newly matched events as pending.
 func (q *queue) encodeFresh(to event.Position) []byte {
 	list := make([]event.Position, len(q.fresh))
 	var keys []uint64
@@ -43,25 +44,26 @@ func (q *queue) encodeFresh(to event.Position) []byte {
 	return encodeAdvance(q.Generation, q.proposed, to, list, keys)
 }
 
-// advanceEnded checks whether an advance took effect, after its notes have arrived.
+// advanceEnded checks whether a proposed move of the cursor took effect. It runs after the dispatcher has processed the
+// state machine's notifications about that move.
 //
-// If an advance is refused, all advances behind it fail too. The first failure that arrives here
-// proposes all of them again. The other failures belong to the old proposals and are ignored:
-// otherwise each would start the whole chain again, for ever under load.
+// If one move is refused, all moves behind it fail too. The first failure that arrives here proposes all of them again.
+// The other failures belong to the old proposals and are ignored. Otherwise each would repeat all proposals again,
+// which under load would never end.
 func (d *dispatcher) advanceEnded(q *queue, chain uint64, to event.Position) {
 	if chain == q.chain && to > q.committed {
 		d.rewind(q)
 	}
 }
 
-// advanced notes that the cursor has been moved.
+// advanced updates the leader's memory after a move of the subscription's cursor was committed.
 func (d *dispatcher) advanced(q *queue, to event.Position) {
 	if to <= q.committed {
 		return
 	}
 	q.committed = to
 	if q.proposed < to {
-		d.rewind(q) // An advance that was considered lost has been applied after all.
+		d.rewind(q) // A cursor move that the leader took for failed has been applied after all.
 	}
 	for len(q.uncovered) > 0 && q.uncovered[0].position <= to {
 		it := q.uncovered[0]
@@ -72,7 +74,7 @@ func (d *dispatcher) advanced(q *queue, to event.Position) {
 	}
 }
 
-// rewind proposes the events beyond the committed cursor anew.
+// rewind starts again from the committed cursor. It proposes once more to store all later matched events as pending.
 func (d *dispatcher) rewind(q *queue) {
 	if d.byGeneration[q.Generation] != q {
 		return
@@ -96,9 +98,9 @@ func (d *dispatcher) rewind(q *queue) {
 	}
 }
 
-// checkpoint commits how far the queues have scanned, if no advance has done so. A new leader then need not scan
-// again, and retention can proceed. The work is spread over the ticks of one checkpoint interval, because ten
-// thousand cursors in one entry would delay deliveries.
+// checkpoint commits how far each subscription has scanned the journal, unless that is already proposed. A new leader
+// then need not scan again, and retention can proceed. Each call handles only some subscriptions, so that the work is
+// spread over one checkpointTick. Ten thousand cursors in one Raft entry would delay deliveries.
 func (d *dispatcher) checkpoint() {
 	n := min(len(d.unwritten), max(maxMoves, len(d.queues)/int(checkpointTick/leaseTick)+1))
 	some := d.unwritten[:n]
@@ -126,7 +128,8 @@ func (d *dispatcher) checkpoint() {
 	}
 }
 
-// maxMoves is the most cursors that one operation moves. It is also the smallest batch of queues that a tick checks.
+// maxMoves is the most cursors that one operation moves. Each call of checkpoint also checks at least this many
+// subscriptions, if so many are waiting.
 const maxMoves = 200
 
 func (d *dispatcher) moveCursors(moves []move) {

@@ -16,8 +16,8 @@ type Info struct {
 	Live Live
 	// BlockingKey is the ordering key of the oldest pending event.
 	BlockingKey string
-	// LastFailure is the latest failed attempt at a pending event or at the last dead letter. LastFailed is
-	// that event; 0: there is none.
+	// LastFailure is the latest failed attempt among the pending events and the last dead letter. LastFailed is the
+	// position of the event that failed, or 0 if there is none.
 	LastFailure Attempt
 	LastFailed  event.Position
 
@@ -48,8 +48,8 @@ func (r *Router) Describe(v *core.View, name string) (Info, error) {
 	return r.describe(v, s)
 }
 
-// List returns up to limit subscriptions whose names begin with prefix and come after
-// the name after, in the order of their bytes, and whether there are more.
+// List returns the subscriptions whose names have the given prefix, in the byte order of their names. The argument
+// after is the last name of the previous page, and limit is the page size. List also reports whether more follow.
 func (r *Router) List(v *core.View, prefix, after string, limit int) (list []Info, more bool, err error) {
 	for s, err := range Subscriptions(v, prefix, after) {
 		if err != nil {

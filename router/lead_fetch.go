@@ -20,7 +20,7 @@ const (
 	lookTime = adoptionTime + time.Second
 )
 
-// Fetch asks for deliveries once.
+// Fetch holds the parameters for pulling one batch of events from a subscription.
 type Fetch struct {
 	Subscription string
 	// Version, ComputesIDs and Encode are as in Join.
@@ -33,8 +33,9 @@ type Fetch struct {
 	Wait time.Duration
 }
 
-// fetch is the state of a temporary member that receives one batch of deliveries. The member then leaves its queue,
-// but its leases continue until they expire. The dispatcher's mu guards the fields.
+// fetch is the state of a temporary member that receives one batch of deliveries. The member then leaves the
+// subscription, but its events stay reserved for it until they time out. dispatcher.mu guards the fields. In the
+// diagram, a step is one pass of the dispatcher's loop.
 //
 //	         a delivery, or               a step brings no more,
 //	         its wait is over             and none is on its way
@@ -43,11 +44,11 @@ type fetch struct {
 	upTo     event.Position // the journal's last position when the fetch began
 	got      bool           // true once the fetch has a delivery
 	closing  bool
-	changed  bool // true if a delivery came or the wait ended during the current step
+	changed  bool // true if a delivery came or the wait ended in this pass of the dispatcher's loop
 	answered chan struct{}
 }
 
-// fetches tracks the fetches of all subscriptions. A waiting fetch adds no work to the dispatcher's steps.
+// fetches tracks the running Fetch calls of all subscriptions. A call that only waits costs the dispatcher no work.
 type fetches struct {
 	open    int
 	closing []*Member
@@ -77,7 +78,7 @@ func (r *Router) Fetch(ctx context.Context, f Fetch) ([]byte, error) {
 	}
 }
 
-// beginFetch makes the member of a fetch. The caller ends it with endFetch.
+// beginFetch adds a temporary member to the subscription for one Fetch call. The caller removes it with endFetch.
 func (r *Router) beginFetch(f Fetch) (*Member, error) {
 	d, err := r.leader()
 	if err != nil {
@@ -108,7 +109,7 @@ func (m *Member) stopWaiting() {
 	wakeup.Send(d.inbox.wake)
 }
 
-// fetched notes a delivery to a fetch, whose answer now has size bytes.
+// fetched records that a Fetch call got a delivery. The argument size is the length of its response so far, in bytes.
 func (d *dispatcher) fetched(m *Member, size int) {
 	m.fetch.got = true
 	if size >= maxFetchBytes {
@@ -125,9 +126,9 @@ func (d *dispatcher) closeFetch(m *Member) {
 	}
 }
 
-// answerFetches runs at the end of a step, and completes the fetches that are ready. It reports whether a fetch needs
-// another step. Each fetch stays for one whole step after its last change. So it gets the events of a commit
-// together, and also the events that a settlement has just unblocked.
+// answerFetches completes the Fetch calls that are ready, at the end of each pass of the dispatcher's loop. It reports
+// whether another pass is needed. Each call stays open for one whole pass after its last change. So it gets the events
+// of a commit together, and also the events that an acknowledgement has just unblocked.
 func (d *dispatcher) answerFetches() (more bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -135,7 +136,7 @@ func (d *dispatcher) answerFetches() (more bool) {
 		switch f := m.fetch; {
 		case m.credits == 0:
 		case d.inbox.behind():
-			// This step may have delivered nothing, because a subscription change is not loaded yet.
+			// Keep the fetch open. It may have got nothing only because a subscription change is not loaded yet.
 			more = true
 			return false
 		case f.changed:
@@ -159,8 +160,8 @@ func (q *queue) prepares(to, live event.Position) bool {
 	return q.adopting() || q.in[stateUncovered]+q.in[stateCounting] > 0 || !q.full() && q.position(live) < to
 }
 
-// endFetch removes the member from its queue, and returns its deliveries. If gone is not nil, the caller has left:
-// endFetch then releases the deliveries and returns gone.
+// endFetch removes the temporary member of a Fetch call, and returns its deliveries. The argument gone is an error if
+// the client has left. endFetch then frees the events for other members, and returns that error.
 func (m *Member) endFetch(gone error) ([]byte, error) {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -180,10 +181,12 @@ func (m *Member) endFetch(gone error) ([]byte, error) {
 	return nil, gone
 }
 
-// expectFetch makes fetching clients count as one member for the next ack_wait.
+// expectFetch records that clients are polling the subscription with Fetch. For the duration of ack_wait, the status
+// then shows at least one member.
 func (d *dispatcher) expectFetch(q *queue) { q.fetchedUntil = d.node.Now() + int64(q.Config.AckWait) }
 
-// memberCount is the number of members that operators see. It is not 0 between two fetches.
+// memberCount returns the number of members that operators see. While clients poll with Fetch, it is at least 1, even
+// between two polls.
 func (q *queue) memberCount() int {
 	if q.fetchedUntil != 0 {
 		return max(len(q.members), 1)
@@ -191,9 +194,9 @@ func (q *queue) memberCount() int {
 	return len(q.members)
 }
 
-// Extend renews the leases of the fetched deliveries in held, even if an earlier leader granted them. It releases the
-// deliveries in giveBack without counting an attempt. It returns the deliveries that it could not renew, and the
-// duration of the renewed leases. It has the same errors as Join.
+// Extend gives a client more time for the fetched deliveries in the argument held, even if an earlier leader made them.
+// It frees the deliveries in giveBack without counting an attempt. It returns the deliveries that it could not extend,
+// and how long the extension lasts. It has the same errors as Join.
 func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held, lease time.Duration, err error) {
 	d, err := r.leader()
 	if err != nil {
@@ -221,7 +224,8 @@ func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held
 	return lost, q.Config.AckWait, nil
 }
 
-// renew is like adopt, but it does not revive a lease that has ended, because calls may arrive out of order.
+// renew extends a member's time for a delivery, and reports whether it could. Unlike adopt, it does not revive a
+// delivery that has ended, because a client's calls may arrive out of order.
 func (d *dispatcher) renew(m *Member, h Held) bool {
 	t, err := tokenOf(h.Token, h.Position)
 	if it := m.queue.open[h.Position]; err != nil || it != nil && it.state != stateLeased && d.counted(it, t) {

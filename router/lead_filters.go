@@ -17,17 +17,19 @@ import (
 // the backlog at the time of the change. It also counts later events, as long as a member expects the old filter
 // (lead_filters_wanted.go).
 const (
-	// tallyEvery is the least time between two announcements of one change.
+	// tallyEvery is the minimum time between two reports of the events that one filter change has skipped.
 	tallyEvery = time.Minute
-	// An old filter's count is kept for skippedFor after the last skipped event, and for wantedFor after the last
-	// member that expected the filter.
+	// These durations say how long the leader remembers a replaced filter and its count of skipped events. skippedFor
+	// runs from the last skipped event. wantedFor runs from the last time that a member expected the filter.
 	skippedFor = 24 * time.Hour
 	wantedFor  = time.Hour
-	// maxUnwritten is how many positions the next leader may have to count again.
+	// maxUnwritten is how many positions the leader searches for skipped events before it saves its progress. It limits
+	// the work that the next leader must repeat.
 	maxUnwritten = 1_000_000
 )
 
-// filterChange is an old filter in the leader's memory. It belongs to the dispatcher's goroutine.
+// filterChange tracks a replaced filter of a subscription, and the events that were skipped because of the change. Only
+// the dispatcher's goroutine uses it.
 type filterChange struct {
 	oldFilter
 	was Subscription
@@ -35,17 +37,17 @@ type filterChange struct {
 	wantedBy *Member // a member that expects the old filter, or nil
 	wanted   int64   // when a member last expected the filter, or when it was loaded
 
-	written          skipTally      // the tally that was last proposed
-	writing          bool           // true while that proposal is in flight
-	firstUnannounced event.Position // the first skipped event that is not in written, or 0
-	announced        int64          // when a tally with new skipped events was last proposed
+	written          skipTally      // the count of skipped events that the leader last proposed to save
+	writing          bool           // true while a proposal to save the count is in flight
+	firstUnannounced event.Position // the first skipped event that has not been reported yet, or 0
+	announced        int64          // when the leader last proposed to report newly skipped events
 }
 
 func viewOldFilters(v *core.View, generation uint64) ([]oldFilter, error) {
 	return readOldFilters(v.Scan(machineName, numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
 }
 
-// loadChanges loads the old filters of a queue, and returns the filters that this leader did not know yet.
+// loadChanges loads the replaced filters of a subscription, and returns the filters that this leader did not know yet.
 func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange, _ error) {
 	rows, err := viewOldFilters(v, q.Generation)
 	if err != nil {
@@ -69,7 +71,8 @@ func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange,
 	return added, nil
 }
 
-// reloadChanges is loadChanges for a queue that has matched by the old filter until now.
+// reloadChanges loads the replaced filters after a running subscription was updated. For each new change, it records
+// how far the old filter was used, and which consumer programs still expect it.
 func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 	added, err := d.loadChanges(v, q)
 	for _, c := range added {
@@ -92,8 +95,8 @@ func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 	return err
 }
 
-// tickChanges extends the range to count for each old filter that a member still expects. It commits the counts that
-// are due.
+// tickChanges does the periodic work for replaced filters. While a member still expects such a filter, the count of
+// skipped events is extended to the journal's end. tickChanges also commits the counts that are due.
 func (d *dispatcher) tickChanges(now int64) {
 	d.counting = d.counting[:0]
 	if len(d.changes) == 0 {
@@ -112,7 +115,8 @@ func (d *dispatcher) tickChanges(now int64) {
 			case c.isDue(now):
 				d.writeTally(q, c, false)
 			case i == 0 && c.isOver(now):
-				// Only the oldest change may be deleted, because counting for a change uses the later changes.
+				// Delete only the oldest filter change, because the count for a change needs the filters of all later
+				// changes.
 				d.writeTally(q, c, true)
 			}
 		}
@@ -145,7 +149,7 @@ func (d *dispatcher) writeTally(q *queue, c *filterChange, closes bool) {
 	d.proposeTally(c, o.encode())
 }
 
-// proposeTally repeats the operation until it is known to be applied.
+// proposeTally proposes to save a count of skipped events, and retries until the operation is known to be applied.
 func (d *dispatcher) proposeTally(c *filterChange, body []byte) {
 	d.node.Enqueue(ops.TallySkipped, body, func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: func() {
@@ -158,8 +162,8 @@ func (d *dispatcher) proposeTally(c *filterChange, body []byte) {
 	})
 }
 
-// countSkipped counts one batch of skipped events for the next queue, and reports whether work remains. It needs no
-// lock.
+// countSkipped searches one batch of the journal for events that a filter change has skipped. The subscriptions take
+// turns. It reports whether work remains, and it needs no lock.
 func (d *dispatcher) countSkipped() (more bool, err error) {
 	if len(d.counting) == 0 {
 		return false, nil
@@ -167,8 +171,8 @@ func (d *dispatcher) countSkipped() (more bool, err error) {
 	q := d.counting[0]
 	d.counting = d.counting[1:]
 	for i, c := range d.changes[q] {
-		// An event from after the change counts only once the queue has passed it. Until then, the old filter may be
-		// restored.
+		// An event that is newer than the filter change counts as skipped only once the subscription has passed it.
+		// Until then, someone may restore the old filter.
 		to := min(c.through, max(c.end, q.position(d.live)))
 		if c.counted < to {
 			d.counting = append(d.counting, q)
@@ -224,7 +228,7 @@ func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, c
 		selected := matches(&next.was, &h, rec.Stream, rec.Stamp, cache)
 		switch {
 		case rec.Position <= next.passed:
-			// This filter was in effect when the queue passed the event.
+			// This later filter was in effect when the subscription passed the event.
 			return !selected, nil
 		case rec.Position <= next.through && selected:
 			return false, nil

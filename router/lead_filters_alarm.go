@@ -42,16 +42,17 @@ func (d *dispatcher) checkFilterChanges(now int64) {
 type skipSum struct {
 	events      uint64
 	first, last event.Position
-	atMost      bool // events is an upper bound, because a restored filter delivered some of them.
+	atMost      bool // true if the count is an upper bound, because a restored filter delivered some of the events
 }
 
-// skipped adds up the events that a queue's filter changes have skipped. expecting is a member that expects a filter
-// which has not been restored, or nil.
+// skipped adds up the events that a subscription's filter changes have skipped. It also returns a member that still
+// expects a replaced filter, or nil. Filters that have been restored do not count for that second result.
 func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, expecting *Member) {
 	for _, c := range changes {
 		back, last := q.isBackAt(c), c.last
 		if back {
-			last = min(last, changes[len(changes)-1].passed) // later events are delivered
+			// The old filter was restored at this position, so later events are not skipped.
+			last = min(last, changes[len(changes)-1].passed)
 		}
 		if !c.alarms(now) || last < c.first {
 			continue

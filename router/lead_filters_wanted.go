@@ -15,12 +15,12 @@ import (
 // yet, the leader assumes for a while that every member expects the old filter.
 
 const (
-	// fetchers is the program number that all fetching clients share. They cannot be told apart, so they are ignored
-	// once wantedFor has passed since the filter changed.
+	// fetchers is the program id (see programOf) that all clients of Fetch share. The leader cannot tell them apart. So
+	// it assumes that they expect a replaced filter only until the change is older than wantedFor.
 	fetchers = 0
-	// maxPrograms is how many programs the row of an old filter names.
+	// maxPrograms limits the stored list of consumer programs that still expect a replaced filter.
 	maxPrograms = 1000
-	// maxAbsent is how many programs a queue remembers after they have lost their connections.
+	// maxAbsent is how many disconnected consumer programs the leader remembers for each subscription.
 	maxAbsent = 64
 )
 
@@ -38,15 +38,17 @@ func (q *queue) noteAbsent(m *Member) {
 	}
 }
 
-// programOf returns a number that stays the same when a member connects again, also to another leader.
+// programOf returns an id for a member's program. The id stays the same when the member reconnects, even to another
+// leader.
 func programOf(j *Join) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%q %q %q", j.Name, j.Instance, slices.Sorted(slices.Values(j.Answers)))
 	return h.Sum64()
 }
 
-// unseenChange returns the stamp of a queue's last change of filter, if the dispatcher may not know it yet.
-// The program that made the change can join that early.
+// unseenChange returns the time of the subscription's last filter change, if the dispatcher may not have loaded that
+// change yet. Otherwise it returns 0. The program that changed the filter can join before the change is loaded, and
+// must not be taken for a user of the old filter.
 func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 	if !d.inbox.behind() {
 		return 0, nil
@@ -64,7 +66,8 @@ func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 // returns how many of these members are still connected.
 func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (programs []uint64, connected int) {
 	if !c.byStart || !q.Config.Target.IsZero() {
-		// The members of a target are the nodes, which always use the current definition.
+		// If the subscription has a target, such as a push URL, its members are the nodes. They always use the current
+		// filter.
 		return nil, 0
 	}
 	for m := range q.consumers {
@@ -83,7 +86,8 @@ func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (progra
 	return programs[:min(len(programs), maxPrograms)], connected
 }
 
-// hasFilterOf reports whether earlier changes show that a program began with the present filter.
+// hasFilterOf reports whether a consumer program expects the subscription's current filter. That is the case if the
+// program was using a filter that was replaced and has since been restored.
 func (q *queue) hasFilterOf(program uint64, earlier []*filterChange) bool {
 	for _, c := range earlier {
 		if c.names(program) {
@@ -121,7 +125,8 @@ func (q *queue) isBackAt(c *filterChange) bool {
 	return was.Stream == is.Stream && was.StreamPrefix == is.StreamPrefix && was.Where == is.Where && reflect.DeepEqual(was.Filter, is.Filter)
 }
 
-// consumers yields the members, and one answered fetch that still has a lease.
+// consumers yields the subscription's members. It also yields at most one client whose Fetch call has returned, but
+// which is still handling an event.
 func (q *queue) consumers(yield func(*Member) bool) {
 	for _, m := range q.members {
 		if !yield(m) {

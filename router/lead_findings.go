@@ -17,42 +17,45 @@ import (
 // Findings are the statistics behind the warnings about a where condition, such as paths that no event had. The
 // leader collects them while it matches events, and saves them for the next leader.
 const (
-	// saveEvery is the least time between two saves of one subscription.
+	// saveEvery is the minimum time between two saves of a subscription's `where` statistics.
 	saveEvery = time.Second
-	// maxSaves bounds the saves of one tick.
+	// maxSaves is how many subscriptions may save their `where` statistics in one tick.
 	maxSaves = 20
 )
 
-// findings holds the statistics of a where condition, over the events that passed the subscription's filter in one
-// generation.
+// findings holds the statistics behind the warnings about a `where` condition, such as paths that no event had. They
+// cover the events that passed the subscription's filter. A seek resets them.
 type findings struct {
 	filter.Findings
 	where     string
-	selection uint64         // see selectionOf
-	through   event.Position // the last counted event; a queue may look at an event several times
+	selection uint64         // a hash of the settings that select events; see selectionOf
+	through   event.Position // the last counted event, so that an event that is read again is not counted twice
 }
 
-// haveSelectionOf reports whether both findings were collected with the same settings. It compares the where
-// condition itself and not only the hash, because findings contain indexes of the condition's fields.
+// haveSelectionOf reports whether two sets of statistics were collected with the same subscription settings. It
+// compares the `where` condition itself and not only its hash, because the statistics refer to the condition's fields
+// by index.
 func (f *findings) haveSelectionOf(other *findings) bool {
 	return f.selection == other.selection && f.where == other.where
 }
 
-// savedFindings holds the findings that the leader last proposed to save.
+// savedFindings holds the statistics about a `where` condition that the leader last proposed to save.
 type savedFindings struct {
 	filter.Findings
 	failed bool
 	next   int64 // the earliest time of the next save
 }
 
-// selectionOf returns a hash of the settings that select events. Findings begin anew when it changes.
+// selectionOf returns a hash of the settings that select events. When the hash changes, the statistics about the
+// `where` condition start from zero.
 func selectionOf(s *event.Subscription) uint64 {
 	h := sha256.New()
 	_ = json.NewEncoder(h).Encode([]any{s.Where, s.Stream, s.StreamPrefix, &s.Filter}) // a stored filter is valid
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// viewFindings returns the saved findings of a subscription, or new findings.
+// viewFindings returns the saved statistics about a subscription's `where` condition. It returns empty statistics if
+// none were saved for the current settings.
 func viewFindings(v *core.View, s *Subscription) (findings, error) {
 	if s.where == nil {
 		return findings{}, nil
@@ -69,7 +72,8 @@ func viewFindings(v *core.View, s *Subscription) (findings, error) {
 	return f, err
 }
 
-// loadFindings loads the saved findings, unless the queue already has findings for the same settings.
+// loadFindings loads the saved statistics about the `where` condition, unless q already has statistics for the same
+// settings.
 func (q *queue) loadFindings(v *core.View) error {
 	f, err := viewFindings(v, &q.Subscription)
 	if !f.haveSelectionOf(&q.findings) {
@@ -79,7 +83,8 @@ func (q *queue) loadFindings(v *core.View) error {
 	return err
 }
 
-// matches works like the function matches, but also adds the event to the findings.
+// matches reports whether a subscription selects an event. It also adds the event to the statistics about the `where`
+// condition.
 func (f *findings) matches(s *Subscription, rec *log.Record, h *event.Header, cache *filter.Cache) bool {
 	if !passesFilter(s, h, rec.Stream) {
 		return false
@@ -92,10 +97,11 @@ func (f *findings) matches(s *Subscription, rec *log.Record, h *event.Header, ca
 	return selected
 }
 
-// selects works like the function selects, but also adds the event to the findings.
+// selects reports whether a subscription selects a journal record. It also adds the event to the statistics about the
+// `where` condition.
 func (f *findings) selects(s *Subscription, rec *log.Record, cache *filter.Cache) (bool, error) {
-	// Do not use the shortcut while a path is missing. That warning counts only events that pass the filter, and
-	// Skips does not check the filter.
+	// f.Skips rejects an event quickly, without checking the filter. Do not use it while the `where` condition names a
+	// path that no event has had. The warning about that path must count only events that pass the filter.
 	if !f.LacksPaths() && f.Skips(s.where, rec.Event, cache) {
 		return false, nil
 	}
@@ -104,7 +110,7 @@ func (f *findings) selects(s *Subscription, rec *log.Record, cache *filter.Cache
 	return err == nil && f.matches(s, rec, &h, cache), err
 }
 
-// saveFindings proposes the findings that have changed.
+// saveFindings proposes to save the changed statistics about `where` conditions, so that the next leader has them.
 func (d *dispatcher) saveFindings(now int64) {
 	saves := 0
 	for _, q := range d.queues {
@@ -135,7 +141,8 @@ func (d *dispatcher) canSaveFindings() bool {
 	return v.Feature >= feature.WhereFindings
 }
 
-// findingsOf returns the leader's findings if this node leads, and the saved findings otherwise.
+// findingsOf returns the statistics about a subscription's `where` condition. The leader has the current values in
+// memory. A follower returns the last saved values.
 func (r *Router) findingsOf(v *core.View, s *Subscription) (findings, error) {
 	f, err := viewFindings(v, s)
 	d := r.leading.Load()
@@ -150,8 +157,8 @@ func (r *Router) findingsOf(v *core.View, s *Subscription) (findings, error) {
 	return f, err
 }
 
-// WhereWarnings names the paths of the where condition that no event had, and the values that it could not compare.
-// example returns the encoded event at a position, or nil if a warning must not quote it.
+// WhereWarnings names the paths of the `where` condition that no event had, and the values that it could not compare.
+// The example callback returns the encoded event at a position, or nil if a warning must not quote that event.
 func (i *Info) WhereWarnings(example func(event.Position) (encoded []byte, stream string, stamp int64)) []string {
 	return i.where.Warnings(&i.findings.Findings, true, example)
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Each member of a link's subscription forwards requests to one cluster. The leader chooses the member from the
-// request's route and claims. While no member is eligible, the leader sets the request aside, so that later requests
-// can proceed. This does not count as an attempt.
+// Each member of a link's subscription forwards requests to one cluster. The leader chooses the member by which
+// clusters the request has passed, and which have claimed or declined it. While no member is eligible, the leader
+// postpones the request, so that later requests can proceed. This does not count as an attempt.
 
-// asideTime is how long a request is set aside, unless its state changes earlier.
+// asideTime is how long the leader postpones a request that no member may take, unless its state changes earlier.
 const asideTime = time.Second
 
-// aside lists the queues that have postponed a request.
+// aside lists the subscriptions that have postponed a request.
 type aside struct {
 	queues []*queue
 	until  int64 // the cluster time at which the request is tried again
@@ -49,8 +49,8 @@ func mayGo(rec *log.Record, c *claims, m *Member) bool {
 		!origin.Passed(rec.Origin, m.cluster) && origin.Links(rec.Origin) < origin.MaxLinks
 }
 
-// nextCarrier returns the next member of a link's queue that may forward the request and has credits, or nil. there
-// is true if some member may forward it, even if that member has no credits now.
+// nextCarrier returns the next member of a link's subscription that may forward the request and has capacity, or nil.
+// The second result is true if some member may forward the request, even if that member is busy now.
 func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) {
 	for range q.members {
 		q.turn++
@@ -66,12 +66,13 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) 
 	return nil, there
 }
 
-// hasCarrier reports whether a member of a link's queue may have a request.
+// hasCarrier reports whether any member of a link's subscription may forward the request to its cluster.
 func (q *queue) hasCarrier(rec *log.Record, c *claims) bool {
 	return slices.ContainsFunc(q.members, func(m *Member) bool { return mayGo(rec, c, m) })
 }
 
-// handles reports whether the queue counts as the local handler of a type. Its filter must name the type exactly.
+// handles reports whether the subscription counts as this cluster's own handler for a request type. For that, its
+// filter must name the type exactly.
 func (q *queue) handles(typ []byte) bool {
 	return !q.Linked && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
 }
@@ -89,8 +90,8 @@ func (d *dispatcher) staysLocal(rec *log.Record, h *event.Header, c *claims) boo
 	return false
 }
 
-// carrier returns the member of a link's queue that gets a request. If there is none, it skips the
-// request or sets it aside.
+// carrier chooses the member of a link's subscription that forwards a request. If there is none, it skips or postpones
+// the request, and returns nil.
 func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header, r *Request) *Member {
 	if r.Deadline == 0 || d.staysLocal(rec, h, &r.claims) { // without a deadline, nobody waits for a response
 		d.skip(q, it)
@@ -114,7 +115,7 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 	return m
 }
 
-// mayBeAnswered reports whether a subscription may answer an unclaimed request.
+// mayBeAnswered reports whether any subscription may still answer a request that no linked cluster has claimed.
 func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) bool {
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		switch {
@@ -139,7 +140,7 @@ func (d *dispatcher) answerNoResponder(p event.Position, h *event.Header) {
 	d.node.Enqueue(ops.Answer, encodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
 }
 
-// setAside lets a request wait for at most the given time.
+// setAside postpones the delivery of a request for at most the given time.
 func (d *dispatcher) setAside(q *queue, it *item, wait time.Duration) {
 	q.put(it, stateAside)
 	if q.isolated == it.position {
@@ -153,7 +154,7 @@ func (d *dispatcher) setAside(q *queue, it *item, wait time.Duration) {
 	d.aside[it.position] = aside{append(a.queues, q), until}
 }
 
-// retryPostponed makes a request ready again in the queues that have set it aside.
+// retryPostponed makes a request ready for delivery again in all subscriptions that have postponed it.
 func (d *dispatcher) retryPostponed(p event.Position) {
 	if len(d.aside) == 0 {
 		return
@@ -175,7 +176,8 @@ func (d *dispatcher) tickAside(now int64) {
 	}
 }
 
-// linksAreDone reports whether no link can answer a request that the subscription with this id gave up.
+// linksAreDone reports whether it is pointless to wait for a response from a linked cluster. The argument id names the
+// subscription in which the request became a dead letter.
 func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *claims) bool {
 	if c.holder.IsZero() {
 		return d.staysLocal(rec, h, c)
@@ -188,8 +190,8 @@ func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c
 	return false
 }
 
-// admitClaim rejects a link's claim if the request is not pending in the link's subscription, or if a local handler
-// has got the request meanwhile.
+// admitClaim checks a linked cluster's claim to be the only handler of a request. It rejects the claim if the request
+// is not pending in the link's subscription, or if a local handler has got the request meanwhile.
 func (d *dispatcher) admitClaim(body []byte) *event.Error {
 	o, err := decodeClaim(body)
 	if err != nil {
@@ -236,8 +238,8 @@ func (d *dispatcher) staysLocalAt(p event.Position) (bool, error) {
 	return err == nil && (d.staysLocal(&rec, &h, &r.claims) || d.waitsForLocal(v, &rec, &h, &r)), err
 }
 
-// carrierOf returns the next member of a link that may be asked for an unrecorded request. there is true if a member
-// is available now or may be later.
+// carrierOf returns the next member of a link that can forward an in-memory (unrecorded) request, or nil. The second
+// result is true if such a member is available now or may be later.
 func (d *dispatcher) carrierOf(a *unrecordedRequest) (m *Member, there bool) {
 	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		if !q.Linked || q.Paused {

@@ -29,8 +29,8 @@ const (
 type watch struct {
 	name string
 	to   event.Position
-	// open is an event at or below `to` that was unfinished at the last check. It is 0 if the queue had not reached
-	// `to`.
+	// open is the position of an awaited event that was unfinished at the last check. It is 0 if the subscription had
+	// not yet scanned up to the awaited position.
 	open event.Position
 	over chan struct{} // closed when the caller should look again
 }
@@ -71,7 +71,7 @@ func (r *Router) watch(name string, to event.Position) (w *watch, held []event.P
 		return nil, nil, d.notFound(name)
 	}
 	w = &watch{name: name, to: to, over: make(chan struct{})}
-	// The check of the inbox ensures that the queue is not from an earlier generation.
+	// Trust q only if all subscription changes are loaded. Otherwise q may show the progress from before a seek.
 	if !d.inbox.behind() && w.handledBy(q, d.live) {
 		return nil, q.heldUpTo(to), nil
 	}
@@ -79,7 +79,7 @@ func (r *Router) watch(name string, to event.Position) (w *watch, held []event.P
 		return nil, nil, event.Errorf(event.CodeOverloaded, "%d callers wait for subscriptions, as many as may", maxWatches)
 	}
 	d.watches = append(d.watches, w)
-	wakeup.Send(d.inbox.wake) // Wake the dispatcher, because the condition may have become true since its last step.
+	wakeup.Send(d.inbox.wake) // Wake the dispatcher, because the events may have been handled since its last check.
 	return w, nil, nil
 }
 
@@ -90,8 +90,9 @@ func (r *Router) unwatch(w *watch) {
 	}
 }
 
-// handledBy reports whether a queue has scanned up to the watch's position, and each matching event is finished or
-// held back. It remembers one unfinished event, and searches the open events again only when that event is finished.
+// handledBy reports whether the subscription has scanned up to w.to, and each matching event is finished or waits
+// behind a dead letter. To save work, it remembers one unfinished event, and searches again only when that event is
+// finished.
 func (w *watch) handledBy(q *queue, live event.Position) bool {
 	if q.position(live) < w.to {
 		return false
@@ -108,7 +109,7 @@ func (w *watch) handledBy(q *queue, live event.Position) bool {
 	return true
 }
 
-// heldUpTo returns the last events up to a position that are held back, the last first.
+// heldUpTo returns the newest events up to a position that wait behind dead letters, newest first.
 func (q *queue) heldUpTo(to event.Position) (list []event.Position) {
 	if len(q.barriers) == 0 {
 		return nil

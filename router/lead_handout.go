@@ -33,7 +33,7 @@ func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Head
 	return nil
 }
 
-// handOut delivers an event to the next member that has credits. The caller ensures that there is such a member.
+// handOut delivers an event to the next member that has capacity. The caller ensures that there is such a member.
 func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header) error {
 	var request Request
 	if string(h.Kind) == event.KindRequest {
@@ -91,7 +91,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 	return nil
 }
 
-// nextMember returns the next member in turn that has credits.
+// nextMember returns the next member, in round-robin order, that accepts another delivery.
 func (q *queue) nextMember() *Member {
 	for {
 		q.turn++
@@ -101,7 +101,7 @@ func (q *queue) nextMember() *Member {
 	}
 }
 
-// hold creates or replaces the lease of an event.
+// hold creates or replaces the lease of an event, which reserves the event for one member for a limited time.
 func (d *dispatcher) hold(q *queue, it *item, l lease) {
 	if it.state == stateLeased {
 		l.looked = it.lease.looked
@@ -111,7 +111,7 @@ func (d *dispatcher) hold(q *queue, it *item, l lease) {
 	q.endAt(it)
 }
 
-// skip settles an event that need not be handed out any more.
+// skip proposes to mark an event as finished, because it no longer needs to be delivered.
 func (d *dispatcher) skip(q *queue, it *item) {
 	q.put(it, stateFailing)
 	if it.position > q.proposed {
@@ -138,8 +138,8 @@ func encodeSettle(name string, t token, verb uint64) []byte {
 }
 
 // countSuspects counts a failed attempt for pending events that the previous leader may have delivered. So an event
-// that crashes nodes or members finally becomes a dead letter. From the third attempt on, it handles one event at a
-// time, so that harmless events do not use up their attempts in these crashes.
+// that crashes nodes or members finally becomes a dead letter. From the third attempt on, the leader tries such events
+// one at a time, so that harmless events do not use up their attempts in these crashes.
 func (d *dispatcher) countSuspects(q *queue) {
 	var batch []event.Position
 	for len(q.suspects) > 0 && q.free() > 0 && len(batch) < batchEvents && q.isolated == 0 {
@@ -167,9 +167,9 @@ func (d *dispatcher) countSuspects(q *queue) {
 // applies to events whose leader or member disappeared during the delivery.
 const isolateAttempts = 2
 
-// isolateFrom returns isolateAttempts, reduced if necessary so that the last two attempts are made one event at a
-// time. Two are needed for a harmless event that failed together with an event that crashes nodes. It is counted once
-// more when its turn comes, and must then have one attempt left.
+// isolateFrom returns the number of failures after which events that may cause crashes are delivered one at a time. It
+// is isolateAttempts, or less if needed to leave two attempts. A harmless event that was in flight during a crash needs
+// both: the interrupted delivery uses up one attempt, and the retry needs the other.
 func (q *queue) isolateFrom() int {
 	if q.Linked {
 		return q.Config.MaxDeliver // A link's members are lost through network failures, not because of an event.
@@ -177,7 +177,7 @@ func (q *queue) isolateFrom() int {
 	return max(0, min(isolateAttempts, q.Config.MaxDeliver-2))
 }
 
-// fail commits a failed attempt of events whose leases are over.
+// fail proposes to count a failed attempt for events whose members never reported a result.
 func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason string) {
 	if batch[len(batch)-1] > q.proposed {
 		d.advance(q)
@@ -188,15 +188,16 @@ func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason stri
 			if err != nil {
 				again()
 			} else if len(q.failing(batch)) > 0 {
-				// The events had no rows, because the preceding advance had no effect.
+				// The failures were not counted, because the earlier operation that should store these events as
+				// pending had no effect. Try again at the next tick.
 				d.retries = append(d.retries, again)
 			}
 		}})
 	})
 }
 
-// failAgain repeats a fail operation that was rejected, had an unknown outcome, or found no row. It leaves out the
-// events whose failures were applied after all.
+// failAgain proposes once more to count failed attempts. The first proposal was rejected, had an unknown outcome, or
+// came before the events were stored as pending. failAgain leaves out the events whose failures were counted after all.
 func (d *dispatcher) failAgain(q *queue, batch []event.Position, how int, reason string) {
 	if d.byGeneration[q.Generation] != q {
 		return

@@ -13,34 +13,36 @@ import (
 )
 
 const (
-	// countedFor is how long a subscription keeps formCounted after the last member that computes its own ids has
-	// left.
+	// countedFor is how long a subscription keeps the effect id format that older clients compute themselves
+	// (formCounted), after the last such client has left.
 	countedFor = 24 * time.Hour
-	// confirmEvery is how often the leader commits that such members are still there, for the next leader.
+	// confirmEvery is how often the leader commits that members which compute their own effect ids are still connected.
+	// The next leader needs to know this.
 	confirmEvery = time.Hour
 	// changedFor is how long the alarm lasts after an event may have had two different effect ids.
 	changedFor   = 24 * time.Hour
 	changedAlarm = "effect ids of " // The subscription's name follows this prefix.
 )
 
-// queueIDs is what the leader knows about the effect ids of a queue. Times are the cluster's.
+// queueIDs is what the leader knows about the effect ids of a subscription. All times are in cluster time.
 type queueIDs struct {
-	// forms holds the committed id formats. It has no spans below feature.DeliveryIDs, or in the queue of a link.
+	// forms holds the committed effect id formats. It is empty for a link's subscription, and until the cluster reaches
+	// feature.DeliveryIDs.
 	forms idForms
 	// setting is true while a change of the id format is being committed. Nothing is delivered meanwhile.
 	setting bool
 	// handed is the highest position that this leader has handed out.
 	handed event.Position
-	// computed is when a member that computes ids was last seen.
+	// computed is when the leader last saw a member that computes its own effect ids.
 	computed int64
-	// alarmUntil is when the alarm ends; 0: there is none.
+	// alarmUntil is when the alarm about an event with two different effect ids ends. It is 0 if there is no alarm.
 	alarmUntil int64
 }
 
 func (q *queue) hasForms() bool { return len(q.ids.forms.spans) > 0 }
 
-// noticeLevel enables effect keys once the cluster has reached feature.DeliveryIDs. The dispatcher calls it with each
-// view before it delivers events from that view.
+// noticeLevel makes the leader compute effect ids once the cluster has reached feature.DeliveryIDs. The dispatcher
+// calls it with each view of the state, before it delivers events from that view.
 func (d *dispatcher) noticeLevel(v *core.View) (err error) {
 	if d.effectKeys != nil || v.Feature < feature.DeliveryIDs {
 		return nil
@@ -94,7 +96,7 @@ func (d *dispatcher) chooseForm(q *queue) {
 	}
 }
 
-// proposeForm repeats the operation until it is known to be applied.
+// proposeForm proposes a new effect id format, and retries until the operation is known to be applied.
 func (d *dispatcher) proposeForm(q *queue, next span) {
 	d.node.Enqueue(ops.SetIDForm, setFormOp{q.Generation, next}.encode(), func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: func() {
@@ -106,25 +108,26 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 				q.ids.forms.add(next)
 				q.ids.forms.set = d.node.Now()
 				q.ids.setting = false
-				d.chooseForm(q) // members may have come meanwhile
+				d.chooseForm(q) // Members that need another format may have joined meanwhile.
 				d.enqueue(q)
 			}
 		}})
 	})
 }
 
-// identify gives the delivery of a stored event its effect id. c is its call, or nil.
+// identify sets the effect id in the delivery of a journal event. If the event is a request that may be retried, c
+// describes its attempts. Otherwise c is nil.
 func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
 	q, p := m.queue, out.Record.Position
 	if q.Linked && c != nil && !m.computesIDs {
-		// A link receives the identity of the call as its effect key.
+		// For a link, EffectKey carries the hash that all attempts of the request share.
 		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
 	}
 	if !q.hasForms() {
 		return nil
 	}
 	r := q.ids.forms.at(q.Generation, p)
-	// Only an event at or below the cursor can be a redriven dead letter.
+	// A redriven dead letter keeps its original effect id. Only an event at or below the cursor can be such an event.
 	if p <= q.committed {
 		if r, err = keptRecipe(v, r, p); err != nil {
 			return err
@@ -151,12 +154,14 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		return nil
 	}
 	if first := q.ids.forms.at(q.Generation, c.first); p != c.first && first.form != formHashed {
-		out.EffectKey = d.effectKeys.at(first, c.first) // the call began before ids were hashed
+		// Keep the effect id of the request's first attempt, which was made before ids were hashed.
+		out.EffectKey = d.effectKeys.at(first, c.first)
 	}
 	return nil
 }
 
-// identifyUnrecorded sets the effect id of an unrecorded request. It does not wait until an id format is committed.
+// identifyUnrecorded sets the effect id of a request that is not stored in the journal. It does not wait until an id
+// format is committed.
 func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	q, p := m.queue, out.Record.Position
 	if !q.hasForms() {
@@ -184,7 +189,8 @@ func (d *dispatcher) alarmChanged(q *queue, p event.Position) {
 	q.ids.alarmUntil = d.node.Now() + int64(changedFor)
 }
 
-// tickIDs switches queues away from formCounted when they no longer need it, and clears expired alarms.
+// tickIDs switches subscriptions to hashed effect ids once no older client needs the unhashed format. It also clears
+// the expired alarms about effect ids.
 func (d *dispatcher) tickIDs(now int64) {
 	var lasting []string
 	for name, q := range d.queues {

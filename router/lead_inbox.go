@@ -8,36 +8,36 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// inbox buffers the notes from the apply goroutine and the outcomes of operations, until the dispatcher takes them.
-// It is unbounded, so senders never wait.
+// inbox buffers the state machine's change notifications (notes) and the results of proposed operations, until the
+// dispatcher takes them. It is unbounded, so senders never wait.
 type inbox struct {
 	wake     chan struct{}
 	changing *atomic.Bool // points to Router.changing
 
 	mu    sync.Mutex
 	notes []any
-	// early are the batches that came before begin.
+	// early holds the notifications that arrived before the method begin was called.
 	early []batch
 	begun bool
-	after uint64 // notes up to this index are known already
+	after uint64 // the Raft index up to which the dispatcher has loaded the state, and needs no notifications
 	// changes counts the subscription changes that the dispatcher has not loaded yet.
 	changes int
 }
 
-// batch has the notes of a batch of entries, the last of them at index.
+// batch holds the change notifications from several Raft entries. The field index identifies the last of these entries.
 type batch struct {
 	index uint64
 	notes []any
 }
 
-// outcome is the callback of an operation that ended. The dispatcher's goroutine runs it
-// after the notes of all entries applied before, or, if it failed, at the next tick.
+// outcome holds the callback to run when a proposed operation has ended. The dispatcher's goroutine runs it after the
+// notifications from all earlier Raft entries. If the operation failed, the callback waits for the next tick.
 type outcome struct {
 	failed bool
 	then   func()
 }
 
-// put takes the notes of applied entries, the last of them at index.
+// put adds the change notifications from applied Raft entries. The argument index identifies the last of these entries.
 func (b *inbox) put(index uint64, notes []any) {
 	b.mu.Lock()
 	switch {
@@ -46,7 +46,7 @@ func (b *inbox) put(index uint64, notes []any) {
 	case index > b.after:
 		b.append(notes)
 	}
-	b.changing.Store(false) // From now on, b.changes counts the change.
+	b.changing.Store(false) // The flag is no longer needed, because b.changes now counts any subscription change.
 	b.mu.Unlock()
 	wakeup.Send(b.wake)
 }
@@ -58,8 +58,8 @@ func (b *inbox) add(o outcome) {
 	wakeup.Send(b.wake)
 }
 
-// begin drops the notes up to index, because the caller's view already includes these entries. It keeps later notes,
-// which may have arrived already.
+// begin tells the inbox the Raft index at which the dispatcher loads the state. The inbox drops the notifications up to
+// that index, because the state includes their changes. It keeps later notifications, which may have arrived already.
 func (b *inbox) begin(index uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -6,9 +6,9 @@ type state uint8
 
 const (
 	stateReady     state = iota // The event can be delivered.
-	stateUncovered              // The event can be delivered once its advance is applied.
-	stateSuspect                // A previous leader's attempt must be counted first.
-	stateCounting               // The operation that counts that attempt is in flight.
+	stateUncovered              // The event can be delivered once it is stored as pending.
+	stateSuspect                // The previous leader may have delivered the event; that attempt must be counted.
+	stateCounting               // The operation that counts the previous leader's attempt is in flight.
 	stateFailing                // The operation that fails or skips the event is in flight.
 	stateWaiting                // The event waits for its backoff to end.
 	stateAside                  // The event is a request that no member may take now.
@@ -17,14 +17,14 @@ const (
 	states = iota
 )
 
-// item is an event that was matched and is not done.
+// item is the leader's in-memory state of an event that a subscription has selected and not finished.
 type item struct {
 	position         event.Position
 	key              uint64
 	attempts         int   // the number of failed attempts
 	state            state // set by queue.put
-	blocked          bool  // another event of its key comes first
-	settling         bool  // the leader has admitted a settlement for the current lease
+	blocked          bool  // true if an earlier event with the same ordering key must finish first
+	settling         bool  // true while the member's result, such as an ack, is being committed
 	crashed          bool  // the member was lost during the last attempt
 	lateCheckDelayed bool  // see delayLateCheck
 	lease            lease
@@ -33,14 +33,15 @@ type item struct {
 	delivered int64
 }
 
-// lease is a member's hold on an event. Term, number and attempt are in its token.
+// lease reserves an event for one member for a limited time. The fields term, number and attempt also go into the token
+// that identifies the delivery.
 type lease struct {
 	member  *Member // nil if the member has disconnected
 	term    uint64
 	number  uint32
 	attempt int
 	until   int64 // the expiry, in cluster time
-	looked  int64 // the time of the lease's entry in queue.ends, or 0 if it has none
+	looked  int64 // the time of the next expiry check in queue.ends, or 0 if none is scheduled
 	memory  int64 // the bytes that the lease adds to Member.memory
 }
 
@@ -91,14 +92,16 @@ func (q *queue) done(p event.Position) {
 // room returns how many more events may be delivered now.
 func (q *queue) room() int {
 	if q.Paused || q.ids.setting {
-		return 0 // The queue still searches for its next match, so that retention can proceed up to it.
+		// The leader still scans for the next matching event, so that retention can delete the events before it.
+		return 0
 	}
 	return max(min(q.credits, q.Config.MaxInFlight-q.in[stateLeased]), 0)
 }
 
-// free returns room minus the events that are ready or being prepared for delivery. It limits how many events from a
-// previous leader get a counted attempt or a pending row. Without the limit, such events could wait for a member
-// while each new leader counts another attempt. They would become dead letters without ever being delivered.
+// free returns how many more events may be prepared for delivery: q.room() minus the events that are already ready or
+// being prepared. Preparing an event from a previous leader counts a failed attempt, or stores it as pending. Without
+// this limit, events could wait for a member while each new leader counts another attempt. They would become dead
+// letters without ever being delivered.
 func (q *queue) free() int {
 	return max(q.room()-len(q.again)-q.in[stateUncovered]-q.in[stateCounting], 0)
 }

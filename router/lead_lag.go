@@ -18,8 +18,8 @@ type Lag struct {
 	// Blocked is true if the subscription has reached max_pending.
 	Blocked bool
 
-	// Oldest is the first unfinished event, delivered or not; 0: none. While the leader
-	// searches the journal for the next match, it is the position of that search.
+	// Oldest is the position of the first unfinished event, delivered or not, or 0 if there is none. While the leader
+	// searches the journal for the next match, Oldest is the position that the search has reached.
 	Oldest event.Position
 	// Positions counts from Oldest to the journal's end, whether the events match or not.
 	Positions uint64
@@ -48,9 +48,9 @@ func (c *AttemptCounts) finish(dead bool) {
 	}
 }
 
-// Lags returns at most limit subscriptions, in the order of byUrgency; none on a follower. It leaves out each name
-// for which hides returns true; hides may be nil. It walks all subscriptions once, but its memory and its reads of
-// the journal grow only with limit.
+// Lags returns the lag of the subscriptions that are furthest behind, sorted by byUrgency. A follower returns none. The
+// argument limit caps their number. The optional hides callback returns true for names to leave out. Lags visits every
+// subscription once, but its memory use and its journal reads grow only with the limit.
 func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 	d := r.leading.Load()
 	if d == nil || limit <= 0 {
@@ -70,7 +70,9 @@ func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 
 func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.Position) []Lag {
 	var list []Lag
-	cut := false // Once cut is true, list[:limit] is sorted, and a new entry must be more urgent than list[limit-1].
+	// The variable cut is true once the list has been sorted and truncated. From then on, a new entry must be more
+	// urgent than list[limit-1].
+	cut := false
 	d.mu.Lock()
 	for name, q := range d.queues {
 		l := q.lag(last)
@@ -102,8 +104,8 @@ func (q *queue) lag(last event.Position) Lag {
 	return l
 }
 
-// byUrgency puts subscriptions with unfinished events first: active before paused ones, each
-// by their oldest event. Names decide the rest, so that the choice is stable.
+// byUrgency sorts subscriptions with unfinished events first, and among them active before paused subscriptions. Within
+// each group, the oldest unfinished event comes first. Names break ties, so that the order is stable.
 func byUrgency(a, b Lag) int {
 	return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Oldest, b.Oldest), cmp.Compare(a.Name, b.Name))
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// A cluster that has claimed a request may answer it after its deadline. So the request stays in the link's
-// queue while its outcome is known. The link gets it from time to time, looks for the response, and gives it back.
+// A linked cluster that has claimed a request may answer it after the deadline. So the request stays pending in the
+// link's subscription for as long as the router stores the request's state. From time to time the leader delivers the
+// request to the link again. The link looks for a response, and gives the request back if there is none.
 
 // The interval between two checks for a late response grows with the time since the deadline, within these bounds.
 const (
@@ -16,16 +17,17 @@ const (
 	maxLateCheck = 5 * time.Minute
 )
 
-// awaitsLate reports whether the queue keeps a request whose deadline has passed.
+// awaitsLate reports whether a link's subscription keeps an expired request, to wait for a late response from the other
+// cluster.
 func (q *queue) awaitsLate(v *core.View, r *Request) bool {
 	switch {
 	case !q.Linked || v.Feature < feature.Calls || r.State == RequestAnswered || r.claims.holder.IsZero():
 		return false
 	case r.call != nil && r.call.owner == ownerRun:
-		// The run's next attempt gets the response.
+		// There is no need to wait: the run retries the request, and that retry gets the response.
 		return false
 	}
-	return q.in[stateAside] < q.Config.MaxPending/2 // new requests must have room
+	return q.in[stateAside] < q.Config.MaxPending/2 // Leave half of max_pending for new requests.
 }
 
 // delayLateCheck postpones an expired request until the next check for a late response, and returns true. It returns

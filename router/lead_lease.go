@@ -6,7 +6,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// tickQueue fails the expired leases of a queue. It also ends a new leader's wait for members when the time is up.
+// tickQueue counts a failed attempt for each delivery of a subscription that has timed out. It also ends a new leader's
+// wait for reconnecting members when the time is up.
 func (d *dispatcher) tickQueue(q *queue, now int64) {
 	if q.adopting() && (now >= q.adoptUntil || q.needsNoAdoption()) {
 		q.adoptUntil = 0
@@ -19,8 +20,9 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 	for _, it := range q.ended(now) {
 		switch {
 		case it.settling:
-			// A settlement is in flight, so extend the lease. Otherwise one delivery could count as two attempts: if
-			// its nak came after the fail operation in the log, or before it and without a delay.
+			// The member's result is being committed, so wait a little longer. Otherwise the timeout and the member's
+			// own failure report (nak) could count as two attempts. That would happen if the nak came after the timeout
+			// in the Raft log, or before it and without a retry delay.
 			it.settling = false
 			it.lease.until = now + int64(adoptionTime)
 			q.endAt(it)
@@ -39,7 +41,7 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 	d.lose(q, orphaned, "its member's connection broke")
 }
 
-// lose commits that the leases of events were lost.
+// lose proposes to count a failed attempt for events whose deliveries timed out, or whose members disconnected.
 func (d *dispatcher) lose(q *queue, list []event.Position, reason string) {
 	if len(list) > 0 {
 		slices.Sort(list)
@@ -47,7 +49,8 @@ func (d *dispatcher) lose(q *queue, list []event.Position, reason string) {
 	}
 }
 
-// orphan shortens the leases of a disconnected member. The member can resume them if it reconnects in time.
+// orphan shortens the timeouts of a disconnected member's deliveries. The member can resume them if it reconnects in
+// time.
 func (d *dispatcher) orphan(q *queue, m *Member) {
 	until := d.node.Now() + int64(adoptionTime)
 	for _, it := range q.open {
@@ -59,13 +62,13 @@ func (d *dispatcher) orphan(q *queue, m *Member) {
 	}
 }
 
-// holdBriefly leases an event for the time that its settlement takes.
+// holdBriefly keeps an event from being delivered again while a member's result for it is being committed.
 func (d *dispatcher) holdBriefly(q *queue, it *item, t token) {
 	d.hold(q, it, lease{term: t.term, number: t.lease, attempt: t.attempt, until: d.node.Now() + int64(adoptionTime)})
 }
 
-// release makes the events of a leaving member ready for other members, without counting an attempt. Events whose
-// settlements are in flight stay leased for a short time.
+// release makes the events of a leaving member ready for other members, without counting an attempt. If the member's
+// result for an event is still being committed, that event stays reserved for a short time.
 func (d *dispatcher) release(q *queue, m *Member) {
 	for _, it := range q.open {
 		if it.state != stateLeased || it.lease.member != m {
@@ -80,7 +83,8 @@ func (d *dispatcher) release(q *queue, m *Member) {
 	d.enqueue(q)
 }
 
-// adopt renews the lease for a token that a member presents. It reports whether the member now holds the lease.
+// adopt lets a member continue a delivery that it received earlier, for example before it reconnected. It restarts the
+// delivery's timeout, and reports whether the member now holds the event.
 func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	t, err := tokenOf(h.Token, h.Position)
 	if err != nil || t.generation != q.Generation || !d.ofThisEpoch(h) {
@@ -108,8 +112,8 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	return true
 }
 
-// claim makes the queue scan up to an event that the previous leader delivered. l is the lease for the member that is
-// still handling the event. l has no member if the event only needs to be settled.
+// claim makes the leader scan up to the event at p, which the previous leader delivered. The lease l reserves the event
+// for the member that is still handling it. l has no member if only the handler's result remains to be committed.
 func (q *queue) claim(p event.Position, l lease) {
 	if q.claims == nil {
 		q.claims = map[event.Position]lease{}
@@ -120,7 +124,8 @@ func (q *queue) claim(p event.Position, l lease) {
 	q.claimsTo = max(q.claimsTo, p)
 }
 
-// leasedBy returns the item that a member holds by this token.
+// leasedBy returns the event that h names, if the member still holds it under h's delivery token. Otherwise it returns
+// nil.
 func (q *queue) leasedBy(m *Member, h Held) *item {
 	t, err := tokenOf(h.Token, h.Position)
 	it := q.open[h.Position]

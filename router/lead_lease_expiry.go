@@ -57,7 +57,7 @@ func (l leaseEnds) down(i int) {
 	}
 }
 
-// minLeaseEnds is the heap size from which it pays to remove the entries of settled leases.
+// minLeaseEnds is the heap size from which it pays to remove the entries of deliveries that have already ended.
 const minLeaseEnds = 1024
 
 // endAt schedules the expiry check of a lease. If an earlier check is already scheduled, nothing is added, because
@@ -81,7 +81,7 @@ func (q *queue) isStaleEnd(end leaseEnd) bool {
 	return it == nil || it.state != stateLeased || it.lease.looked != end.until
 }
 
-// ended returns the items whose leases are over.
+// ended returns the events whose deliveries have timed out.
 func (q *queue) ended(now int64) []*item {
 	var over []*item
 	for len(q.ends) > 0 && q.ends[0].until <= now {

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// load makes the queues of all subscriptions from the state, as a new leader.
+// load builds a new leader's in-memory state of all subscriptions from the stored state.
 func (d *dispatcher) load() error {
 	v := d.node.View()
 	defer v.Close()
@@ -37,8 +37,8 @@ func (d *dispatcher) load() error {
 	return d.loadUnanswered(v)
 }
 
-// open creates the queue of a subscription. Members may still be handling pending events that they got from the
-// previous leader.
+// open builds the leader's in-memory state of one subscription. Members may still be handling pending events that they
+// got from the previous leader.
 func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	q := newQueue(s)
 	q.start, q.expectedUntil = d.start, now+int64(returnTime)
@@ -59,8 +59,8 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	}
 	pending := stateSuspect
 	if t := s.Config.Target; t != nil && t.Push != "" {
-		// Count no attempt for a push. Its receiver may be down during many leader changes, and an outage must not
-		// create dead letters.
+		// For a push, a leader change does not count as a failed attempt. The receiver may be down during many leader
+		// changes, and an outage must not create dead letters.
 		pending = stateReady
 	}
 	for p, err := range PendingOf(v, s.Generation) {
@@ -156,7 +156,8 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		return err
 	}
 	q := d.queues[name]
-	q.adoptUntil, q.start = 0, 0 // No member can have a delivery from a new generation.
+	// The subscription is new or was just moved by a seek, so no member has a delivery to resume.
+	q.adoptUntil, q.start = 0, 0
 	for _, m := range members {
 		m.loseAll(old)
 		m.queue = q
@@ -176,7 +177,7 @@ func (d *dispatcher) dropAhead(q *queue) {
 	q.ahead, q.aheadTo = nil, 0
 }
 
-// enqueue notes that a queue may have something to hand out.
+// enqueue schedules a subscription that may have events to deliver, and wakes the dispatcher.
 func (d *dispatcher) enqueue(q *queue) {
 	if !q.queued {
 		q.queued = true

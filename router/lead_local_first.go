@@ -20,11 +20,11 @@ const localFirstWait = time.Second
 // half of the request's timeout. So a handler has time to retry, but a broken observer cannot prevent forwarding.
 const localRetryWait = 10 * time.Second
 
-// takesTurns reports whether links and subscriptions must not have a request at the same time.
+// takesTurns reports whether a request must not be delivered to a link and to a local subscription at the same time.
 func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
 
-// waitsForLocal reports whether links must wait, because a local subscription has begun an unclaimed request or is
-// about to.
+// waitsForLocal reports whether links must wait before they forward a request that no cluster has claimed. They wait if
+// a local subscription has begun the request, or is about to begin it.
 func (d *dispatcher) waitsForLocal(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
 	if !takesTurns(v, r) || !r.claims.holder.IsZero() {
 		return false
@@ -47,21 +47,23 @@ func (d *dispatcher) waitsForLocal(v *core.View, rec *log.Record, h *event.Heade
 	return false
 }
 
-// hasEarlierAttempt reports whether a member still works on an attempt of a call before the last. c may be nil.
+// hasEarlierAttempt reports whether a member is still working on an earlier attempt of a retried request. c describes
+// the request's attempts, and may be nil.
 func (q *queue) hasEarlierAttempt(v *core.View, c *call) bool {
 	if c == nil || c.first == c.last {
 		return false
 	}
 	attempts, err := c.attempts(getterOf(v), recentAttempts)
 	return err != nil || slices.ContainsFunc(attempts[1:], func(p event.Position) bool {
-		// After a read error, assume that there is such an attempt.
+		// If the attempts could not be read (err != nil), assume that a member is working on one.
 		it := q.open[p]
 		return it != nil && it.state == stateLeased
 	})
 }
 
-// waitsForEarlierAttempt reports whether an attempt must not begin yet. Unless its id is hashed, each
-// attempt has another effect id, so an outside system would do the work of both.
+// waitsForEarlierAttempt reports whether the retry of a request must wait until a member has finished an earlier
+// attempt. With the unhashed id format, each attempt has a different effect id, so an external service would do the
+// work twice.
 func (q *queue) waitsForEarlierAttempt(v *core.View, c *call) bool {
 	if !q.hasEarlierAttempt(v, c) {
 		return false

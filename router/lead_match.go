@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 )
 
-// matcher finds the queues that select an event. Queues whose filter requires one exact type are indexed by that
-// type. All other queues are tested one by one.
+// matcher finds the subscriptions that select an event. Subscriptions whose filter requires one exact type are indexed
+// by that type. All others are tested one by one.
 type matcher struct {
 	byType map[string][]*queue
 	others []*queue
@@ -46,7 +46,7 @@ func without(list []*queue, q *queue) []*queue {
 	return list
 }
 
-// matching yields each queue that wants an event of a stream.
+// matching yields each subscription that selects the given event.
 func (m *matcher) matching(h *event.Header, stream string, stamp int64) iter.Seq[*queue] {
 	return func(yield func(*queue) bool) {
 		var cache filter.Cache
@@ -61,7 +61,7 @@ func (m *matcher) matching(h *event.Header, stream string, stamp int64) iter.Seq
 	}
 }
 
-// candidates yields each queue that may want events of a header's type.
+// candidates yields each subscription that may select the event, judging only by the event's type.
 func (m *matcher) candidates(h *event.Header) iter.Seq[*queue] {
 	return func(yield func(*queue) bool) {
 		for _, list := range [...][]*queue{m.byType[string(h.Type)], m.others} {

@@ -23,11 +23,12 @@ type Delivery struct {
 	RequestDeadline int64
 	// Last is true if the event becomes a dead letter when this attempt fails.
 	Last bool
-	// EffectKey is the part of the effect id after the subscription's name. If it is empty, the member uses
-	// Generation and the position instead. Generation may then differ from the subscription's generation.
+	// EffectKey is the part of the effect id after the subscription's name. If it is empty, the member builds that part
+	// from the field Generation and the event's position. The leader may then set Generation to another number than
+	// Subscription.Generation.
 	EffectKey string
-	// EventKey is the prefix of the default ids of the handler's events. If it is empty, EffectKey is the prefix. All
-	// requests of one call have one EffectKey, but each has its own EventKey.
+	// EventKey is the prefix of the default ids of the events that the handler appends. If it is empty, EffectKey is
+	// the prefix. All attempts of a retried request share one EffectKey, but each has its own EventKey.
 	EventKey string
 }
 
@@ -48,11 +49,13 @@ type Join struct {
 	Version uint32
 	// Held lists the deliveries from an earlier connection that the member is still handling.
 	Held []Held
-	// Answers lists the types of unrecorded requests that the member answers.
+	// Answers lists the types of unrecorded requests that the member answers. Such requests are not stored in the
+	// journal.
 	Answers []string
-	// ComputesIDs says that the member makes effect ids of generation and position, and reads no EffectKey.
+	// ComputesIDs is true if the member builds effect ids itself, from Delivery.Generation and the event's position.
+	// Such a member ignores Delivery.EffectKey.
 	ComputesIDs bool
-	// Encode appends a delivery to the frame that Take returns. It must not block.
+	// Encode appends an encoded delivery to the buffer that Member.Take returns. It must not block.
 	Encode func(dst []byte, d *Delivery) []byte
 }
 
@@ -65,19 +68,19 @@ type Member struct {
 	computesIDs bool
 	encode      func(dst []byte, d *Delivery) []byte
 	ready       chan struct{}
-	answers     map[string]bool // the types of unrecorded requests that the member answers
+	answers     map[string]bool // the types of in-memory (unrecorded) requests that the member answers
 	fetch       *fetch          // nil for a streaming member
 	streams     forward.Streams // the streams whose requests a link's member forwards
 	cluster     event.Epoch     // the cluster to which a link's member forwards requests
-	program     uint64          // see programOf
-	joinedAfter int64           // see unseenChange
-	hasInstance bool            // true if Join.Instance was set, so that program changes at a restart
+	program     uint64          // identifies the member's program across reconnects; see programOf
+	joinedAfter int64           // the time of a filter change just before the join, or 0; see unseenChange
+	hasInstance bool            // true if Join.Instance was set, so that a restart changes the field program
 
-	// Guarded by the dispatcher's mu, which is locked before mu.
+	// dispatcher.mu guards the next four fields. Lock it before Member.mu.
 	queue    *queue
 	credits  int
 	memory   int64 // the bytes that the member's pushes use; see pushMemory
-	withheld int   // credits that are suspended until memory is free
+	withheld int   // how many deliveries the member asked for, but does not get until memory is free
 
 	mu   sync.Mutex
 	out  []byte
@@ -85,8 +88,8 @@ type Member struct {
 	err  error
 }
 
-// Join makes a member. Errors are *event.Error: not_leader, not_found, and
-// unavailable while the leader begins.
+// Join adds a member to a subscription. Errors are *event.Error with the code not_leader or not_found, or with the code
+// unavailable while a new leader is still loading.
 func (r *Router) Join(j Join) (*Member, error) {
 	d, err := r.leader()
 	if err != nil {
@@ -133,8 +136,8 @@ func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
 	return m, nil
 }
 
-// leader returns the dispatcher, whose mu the caller unlocks. Errors are *event.Error:
-// not_leader, and unavailable while the leader begins.
+// leader returns the dispatcher with its mu locked. The caller must unlock it. Errors are *event.Error with the code
+// not_leader, or with the code unavailable while a new leader is still loading.
 func (r *Router) leader() (*dispatcher, error) {
 	d := r.leading.Load()
 	if d == nil {
@@ -193,7 +196,8 @@ func (m *Member) setCredits(n int) {
 // here reports whether the member has not left.
 func (m *Member) here() bool { return slices.Contains(m.queue.members, m) }
 
-// Extend renews leases for a whole ack_wait from now. If the member no longer holds a lease, Take reports it as lost.
+// Extend restarts the timeout (ack_wait) of the given deliveries. If the member no longer holds one of them, the next
+// call of Take returns that delivery in its list of lost events.
 func (m *Member) Extend(held []Held) {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -261,7 +265,7 @@ func (m *Member) leave(graceful bool) {
 	}
 }
 
-// unlist takes the member out of its queue. Its leases stay.
+// unlist removes the member from its subscription. The events that it is handling stay reserved for it.
 func (m *Member) unlist() {
 	m.refundAll()
 	m.queue.members = slices.DeleteFunc(m.queue.members, func(other *Member) bool { return other == m })
@@ -271,8 +275,8 @@ func (m *Member) unlist() {
 // Ready returns a channel that receives a value when Take has something to return.
 func (m *Member) Ready() <-chan struct{} { return m.ready }
 
-// Take returns the deliveries that were encoded since the last call, and the events that the member lost. spare
-// becomes the buffer for the next deliveries. An error means that the membership has ended.
+// Take returns the deliveries that were encoded since the last call, and the events that the member must stop handling.
+// The argument spare becomes the buffer for the next deliveries. An error means that the membership has ended.
 func (m *Member) Take(spare []byte) (deliveries []byte, lost []Held, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -303,7 +307,7 @@ func (m *Member) lose(h Held) {
 	wakeup.Send(m.ready)
 }
 
-// loseAll tells the member that it has lost all its leases in q.
+// loseAll tells the member to stop handling all events that it got from q.
 func (m *Member) loseAll(q *queue) {
 	for p, it := range q.open {
 		if it.state == stateLeased && it.lease.member == m {

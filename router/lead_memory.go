@@ -1,8 +1,7 @@
 package router
 
 // A node keeps each event that it pushes in memory until the receiver answers. Only the leader knows an event's size
-// before it is sent. So the leader counts that memory, and withholds the credits of a push that has used up its
-// share.
+// before it is sent. So the leader counts that memory, and pauses the deliveries of a push that has used up its share.
 //
 // A push has used up its share if it uses as much memory as its node has left in the budget. So a single push gets
 // half of the budget, and n pushes with unresponsive receivers get 1/(n+1) each. Some memory stays free for other
@@ -10,15 +9,15 @@ package router
 
 const (
 	defaultPushMemory = 32 << 20
-	// requestBytes estimates the memory of a request without its event: a connection, buffers and stacks.
+	// requestBytes estimates the memory of a push's HTTP request without its event: a connection, buffers and stacks.
 	requestBytes = 32 << 10
-	// leastPushBytes is the share of a push when nothing is free, so that no push stands still.
+	// leastPushBytes is the memory that a push may use even if the node's budget is exhausted, so that no push stalls.
 	leastPushBytes = 4 * requestBytes
 	// pushAheadBytes bounds the events that the leader reads ahead for a push.
 	pushAheadBytes = 256 << 10
 )
 
-// SetPushMemory sets the bytes that the pushes of each node may use; 0: 32 MiB. Call it before Lead.
+// SetPushMemory sets how many bytes the pushes of each node may use. 0 means 32 MiB. Call it before Lead.
 func (r *Router) SetPushMemory(bytes int64) { r.pushMemory = bytes }
 
 // pushMemory tracks, on the leader, how much memory each node uses for pushes.
@@ -38,22 +37,22 @@ func (l *lease) charge(eventBytes int) {
 	}
 }
 
-// chargeResumed charges a lease that a member has resumed. The event's size comes from the journal, because another
-// leader may have delivered the event.
+// chargeResumed counts the memory of a push delivery that a member continues after reconnecting. The event's size comes
+// from the journal, because another leader may have delivered the event.
 func (d *dispatcher) chargeResumed(q *queue, it *item) {
 	if !q.pushes() {
 		return
 	}
 	v := d.node.View()
 	defer v.Close()
-	eventBytes := 0 // If the event cannot be read, for example after a purge, only the request counts.
+	eventBytes := 0 // If the event cannot be read, for example after a purge, only the fixed requestBytes count.
 	if rec, err := v.Journal().Get(it.position); err == nil {
 		eventBytes = len(rec.Event)
 	}
 	it.lease.charge(eventBytes)
 }
 
-// refund undoes charge. A second call does nothing.
+// refund subtracts the memory of a push delivery from its member's total. A second call does nothing.
 func (l *lease) refund() {
 	if m := l.member; m != nil && m.memory > 0 {
 		m.addMemory(-l.memory)
@@ -79,7 +78,8 @@ func (m *Member) addMemory(bytes int64) {
 	m.throttle()
 }
 
-// throttle suspends a member's credits when it has used up its share of memory, and restores them afterwards.
+// throttle pauses deliveries to a member that has used up its share of push memory. It resumes them once memory is
+// free.
 func (m *Member) throttle() {
 	account := &m.dispatcher.pushMemory
 	switch {

@@ -2,7 +2,8 @@ package router
 
 import "fmt"
 
-// note processes the notes of applied entries and the outcomes of operations.
+// note updates the leader's memory from the state machine's change notifications, and from the results of proposed
+// operations.
 func (d *dispatcher) note(notes []any) error {
 	if len(notes) == 0 {
 		return nil
@@ -75,7 +76,7 @@ func (d *dispatcher) note(notes []any) error {
 		case noteUnanswered:
 			d.answering.lookAt(n.position)
 		case noteRequest:
-			// waiting.wake also handles this note.
+			// The request has ended. Its callers are woken elsewhere, by waiting.wake.
 			delete(d.answering.open, n.position)
 			d.retryPostponed(n.position)
 		case noteSuperseded:
@@ -83,7 +84,7 @@ func (d *dispatcher) note(notes []any) error {
 		case noteDeclined:
 			d.retryPostponed(n.position)
 		case noteTarget:
-			// Router.observe handles this note.
+			// There is nothing to do here, because Router.observe handles this notification.
 		default:
 			panic(fmt.Sprintf("router: note %T", n))
 		}
@@ -107,9 +108,9 @@ func (d *dispatcher) failed(q *queue, n noteWaiting) {
 	if n.due != 0 {
 		q.put(it, stateWaiting)
 		if q.isolated == n.position {
-			q.isolated = 0 // The event now waits for its backoff, so another event can be tried alone.
+			q.isolated = 0 // The event now waits for its retry, so the next event that may cause crashes can be tried.
 		}
-		d.enqueue(q) // The ended lease makes room for another delivery.
+		d.enqueue(q) // The failed delivery is no longer in flight, which makes room for another.
 		return
 	}
 	d.ready(q, it)

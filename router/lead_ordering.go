@@ -7,13 +7,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// keyQueue holds the unfinished events of one ordering key. holder is in flight or is delivered next, and the others
-// wait.
+// keyQueue holds the unfinished events of one ordering key. The field holder is the event that is in flight or is
+// delivered next. The other events wait.
 type keyQueue struct {
 	holder  event.Position
 	waiting []event.Position // ascending
-	// barriers are the dead letters of the key. No waiting event is delivered until they are removed. While they
-	// block the key, holder is one of these dead letters, and is not in queue.open.
+	// barriers lists the dead letters of this ordering key. No waiting event is delivered until they are removed. While
+	// they block the key, the field holder names one of them, which is not in queue.open.
 	barriers []event.Position
 }
 
@@ -50,7 +50,7 @@ func (q *queue) leaveKey(it *item) {
 	q.passKey(it.key, l)
 }
 
-// passKey makes the next event of an ordering key its holder.
+// passKey lets the next waiting event of an ordering key proceed, unless a dead letter blocks the key.
 func (q *queue) passKey(key uint64, l *keyQueue) {
 	if len(l.barriers) > 0 {
 		l.holder = l.barriers[0]
@@ -68,8 +68,8 @@ func (q *queue) passKey(key uint64, l *keyQueue) {
 	delete(q.keys, key)
 }
 
-// place adds an item to the heap for its state. If another event holds its ordering key, the item joins the key's
-// waiting list instead.
+// place lines an event up for the dispatcher, in the heap that matches the event's state. If another event with the
+// same ordering key comes first, the event joins that key's waiting list instead.
 func (q *queue) place(it *item) {
 	if !q.takeKey(it) {
 		return
@@ -82,7 +82,7 @@ func (q *queue) place(it *item) {
 	}
 }
 
-// pushReady puts an item that is ready where serveAgain finds it.
+// pushReady lines an event up for delivery by serveAgain. Events that may cause crashes go into a separate heap.
 func (q *queue) pushReady(it *item) {
 	if it.crashed && it.attempts >= q.isolateFrom() && q.isolated != it.position {
 		heap.Push(&q.toIsolate, it.position)

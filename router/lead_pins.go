@@ -12,21 +12,23 @@ import (
 )
 
 const (
-	// Each checkpoint examines at most maxHeldLooked pins, and releases events of at most maxHeldReleases
-	// generations.
+	// These constants limit each periodic scan of the pins. A pin is a row that keeps retention from deleting events. A
+	// scan examines at most maxHeldLooked pins, and gives up old events of at most maxHeldReleases subscriptions.
 	maxHeldLooked   = 10_000
 	maxHeldReleases = 100
-	// Two releases of one generation are at least max_hold_age/holdStep apart, because each release appends an event.
+	// holdStep limits how often a lagging subscription gives old events up to retention: at most once per
+	// max_hold_age/holdStep. The limit exists because each such loss appends an event.
 	holdStep = 100
 )
 
-// holdLimits has the age and size limits up to which a pin protects events from retention.
+// holdLimits has the age and size up to which a subscription or a request can keep retention from deleting events.
 type holdLimits struct {
 	age   time.Duration
 	bytes uint64
 }
 
-// holdOf returns the limits of a subscription. q is nil for a request, which gets the default limits.
+// holdOf returns the age and size up to which a subscription can keep retention from deleting events. q is nil for a
+// request, which gets the defaults.
 func holdOf(q *queue) holdLimits {
 	if q == nil {
 		return holdLimits{event.DefaultMaxHoldAge, event.DefaultMaxHoldBytes}
@@ -34,22 +36,24 @@ func holdOf(q *queue) holdLimits {
 	return holdLimits{q.Config.MaxHoldAge, uint64(q.Config.MaxHoldBytes)}
 }
 
-// pinScan is the state and the result of one scan of the retention pins.
+// pinScan is the state and the result of one search for pins that have exceeded their limits. A pin is a row that keeps
+// retention from deleting events.
 type pinScan struct {
 	d      *dispatcher
 	v      *core.View
 	now    int64
-	wanted event.Position // the first position that retention would keep if there were no pins
-	ruled  event.Position // like wanted, but with the retention rules applied too
-	// until caches, for each pair of limits, the position before which events exceed the limits.
+	wanted event.Position // the first position that retention would keep if nothing held it back
+	ruled  event.Position // like the field wanted, but also with the maximum ages for single streams and types
+	// The map until caches, for each age and size limit, the position before which events exceed it.
 	until map[holdLimits]event.Position
 	byID  map[uint64]*queue
-	// These are the generations and the pins to release.
+	// These fields hold the result: the subscriptions, dead letters and requests that must stop blocking retention.
 	generations []*queue
 	unpinned    []pinned
 }
 
-// releaseHeld proposes to release the pins that have blocked retention beyond their limits.
+// releaseHeld finds the subscriptions, dead letters and requests that have blocked retention beyond their age or size
+// limits. It proposes to let retention delete their old events.
 func (d *dispatcher) releaseHeld(now int64) error {
 	if d.releasing > 0 {
 		return nil
@@ -77,7 +81,7 @@ func (d *dispatcher) releaseHeld(now int64) error {
 	return nil
 }
 
-// propose enqueues a release operation. If the operation fails, a later scan finds the pins again.
+// propose enqueues an operation that unblocks retention. If it fails, a later call of releaseHeld proposes it again.
 func (d *dispatcher) propose(body []byte) {
 	d.releasing++
 	d.node.Enqueue(ops.Release, body, func(*event.Error) {
@@ -85,7 +89,8 @@ func (d *dispatcher) propose(body []byte) {
 	})
 }
 
-// look examines the pins that block retention. It continues where the previous scan stopped.
+// look examines the pins, which are the rows that keep retention from deleting events. It continues where the previous
+// scan stopped.
 func (h *pinScan) look() error {
 	looked := 0
 	for p, err := range h.v.Pins(machineName, h.d.looked, h.ruled) {
@@ -105,14 +110,15 @@ func (h *pinScan) look() error {
 	return nil
 }
 
-// checkPin decides whether to release one pin.
+// checkPin decides whether a pin has exceeded its limits and must be removed. A pin is a row that keeps retention from
+// deleting events.
 func (h *pinScan) checkPin(p core.Pin) error {
 	switch {
 	case len(p.Name) == 1 && p.Name[0] == kindRequest:
 		return h.unpin(p.Position, nil, 0)
 	case len(p.Name) == 9 && p.Name[0] == kindDead:
 		id := binary.BigEndian.Uint64(p.Name[1:])
-		// Without a queue, the subscription is deleted, and the sweep removes the pin.
+		// If q is nil, the subscription was deleted. The background cleanup of its rows will unblock retention.
 		if q := h.queueOf(id); q != nil {
 			return h.unpin(p.Position, q, id)
 		}
@@ -124,8 +130,9 @@ func (h *pinScan) checkPin(p core.Pin) error {
 	return nil
 }
 
-// unpin marks the pin of a dead letter or a request for removal, if it has exceeded its limits. Such a pin is for a
-// single event, so it is enough that a retention rule may delete the event.
+// unpin adds a dead letter or a request to h.unpinned if it has blocked retention beyond its age or size limit. It
+// protects only a single event. So it counts as blocking even if only the maximum age for some stream or type may
+// delete that event.
 func (h *pinScan) unpin(at event.Position, q *queue, id uint64) error {
 	until, err := h.passed(holdOf(q))
 	if err == nil && at < min(until, h.ruled) {
@@ -136,7 +143,7 @@ func (h *pinScan) unpin(at event.Position, q *queue, id uint64) error {
 
 func (h *pinScan) release(at event.Position, q *queue) error {
 	switch {
-	case at < q.releaseBefore: // the last release was refused, or reached its limit
+	case at < q.releaseBefore: // The last proposal to give up these events failed, or covered only some of them.
 	case h.now < q.nextRelease || q.looking():
 		return nil
 	default:
@@ -174,8 +181,8 @@ func (h *pinScan) queueOf(id uint64) *queue {
 	return h.byID[id]
 }
 
-// lost updates the queue after its generation has released the positions [from, to] to retention. It drops the
-// unfinished events in that range, and skips the positions that it has not scanned yet.
+// lost updates the leader's memory after a subscription has given up the positions [from, to] to retention. It drops
+// the unfinished events in that range, and skips the part of the range that was not scanned yet.
 func (d *dispatcher) lost(q *queue, from, to event.Position) {
 	d.logger.Warn("a subscription held retention back for as long as it may and lost events",
 		"subscription", q.Config.Name, "generation", q.Generation, "from", uint64(from), "to", uint64(to))
@@ -192,11 +199,12 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 		q.matched = to
 		q.ahead = slices.DeleteFunc(q.ahead, func(r log.Record) bool { return gone(r.Position) })
 		if len(q.ahead) == 0 {
-			q.more, q.aheadTo = false, 0 // the next match may be gone
+			q.more, q.aheadTo = false, 0 // Search again, because the next matching event may be among the lost events.
 		}
 	}
 	if to > q.committed {
-		// The cursor has moved, so the advances in flight will have no effect. Propose the remaining events again.
+		// The stored cursor has jumped, so the proposals in flight that move it will have no effect. Propose again to
+		// store the remaining events as pending.
 		q.committed = to
 		d.rewind(q)
 	}

@@ -7,18 +7,18 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// queue is a subscription in the leader's memory. For its matching events:
+// queue is a subscription in the leader's memory. The fields committed, proposed and matched divide its events:
 //
 //	        committed   proposed    matched
 //	────────────┼───────────┼──────────┼───────────▶ positions
 //	done, or in │ rows on   │ in fresh │ not looked
 //	  `open`    │ their way │          │ at yet
 //
-// An unfinished event at or below committed has a row. A later event gets its row from an advance, which enters the
-// log before any settlement of that event.
+// An unfinished event at or below q.committed is stored as pending. The operation advance stores the later events. It
+// enters the Raft log before any acknowledgement or failure of these events.
 //
-// All fields are guarded by the dispatcher's mu. live, matched, ahead and the keys of open
-// are changed by the dispatcher's goroutine alone.
+// dispatcher.mu guards all fields. Only the dispatcher's goroutine changes q.live, q.matched, q.ahead and the keys of
+// q.open.
 type queue struct {
 	Subscription
 	order    orderKey
@@ -34,46 +34,46 @@ type queue struct {
 	absent                []absentProgram // programs that lost their connections, oldest first
 
 	committed, proposed, matched event.Position
-	// live is true if the queue has caught up: it has seen all events up to dispatcher.live. matched is not updated
-	// while the queue is live.
+	// live is true if the subscription has caught up: it has seen all events up to dispatcher.live. During that time,
+	// the field matched is not updated.
 	live bool
-	// more is true if a matching event beyond matched was found, but there were no credits for it.
+	// more is true if the leader found a matching event beyond q.matched, but no member had capacity for it.
 	more bool
 	// ahead holds the matching events in (matched, aheadTo] that were read but not yet delivered.
 	ahead   []log.Record
 	aheadTo event.Position
-	// deletions has the purges and retention rules that applied when ahead was read.
+	// deletions has the purges and retention settings that applied when q.ahead was read. If they change, the events in
+	// q.ahead may be deleted, and must be read again.
 	deletions log.Deletions
 
 	// start is the last position that a previous leader may have delivered without committing a pending row.
 	start event.Position
 
 	open map[event.Position]*item
-	// oldest caches the lowest position in open. It is valid only while open has that position; see oldestOpen.
+	// oldest caches the lowest position in q.open. It is valid only while q.open has that position; see oldestOpen.
 	oldest event.Position
-	in     [states]int // the number of open events in each state
-	fresh  []*item     // the open events beyond proposed, in ascending order
-	// chain counts the rewinds. The outcome of an advance that was proposed before the last
-	// rewind is ignored.
+	in     [states]int // the number of unfinished events in each state
+	fresh  []*item     // the unfinished events beyond q.proposed, in ascending order
+	// chain counts the calls of rewind, which repeats failed proposals to move the cursor. The leader uses it to ignore
+	// the results of proposals from before the last rewind.
 	chain uint64
 
 	again     positions // the events that are ready for delivery
-	toIsolate positions // ready events that must be delivered one at a time; see isolated
+	toIsolate positions // ready events that may cause crashes, and so are delivered one at a time
 	suspects  positions
-	uncovered []*item // events that wait for their advance to be applied, in ascending order
+	uncovered []*item // events that must be stored as pending before their delivery, in ascending order
 	// isolated is the event in flight that is suspected of causing crashes, or 0. Only one such event is delivered at a
 	// time, so that a crash does not count against the others.
 	isolated event.Position
 	keys     map[uint64]*keyQueue
-	// barriers are the dead letters behind which events are held back, with the hashes of their
-	// keys.
+	// barriers maps each dead letter that blocks an ordering key to the hash of that key.
 	barriers map[event.Position]uint64
 
 	members  []*Member
 	turn     int // the round-robin index into members
-	credits  int // the sum of all members' credits
+	credits  int // how many more deliveries all members together accept
 	ends     leaseEnds
-	claims   map[event.Position]lease // leases that members presented for events that are not matched yet
+	claims   map[event.Position]lease // the previous leader's deliveries of events that are not scanned yet
 	claimsTo event.Position
 	// fetchedUntil is the time until which another fetch is expected. It is 0 once that time has passed.
 	fetchedUntil int64
@@ -85,8 +85,8 @@ type queue struct {
 	pace       pace
 	attempts   AttemptCounts
 	pinned     event.Position
-	// releaseBefore is the position before which the last proposed release drops events. nextRelease is the earliest
-	// cluster time for a release up to a new position.
+	// These fields apply if the subscription blocks retention for too long. The leader last proposed to give up the
+	// events before releaseBefore. nextRelease is the earliest cluster time at which it may give up further events.
 	releaseBefore event.Position
 	nextRelease   int64
 }
@@ -102,15 +102,18 @@ func newQueue(s Subscription) *queue {
 // adopting reports whether the queue is waiting for the previous leader's members to reconnect.
 func (q *queue) adopting() bool { return q.adoptUntil != 0 }
 
-// allBack reports whether members have presented all open events that the previous leader may have delivered.
+// allBack reports whether reconnected members have resumed all unfinished events that the previous leader may have
+// delivered.
 func (q *queue) allBack() bool {
 	return q.in[stateSuspect]+q.in[stateReady]+q.in[stateUncovered]+q.in[stateAside] == 0
 }
 
-// needsNoAdoption reports that no member can come back with an event that this leader might hand out.
+// needsNoAdoption reports whether a new leader can stop waiting for members to reconnect. That is the case if no absent
+// member can still be handling an event that this leader might deliver.
 func (q *queue) needsNoAdoption() bool { return q.allBack() && (q.live || q.matched >= q.start) }
 
-// full reports whether the queue has reached max_pending. Barriers count too, so that their number is limited.
+// full reports whether the subscription has reached max_pending. Dead letters that block an ordering key count too, so
+// that their number is limited.
 func (q *queue) full() bool { return len(q.open)+len(q.barriers) >= q.Config.MaxPending }
 
 // position returns how far the queue has scanned. For a subscription that starts at a future position, this is beyond
@@ -131,7 +134,7 @@ func (q *queue) hasWork() bool {
 	case q.adopting():
 		return q.needsNoAdoption() || q.allBack() && fresh && !q.more && len(q.ahead) == 0
 	case fresh && !q.more && len(q.ahead) == 0:
-		return true // Searching for the next match needs no credits.
+		return true // The leader can search for the next match even while all members are busy.
 	case q.room() == 0:
 		return false
 	}
@@ -139,7 +142,7 @@ func (q *queue) hasWork() bool {
 		q.free() > 0 && (fresh || len(q.suspects) > 0 && q.isolated == 0)
 }
 
-// looking reports whether the queue's next event is still unknown.
+// looking reports whether the leader has yet to find out which event the subscription needs next.
 func (q *queue) looking() bool {
 	return q.adopting() || !q.live && !q.full() && (q.claimsTo > q.matched || !q.more && len(q.ahead) == 0)
 }

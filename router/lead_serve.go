@@ -10,14 +10,14 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Starting a read of the journal costs much more than reading one more event. So a queue with few credits reads up to
-// readAheadEvents events at a time, as long as they fit into readAheadBytes together.
+// Starting a read of the journal costs much more than reading one more event. So even if the members accept only a few
+// deliveries, the leader reads up to readAheadEvents events, as long as they fit into readAheadBytes together.
 const (
 	readAheadEvents = 32
 	readAheadBytes  = 16 << 10
 )
 
-// feed reads new events once, and passes them to all queues that have caught up.
+// feed reads new events once, and passes them to all subscriptions that have caught up.
 func (d *dispatcher) feed() (more bool, err error) {
 	v := d.node.View()
 	defer v.Close()
@@ -27,7 +27,7 @@ func (d *dispatcher) feed() (more bool, err error) {
 		return false, err
 	}
 	if v.Mark.Last <= d.live || d.liveQueues == 0 {
-		return false, nil // Queues that are behind read the journal themselves.
+		return false, nil // Subscriptions that are behind get their events from serveFresh instead.
 	}
 	if d.inbox.behind() {
 		return true, nil // Load the subscription changes first, because a new filter may apply to events in this view.
@@ -63,8 +63,8 @@ func (d *dispatcher) feed() (more bool, err error) {
 	return d.live < v.Mark.Last, nil
 }
 
-// give passes the next event to a live queue. If the queue cannot deliver it now, the queue stops being live, and
-// reads the event itself later.
+// give passes a new event to a subscription that has caught up. If the event cannot be delivered now, the subscription
+// counts as behind again, and reads the event from the journal later.
 func (d *dispatcher) give(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
 	if q.Paused || q.free() == 0 || q.full() || len(q.again) > 0 {
 		d.setLive(q, false)
@@ -87,7 +87,7 @@ func (d *dispatcher) setLive(q *queue, live bool) {
 	}
 }
 
-// serveAll gives each queue with work a turn, those with a higher priority first.
+// serveAll gives a turn to each subscription that has work, in the order of their priority.
 func (d *dispatcher) serveAll() (more bool, err error) {
 	d.mu.Lock()
 	work := d.work
@@ -121,7 +121,7 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 	return len(d.work) > 0, nil
 }
 
-// serve hands a batch of a queue's events out.
+// serve delivers one batch of a subscription's events.
 func (d *dispatcher) serve(v *core.View, q *queue) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -149,7 +149,7 @@ func (d *dispatcher) serve(v *core.View, q *queue) error {
 	return nil
 }
 
-// serveAgain hands out the open events that are ready.
+// serveAgain delivers the events that were matched earlier and are ready now, such as retries.
 func (d *dispatcher) serveAgain(v *core.View, q *queue) error {
 	for n := 0; n < batchEvents && q.room() > 0; n++ {
 		it := q.popReady()
@@ -183,7 +183,7 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 		return nil
 	}
 	if d.liveQueues == 0 {
-		d.live = v.Mark.Last // feed does not update d.live while no queue is live.
+		d.live = v.Mark.Last // The method feed does not update d.live while no subscription has caught up.
 	}
 	if j := v.Journal(); len(q.ahead) > 0 && (q.deletions != j.Deletions() || q.ahead[0].Position < j.First()) {
 		d.dropAhead(q) // Some of these events may have been deleted since they were read.
@@ -212,7 +212,9 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 		d.setLive(q, q.matched >= d.live && !q.more)
 	}
 	if q.claimsTo <= q.matched {
-		q.claims, q.claimsTo = nil, 0 // The remaining claims are for events that do not match.
+		// The scan has passed all events that reconnecting members reported. Any that it did not find do not match the
+		// filter.
+		q.claims, q.claimsTo = nil, 0
 	}
 	if len(q.uncovered) > 0 {
 		d.advance(q)
@@ -220,8 +222,8 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	return nil
 }
 
-// read fills q.ahead with the matching events after q.matched, as many as there are credits for. If these events are few
-// and small, it reads some more; see readAheadEvents. Without credits, it only scans up to the next match.
+// read fills q.ahead with the matching events after q.matched, as many as the members accept. If these events are few
+// and small, it reads some more; see readAheadEvents. If the members accept none, it only scans up to the next match.
 func (d *dispatcher) read(v *core.View, q *queue) error {
 	if q.more && q.free() == 0 && q.claimsTo <= q.matched {
 		return nil

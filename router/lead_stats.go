@@ -17,8 +17,8 @@ type Stats struct {
 	Dead    uint64
 	// Ended counts the events that were skipped because retention or a purge had deleted them.
 	Ended uint64
-	// Forgotten counts the dead letters that were deleted because a subscription had too many dead letters without
-	// events.
+	// Forgotten counts the dead letters that edri deleted automatically. It does so if a subscription has too many dead
+	// letters whose events retention has deleted.
 	Forgotten uint64
 
 	// These are totals over all subscriptions. They are 0 on a follower.
@@ -48,9 +48,9 @@ type counts struct {
 
 // Timers are callbacks that receive the durations of deliveries on the leader. They may be nil, and must not block.
 type Timers struct {
-	// Waited takes the time from an event's commit to its first attempt.
+	// Waited receives the time from an event's commit to its first delivery.
 	Waited func(time.Duration)
-	// Attempt takes the time from a delivery to its applied end; verb is an index of Verbs.
+	// Attempt receives the time from a delivery until its result is applied. The argument verb is an index into Verbs.
 	// Deliveries of an earlier leader are not timed.
 	Attempt func(verb int, took time.Duration)
 }
@@ -58,7 +58,7 @@ type Timers struct {
 // Time sets the timers. Call it before Lead.
 func (r *Router) Time(t Timers) { r.counts.timers = t }
 
-// began notes the start of an attempt at an event that was committed at stamp.
+// began records the start of a delivery for the timing metrics. The argument stamp is the event's commit time.
 func (c *counts) began(it *item, stamp, now int64) {
 	it.delivered = now
 	if it.attempts == 0 && c.timers.Waited != nil {
@@ -66,14 +66,14 @@ func (c *counts) began(it *item, stamp, now int64) {
 	}
 }
 
-// took notes the end of an attempt. The item may be nil.
+// took reports the duration of a finished attempt to Timers.Attempt. The item may be nil.
 func (c *counts) took(it *item, verb int, now int64) {
 	if it != nil && it.delivered != 0 && c.timers.Attempt != nil {
 		c.timers.Attempt(verb, time.Duration(max(now-it.delivered, 0)))
 	}
 }
 
-// observe counts the attempts that a batch of entries has finished.
+// observe counts the finished delivery attempts in a batch of the state machine's notifications.
 func (c *counts) observe(notes []any) {
 	var done, failed, dead uint64
 	for _, n := range notes {
@@ -92,8 +92,8 @@ func (c *counts) observe(notes []any) {
 	c.givenUp.Add(dead)
 }
 
-// Finished counts the ended attempts that this node has applied since it started, under any leader. attempts includes
-// failed, and failed includes dead.
+// Finished counts the delivery attempts whose results this node has applied since it started, under any leader. It
+// returns their total, how many of them failed, and how many of these failures made a dead letter.
 func (r *Router) Finished() (attempts, failed, dead uint64) {
 	return r.counts.attempts.Load(), r.counts.failed.Load(), r.counts.givenUp.Load()
 }

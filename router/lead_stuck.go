@@ -10,10 +10,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A subscription raises an alarm if it has waiting events and finishes none for stuckAfter. The alarm ends when no
-// event waits, or after recoveredAfter of progress without a pause of that length. A paused subscription is not
-// stuck. A first attempt in progress delays the alarm by ack_wait, but no longer, because a hanging handler may
-// extend its lease forever.
+// A subscription is stuck, and raises an alarm, if it has waiting events and finishes none for stuckAfter. The alarm
+// ends when no event waits. It also ends once the subscription has made progress for recoveredAfter, with no gap of
+// that length. A paused subscription is not stuck. A first attempt in progress delays the alarm by ack_wait. The delay
+// is no longer, because a hanging handler may extend its timeout forever.
 const (
 	stuckAfter     = 5 * time.Minute
 	recoveredAfter = 1 * time.Minute
@@ -25,7 +25,7 @@ const (
 // pace tracks the progress of a queue between periodic checks. Times are in cluster time.
 type pace struct {
 	finished uint64 // the number of finished events, which the queue increments
-	seen     uint64 // the value of finished at the last check
+	seen     uint64 // the value of the field finished at the last check
 	last     int64  // when a check last found progress or no waiting events; 0 before the first check
 	steady   int64  // when the current period of uninterrupted progress began
 	since    int64  // when the queue got stuck, or 0 if it is not stuck
@@ -56,7 +56,8 @@ func (q *queue) waits() bool {
 	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
 }
 
-// grace returns ack_wait if a member has a first attempt, else 0.
+// grace returns the extra time before the subscription counts as stuck. It is ack_wait if a member is working on an
+// event's first attempt, and 0 otherwise.
 func (q *queue) grace() time.Duration {
 	if q.in[stateLeased] == 0 {
 		return 0
@@ -112,7 +113,8 @@ func (q *queue) stuckSince() string {
 
 func (q *queue) tellMembers() string {
 	members := fmt.Sprintf("%s %d of %d pending events", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
-	// The members of a target are the nodes, not workers.
+	// If the subscription has a target, such as a push URL, its members are the nodes. The message then names the
+	// target instead.
 	switch target := !q.Config.Target.IsZero(); {
 	case target && q.memberCount() == 0:
 		members = "its target takes no events"

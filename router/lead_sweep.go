@@ -5,8 +5,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// sweep proposes to delete rows that remain from deleted subscriptions and earlier generations. It deletes a limited
-// number at each tick.
+// sweep proposes to delete the rows that seeks and deleted subscriptions have left behind. It deletes a limited number
+// at each tick.
 func (d *dispatcher) sweep() error {
 	if !d.garbage || d.sweeping {
 		return nil

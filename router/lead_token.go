@@ -19,7 +19,7 @@ func (t token) appendTo(dst []byte) []byte {
 	return binary.BigEndian.AppendUint32(dst, t.lease)
 }
 
-// encodeToken returns a token as a member gets it.
+// encodeToken encodes the token that identifies a delivery, in the form that is sent to the member.
 func (d *dispatcher) encodeToken(t token) []byte {
 	b := t.appendTo(make([]byte, 0, tokenBytes+tokenEpochBytes))
 	if d.effectKeys == nil {
@@ -29,8 +29,8 @@ func (d *dispatcher) encodeToken(t token) []byte {
 	return append(b, epoch[len(epoch)-tokenEpochBytes:]...)
 }
 
-// ofThisEpoch reports whether a well-formed token was made in this epoch. In another epoch, its position
-// may have had another event.
+// ofThisEpoch reports whether a well-formed delivery token was made in the cluster's current epoch. Before a restore,
+// the token's position may have belonged to a different event.
 func (d *dispatcher) ofThisEpoch(h Held) bool {
 	k, shown := d.effectKeys, h.Token[tokenBytes:]
 	if k == nil {
@@ -44,8 +44,8 @@ func (d *dispatcher) ofThisEpoch(h Held) bool {
 	return bytes.HasSuffix(current.Epoch[:], shown)
 }
 
-// tokenOf parses the token for the event at p. It returns stale_token if an older binary made the token, and invalid
-// if the token belongs to another event.
+// tokenOf parses the delivery token for the event at p. The error code is "stale_token" if an older binary made the
+// token, and "invalid" if the token belongs to another event.
 func tokenOf(b []byte, p event.Position) (token, *event.Error) {
 	t, err := parseToken(b)
 	switch {
@@ -59,7 +59,7 @@ func tokenOf(b []byte, p event.Position) (token, *event.Error) {
 	return t, nil
 }
 
-// tokenOf is the token of an item's lease.
+// tokenOf returns the token that identifies the current delivery of an event.
 func (q *queue) tokenOf(it *item) token {
 	return token{q.Generation, it.lease.attempt, it.position, it.lease.term, it.lease.number}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// traceDelivery records the time from the commit of an event to a hand-out, if the event has a trace.
+// traceDelivery records a tracing span from the commit of an event to its delivery, if the event belongs to a trace.
 func (d *dispatcher) traceDelivery(subscription string, delivery *Delivery) {
 	rec := delivery.Record
 	e := spans.ItemOf(rec.Event)

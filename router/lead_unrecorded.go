@@ -10,16 +10,17 @@ import (
 )
 
 const (
-	// maxWaiting is how many unrecorded requests of one type may wait for a member.
+	// maxWaiting is how many in-memory (unrecorded) requests of one type may wait for a member.
 	maxWaiting = 1000
-	// maxAsked limits the attempts for an unrecorded request, because a request may crash each member that gets it.
+	// maxAsked limits the attempts for an in-memory (unrecorded) request, because it may crash each member that gets
+	// it.
 	maxAsked = 3
 	// returnTime is how long requests wait for a member to reconnect, after it has left or the leader has changed.
 	returnTime = 5 * time.Second
 )
 
-// unrecordedRequest is an unrecorded request. It exists only in the leader's memory. If the leader fails, the caller
-// sends the request again.
+// unrecordedRequest is a request that is not stored in the journal. It exists only in the leader's memory. If the
+// leader fails, the caller sends the request again. Its states are:
 //
 //	        a member has a credit          its response
 //	waiting ─────────────────────▶ asked ─────────────────▶ over
@@ -39,10 +40,10 @@ type unrecordedRequest struct {
 	lease    uint32
 	until    int64 // when the lease expires, and another member is asked
 	attempts int
-	claims   claims // has only the clusters that declined
+	claims   claims // the linked clusters that declined the request; claims.holder is unused
 }
 
-// Response answers a request that is not recorded.
+// Response is the result of a request that is not stored in the journal.
 type Response struct {
 	Event []byte // nil if no response arrived before the deadline
 	// Deadline is by the cluster's time, in nanoseconds since 1970.
@@ -56,15 +57,16 @@ type unrecordedRequests struct {
 	last    event.Position // the last synthetic position that was assigned
 	open    map[event.Position]*unrecordedRequest
 	waiting map[string][]*unrecordedRequest // the requests without a member, by type, oldest first
-	// until maps a request type whose member has left to the time by which the member should be back. all is the same
-	// deadline for every type, after a leader change.
+	// These fields say how long requests wait for a member to reconnect. The map until has a deadline for each request
+	// type whose member has left. The field all is a deadline for every type, which is set after a leader change.
 	until map[string]int64
 	all   int64
 }
 
 // begin initializes s on a new leader, and gives the members time to reconnect.
 func (s *unrecordedRequests) begin(now int64) {
-	// Start from the clock, so that no leader reuses a position.
+	// These requests are not in the journal, so their positions are made up. Start from the clock, so that no leader
+	// reuses a position.
 	s.last = event.FirstUnrecorded + event.Position(now/int64(time.Microsecond))
 	s.open, s.waiting, s.until = map[event.Position]*unrecordedRequest{}, map[string][]*unrecordedRequest{}, map[string]int64{}
 	s.all = now + int64(returnTime)
@@ -78,8 +80,8 @@ func (s *unrecordedRequests) close() {
 	s.open = nil
 }
 
-// Ask delivers an unrecorded request to a member, and waits for the response. request is an encoded
-// edri.v1.SendRequest, and principal is its sender. Errors are *event.Error.
+// Ask delivers a request to a member without storing it in the journal, and waits for the response. The argument
+// request is an encoded edri.v1.SendRequest, and principal is its sender. Errors are *event.Error.
 func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Response, error) {
 	o, err := decodeSend(request)
 	if err != nil {
@@ -91,7 +93,8 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	if o.gather != 1 {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has one response, and %d are awaited", o.gather)
 	}
-	// Only a forwarded request may have a key, because the other cluster may record this type.
+	// Only a forwarded request may have an idempotency key, because the sending cluster may store requests of this type
+	// in its journal.
 	if o.once != nil && !o.once.forwarded {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has no idempotency key: nothing says later that it was made")
 	}
@@ -160,13 +163,13 @@ func noAnswerer(typ string) *event.Error {
 	return event.Errorf(event.CodeNoResponder, "no member of a subscription answers requests of type %s", typ)
 }
 
-// expects reports whether a member that answers a type may come back yet.
+// expects reports whether the leader is still waiting for a member that answers this request type to reconnect.
 func (s *unrecordedRequests) expects(typ string, now int64) bool {
 	return now < max(s.all, s.until[typ])
 }
 
-// answerer returns the next member that can take the request now, or nil. there is true if some member answers the
-// type, even if it has no credits now. Links are used only if no local member answers the type.
+// answerer returns the next member that can take the request now, or nil. The second result is true if some member
+// answers the request's type, even if that member is busy. Links are used only if no local member answers the type.
 func (d *dispatcher) answerer(a *unrecordedRequest) (m *Member, there bool) {
 	linked := false
 	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
@@ -198,7 +201,8 @@ func (a *unrecordedRequest) hasPassedLinks() bool {
 	return a.record.Origin != "" || len(a.claims.declined) > 0
 }
 
-// askMember delivers an unrecorded request to a member, which uses one of the member's credits.
+// askMember delivers an in-memory (unrecorded) request to a member. It counts against the number of deliveries that the
+// member accepts.
 func (d *dispatcher) askMember(a *unrecordedRequest, m *Member) {
 	q := m.queue
 	d.leases++
@@ -221,7 +225,8 @@ func (d *dispatcher) heldOf(a *unrecordedRequest) Held {
 	return Held{a.record.Position, d.encodeToken(t)}
 }
 
-// heldBy returns the request that a member has by this token, nil if it has none.
+// heldBy returns the request that h names, if the member still holds it under h's delivery token. Otherwise it returns
+// nil.
 func (s *unrecordedRequests) heldBy(m *Member, h Held) *unrecordedRequest {
 	a := s.open[h.Position]
 	if a == nil || a.member != m {

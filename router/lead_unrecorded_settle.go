@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Answer settles an unrecorded request with an encoded edri.v1.Settle. For an acknowledgement, response is the
-// encoded response event, or nil if the handler gave none.
+// Answer reports the member's result for a request that is not stored in the journal. The argument settle is an encoded
+// edri.v1.Settle. For an acknowledgement, response is the encoded response event, or nil if the handler gave none.
 func (m *Member) Answer(settle, response []byte) *event.Error {
 	s, err := decodeSettle(settle)
 	if err != nil {
@@ -26,7 +26,7 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 		d.askAgain(a, string(s.reason))
 	case s.verb == verbPark:
 		d.refuse(a, string(s.reason))
-	case s.verb == verbSkip && !m.cluster.IsZero(): // that cluster has no responder
+	case s.verb == verbSkip && !m.cluster.IsZero(): // The linked cluster has no handler for the request.
 		a.claims.declined = append(a.claims.declined, m.cluster)
 		d.askAgain(a, "")
 	case response == nil:
@@ -43,7 +43,7 @@ func (s *unrecordedRequests) end(a *unrecordedRequest, response []byte) {
 	a.done <- Response{Event: bytes.Clone(response), Deadline: a.deadline}
 }
 
-// drop forgets a request.
+// drop removes a request from the leader's memory, without answering its caller.
 func (s *unrecordedRequests) drop(a *unrecordedRequest) {
 	if s.open[a.record.Position] != a {
 		return
@@ -108,7 +108,7 @@ func (d *dispatcher) askOthers(m *Member, graceful bool) {
 	}
 }
 
-// askMembers gives waiting requests to members with credits.
+// askMembers delivers the waiting in-memory requests to members that have capacity.
 func (d *dispatcher) askMembers() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -128,8 +128,8 @@ func (d *dispatcher) askMembers() {
 	}
 }
 
-// tickUnrecorded redelivers the unrecorded requests whose leases have expired. It fails the waiting requests for which
-// no member has reconnected in time.
+// tickUnrecorded delivers in-memory requests again if their members have not answered in time. It fails the waiting
+// requests for which no member has reconnected in time.
 func (d *dispatcher) tickUnrecorded(now int64) {
 	s := &d.unrecorded
 	for _, a := range s.open {

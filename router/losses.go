@@ -12,11 +12,12 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// pinNameBytes is the length of a pin's name (pin.go). The key of a core.Loss is the pin's name followed by the
-// subscription's name.
+// pinNameBytes is the length of the name under which a subscription protects events from retention (pin.go).
+// core.Loss.Key consists of that name, followed by the subscription's name.
 const pinNameBytes = 9
 
-// losses implements core.StateMachine.Losses.
+// losses implements core.StateMachine.Losses. It finds the subscriptions, dead letters and requests that still need
+// events which a purge or retention would delete.
 func losses(s *core.Search) (all []core.Loss, _ error) {
 	for _, find := range [...]func(*core.Search) ([]core.Loss, error){lostDeliveries, lostDeadLetters, lostRequests} {
 		some, err := find(s)
@@ -36,7 +37,7 @@ func lossOf(sub *Subscription, kind string, pinName []byte) core.Loss {
 	}
 }
 
-// lostDeliveries counts the events that each subscription has yet to deliver.
+// lostDeliveries counts, for each subscription, the unfinished events that a planned deletion would remove.
 func lostDeliveries(s *core.Search) (list []core.Loss, _ error) {
 	it := s.View.Scan(machineName, []byte{kindProgress}, []byte{kindProgress + 1}, false)
 	defer it.Close()
@@ -87,7 +88,8 @@ func countUndelivered(s *core.Search, sub *Subscription, l *core.Loss) error {
 	return s.Count(l, ahead, func(r *log.Record) (bool, error) { return selects(sub, *r, &cache) })
 }
 
-// lostDeadLetters counts the dead letters that cannot be redriven after the deletion.
+// lostDeadLetters counts the dead letters whose events a planned deletion would remove. They could no longer be
+// redriven.
 func lostDeadLetters(s *core.Search) (list []core.Loss, _ error) {
 	counts, err := countDeadLetters(s)
 	if len(counts) == 0 || err != nil {
@@ -104,7 +106,8 @@ func lostDeadLetters(s *core.Search) (list []core.Loss, _ error) {
 	return list, nil
 }
 
-// countDeadLetters returns the counts that are not 0, by the ids of subscriptions.
+// countDeadLetters counts the dead letters whose events a planned deletion would remove, by subscription id. It leaves
+// out subscriptions that have none.
 func countDeadLetters(s *core.Search) (map[uint64]core.Loss, error) {
 	counts := map[uint64]core.Loss{}
 	for id := uint64(0); ; id++ {
@@ -158,8 +161,9 @@ func lostRequests(s *core.Search) (list []core.Loss, _ error) {
 	return list, it.Err()
 }
 
-// tellLoss implements core.StateMachine.Lose. It only announces the loss: the leader skips the events when it
-// finds them gone, and a member that has one may still settle it.
+// tellLoss implements core.StateMachine.Lose. It appends an event which reports that a deletion has removed events that
+// a subscription still needed. It changes nothing else. The leader skips the deleted events when it finds them gone,
+// and a member that already has one may still acknowledge it.
 func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	if len(l.Key) <= pinNameBytes {
 		return core.ErrUndecodable

@@ -12,8 +12,8 @@ import (
 // Machine is the replicated state machine of subscriptions and requests.
 type Machine struct {
 	timers *timers.Table
-	// Limits bound the events of requests and responses in Check, by default
-	// event.DefaultLimits. They are set before the node is opened.
+	// Limits holds the size limits against which requests and responses are validated. The default is
+	// event.DefaultLimits. Set it before the node is opened.
 	Limits event.Limits
 	enders []Ender
 	// maxUsed limits the number of idempotency keys. Only tests change it.
@@ -77,7 +77,7 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 	return fmt.Errorf("%w: timer of the router with payload %x", core.ErrUndecodable, payload)
 }
 
-// The payload of a timer begins with its kind.
+// The payload of a timer begins with one of these bytes, which says what is due. BE8 means 8 bytes, big-endian.
 const (
 	// An event's backoff ends. Payload: BE8 generation, BE8 position.
 	timerWait = 'w'
@@ -85,10 +85,10 @@ const (
 	timerDeadline = 'd'
 	// A request's outcome is deleted. Payload: BE8 position.
 	timerForget = 'f'
-	// A call's rows may be deleted. Payload: BE8 position.
+	// The rows that connect a request's attempts may be deleted. Payload: BE8 position of the first attempt.
 	timerCall = 'l'
 	// An event is purged because its request was purged. Payload: BE8 position.
 	timerPurge = 'p'
-	// An idempotency key expires. Payload: the row's key without its kind.
+	// An idempotency key expires. Payload: the key of its row, without the first byte.
 	timerUsed = 'k'
 )

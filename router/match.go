@@ -9,8 +9,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// matches reports whether a subscription selects an event of a stream. The cache must have seen no other
-// event since its reset.
+// matches reports whether a subscription selects an event. The caller must reset the cache between different events.
 func matches(s *Subscription, h *event.Header, stream string, stamp int64, cache *filter.Cache) bool {
 	return passesFilter(s, h, stream) && s.where.Matches(h, stream, stamp, cache)
 }
@@ -24,8 +23,8 @@ func passesFilter(s *Subscription, h *event.Header, stream string) bool {
 	return s.Config.Selects(h, stream)
 }
 
-// parseWhere parses the where condition without a current time for relative times, because each leader would use a
-// different time.
+// parseWhere parses a subscription's `where` condition. It passes no current time by which to resolve relative times,
+// because each leader would use a different time.
 func parseWhere(s *event.Subscription) (*filter.Where, error) {
 	return filter.ParseWhere(s.Where, time.Time{})
 }

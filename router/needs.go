@@ -10,8 +10,9 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// needs implements core.StateMachine.Needs. A dead letter needs its event, a request also its
-// responses, and a generation the events that it has yet to deliver.
+// needs implements core.StateMachine.Needs. It returns the first event of the query q that the owner of p still needs,
+// so that retention keeps it. A dead letter needs its event. A request needs its event and its responses. A
+// subscription needs the events that it has yet to deliver.
 func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	switch p.Name[0] {
 	case kindDead:
@@ -51,8 +52,8 @@ func firstSelected(v *core.View, q log.Query, positions ...event.Position) (even
 	return 0, nil
 }
 
-// firstUnsettled returns the first pending event of a generation that q selects, or 0. It ignores the subscription's
-// filter, which may have changed since the event matched.
+// firstUnsettled returns the first pending event of a subscription that the query q selects, or 0. It ignores the
+// subscription's filter, which may have changed since the event matched.
 func firstUnsettled(v *core.View, generation uint64, q log.Query) (event.Position, error) {
 	it := viewEvents(v, generation, q.From, q.To+1)
 	defer it.Close()
@@ -96,7 +97,7 @@ func firstAhead(v *core.View, s *Subscription, q log.Query) (event.Position, err
 	return 0, r.Err()
 }
 
-// owner implements core.StateMachine.Owner.
+// owner implements core.StateMachine.Owner. It names the subscription, dead letter or request that blocks retention.
 func owner(v *core.View, p core.Pin) (core.Owner, error) {
 	kind := "subscription"
 	switch p.Name[0] {
@@ -109,13 +110,14 @@ func owner(v *core.View, p core.Pin) (core.Owner, error) {
 	return core.Owner{Kind: kind, Name: s.Config.Name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: s.Config.Name}}, err
 }
 
-// requestOwner describes a request as the owner of a pin. It reveals only the position, which any caller with the
-// right to read the retention status may see.
+// requestOwner describes a request that blocks retention. It reveals only the request's position, which any caller with
+// permission to read the retention status may see.
 func requestOwner(p event.Position) core.Owner {
 	return core.Owner{Kind: "request", Name: p.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}
 }
 
-// subscriptionOfPin returns the subscription of a generation's or dead letter's pin, false if it is deleted.
+// subscriptionOfPin returns the subscription that owns a pin, or false if it was deleted. A pin is a row that keeps
+// retention from deleting events. It may belong to the subscription's backlog or to one of its dead letters.
 func subscriptionOfPin(v *core.View, p core.Pin) (Subscription, bool, error) {
 	if p.Name[0] == kindDead {
 		for s, err := range Subscriptions(v, "", "") {

@@ -2,7 +2,8 @@ package router
 
 import "github.com/edri-io/edri/event"
 
-// Apply emits these notes (core.Tx.Note) to tell the leader's dispatcher what has changed.
+// The types in this file are change notifications, called notes. The state machine emits them with core.Tx.Note, to
+// tell the leader's dispatcher what has changed.
 
 // noteSubscription says that a subscription was created, updated, paused, resumed, moved by a seek, or deleted. The
 // dispatcher must read its row again.
@@ -11,21 +12,21 @@ type noteSubscription struct {
 	stamp int64
 }
 
-// noteAdvanced says that the cursor of a generation moved.
+// noteAdvanced tells the leader that a subscription's cursor has moved.
 type noteAdvanced struct {
 	generation uint64
 	to         event.Position
 }
 
-// noteLost says that a generation has dropped its unfinished events in [from, to], so that retention can delete them.
-// Its cursor is now at `to` or beyond.
+// noteLost tells the leader that a subscription has dropped its unfinished events in [from, to], so that retention can
+// delete them. The cursor is now at the end of that range or beyond.
 type noteLost struct {
 	generation uint64
 	from, to   event.Position
 }
 
-// noteForgotten says that forget has deleted count dead letters of the subscription with this id. `to` is the
-// position of the last of them.
+// noteForgotten tells the leader that surplus dead letters were deleted. Its fields are the subscription's id, the
+// number of these dead letters, and the position of the last.
 type noteForgotten struct {
 	id    uint64
 	count int
@@ -36,9 +37,9 @@ type noteForgotten struct {
 type noteDone struct {
 	generation uint64
 	position   event.Position
-	verb       int // the settlement's verb, or verbLost if there was no settlement
+	verb       int // how the attempt ended, such as verbAck; verbLost if the member reported nothing
 	dead       bool
-	barrier    uint64 // hash of the key whose later events the dead letter holds back, 0: none
+	barrier    uint64 // the hash of the ordering key that the dead letter blocks, or 0
 }
 
 // noteSkipped says that a person has skipped an event. Its noteDone follows.
@@ -56,14 +57,15 @@ type noteWaiting struct {
 	verb       int // verbNak, or verbLost
 }
 
-// noteReady says that the wait of an event is over, or that it was redriven.
+// noteReady tells the leader that an event can be delivered, because its retry delay is over or it was redriven.
 type noteReady struct {
 	generation uint64
 	position   event.Position
-	key        uint64 // hash of the key that a redriven event had held back, 0: none
+	key        uint64 // the hash of the ordering key that the event blocked as a dead letter, or 0
 }
 
-// noteReturned says that another machine has handed an event back. attempts is the number of failed attempts.
+// noteReturned tells the leader that an event is pending again, because another state machine has called HandBack. The
+// field attempts counts the failed attempts.
 type noteReturned struct {
 	generation uint64
 	position   event.Position
@@ -79,7 +81,8 @@ type noteDismissed struct {
 // noteUnanswered says that a subscription has given up on a request whose caller is still waiting.
 type noteUnanswered struct{ position event.Position }
 
-// noteSuperseded says that a generation has answered a call, so its other attempts need no more work.
+// noteSuperseded tells the leader that a subscription has answered one attempt of a retried request. The other attempts
+// need no more work.
 type noteSuperseded struct {
 	generation uint64
 	attempts   []event.Position

@@ -61,7 +61,7 @@ func checkOnce(o onceOp) error {
 	return event.CheckName("idempotency key", o.key)
 }
 
-// usedRow is the row of an idempotency key:
+// usedRow records that an idempotency key has been used. The stored layout is:
 //
 //	version | uvarint position | digest
 //
@@ -112,8 +112,8 @@ func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 	return u.first, nil
 }
 
-// reserveKey returns the position of the commit that first used an idempotency key. If the key is new, used is false
-// and the key counts against the limit. The caller must then store it with storeKey.
+// reserveKey returns the position of the commit that first used an idempotency key. If the key is new, the second
+// result is false, and the key counts against maxUsed. The caller must then store it with storeKey.
 func (m *Machine) reserveKey(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
 	row, err := tx.Get(o.usedKey(tx.Principal()))
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A request may have an idempotency key. The key and the request's outcome are then kept for the key's keep time, and
-// at least until one hour after the deadline.
+// A request may have an idempotency key. The router then keeps the key and the request's outcome for as long as the
+// caller asked (onceOp.keep), and at least until one hour after the deadline.
 
 // setOnce decodes a field that holds an edri.v1.Once.
 func setOnce(f *wire.Fields, dst **onceOp) {
@@ -43,8 +43,9 @@ func (o *sendOp) keptUntil(now, deadline int64) int64 {
 	return until
 }
 
-// setDigest computes a digest if the caller gave none. Two requests with the same key must have the same digest. It
-// leaves out id, source and time, which differ if another program repeats the request.
+// setDigest computes a digest of the request's content if the caller gave none. Two requests with the same idempotency
+// key must have the same digest. The digest leaves out id, source and time, which differ if another program repeats the
+// request.
 func (o *sendOp) setDigest() error {
 	if len(o.once.digest) > 0 || o.once.forwarded {
 		return nil
@@ -88,8 +89,8 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 	return sent(position, duplicate, false), nil
 }
 
-// SentBefore returns the request that a principal has made under the idempotency key of an encoded
-// edri.v1.SendRequest; 0: none.
+// SentBefore returns the position of the request that a principal has already sent with the same idempotency key, or 0.
+// The argument send is the new request, as an encoded edri.v1.SendRequest.
 func SentBefore(v *core.View, principal string, send []byte) (event.Position, error) {
 	o, err := decodeSend(send)
 	if err != nil || o.once == nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// startKind says how a start is given.
+// startKind says where in the journal a subscription starts.
 type startKind byte
 
 const (
@@ -24,7 +24,8 @@ type start struct {
 	position event.Position
 }
 
-// createOp is an edri.v1.CreateSubscription. Here and below, bytes alias the message.
+// createOp is a decoded edri.v1.CreateSubscription. In all operations of this file, the byte slices share memory with
+// the encoded message.
 type createOp struct {
 	name   []byte
 	config []byte

@@ -10,8 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Operations that only the leader proposes, in protobuf's encoding. If the generation is
-// over, or its cursor is not at `from`, the operation has no effect on it.
+// This file has the operations that only the leader proposes. Most name a subscription by its generation, a number that
+// changes at each seek. An operation has no effect on a subscription if that number is outdated, or if the cursor
+// differs from the field `from`. The table lists each operation's number, name and protobuf fields:
 //
 //	26 advance     1 generation, 2 from, 3 to,
 //	               4 packed: how far each new pending event is beyond the one before it,
@@ -30,7 +31,7 @@ import (
 //	32 forget      1 id, 2 position: deletes the oldest dead letters up to it whose events
 //	                 retention has deleted; from feature level 2 on
 
-// These constants say why an attempt ended without a settlement.
+// These constants say why an attempt ended without a result from the member.
 const (
 	// failLost means that the lease expired or the member disconnected. After the first attempt the event is retried
 	// at once, because members often come and go. Later retries wait for the backoff.
@@ -59,7 +60,7 @@ type sweepOp struct {
 }
 
 type releaseOp struct {
-	generation uint64 // 0 if the operation only removes the pins in pinned
+	generation uint64 // identifies the subscription; 0 if only the field pinned is used
 	before     event.Position
 	limit      int
 	pinned     []pinned
@@ -76,21 +77,21 @@ type forgetOp struct {
 	through event.Position
 }
 
-// pinned identifies the retention pin of a dead letter or a request. id is the dead letter's subscription, or 0 for a
-// request.
+// pinned identifies a dead letter or a request that keeps retention from deleting its event. The field id is the dead
+// letter's subscription, or 0 for a request.
 type pinned struct {
 	id       uint64
 	position event.Position
 }
 
-// move describes how a checkpoint moves one cursor.
+// move describes how the operation checkpoint moves the cursor of one subscription.
 type move struct {
 	generation uint64
 	from, to   event.Position
 }
 
-// encodeAdvance encodes an advance. positions are the new pending events in (from, to], in ascending order. keys are
-// the hashes of their ordering keys, and may be empty.
+// encodeAdvance encodes the operation that moves a subscription's cursor. The argument positions lists the new pending
+// events in (from, to], in ascending order. The argument keys has the hashes of their ordering keys, and may be empty.
 func encodeAdvance(generation uint64, from, to event.Position, positions []event.Position, keys []uint64) []byte {
 	b := make([]byte, 0, 40+3*len(positions)+8*len(keys))
 	b = wire.AppendUint(b, 1, generation)
@@ -115,7 +116,8 @@ func encodeFail(generation uint64, positions []event.Position, reason string, ho
 	return wire.AppendUint(b, 4, uint64(how))
 }
 
-// encodeCheckpoint encodes the operation that moves cursors over positions without a match, and updates their pins.
+// encodeCheckpoint encodes the operation that moves cursors over positions without a matching event. The operation also
+// lets retention delete the events that these subscriptions no longer need.
 func encodeCheckpoint(moves []move) []byte {
 	var packed []byte
 	for _, m := range moves {
@@ -130,12 +132,12 @@ func encodeSweep(number uint64, limit int) []byte {
 	return wire.AppendUint(wire.AppendUint(nil, 1, number), 2, uint64(limit))
 }
 
-// encodeRelease encodes the operation by which a generation stops holding the events before a position.
+// encodeRelease encodes the operation by which a subscription lets retention delete the events before a position.
 func encodeRelease(generation uint64, before event.Position, limit int) []byte {
 	return wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, generation), 2, uint64(before)), 3, uint64(limit))
 }
 
-// encodeUnpin encodes a release operation that removes the retention pins of dead letters and requests.
+// encodeUnpin encodes the operation that lets retention delete the events of the listed dead letters and requests.
 func encodeUnpin(list []pinned) []byte {
 	var packed []byte
 	for _, p := range list {
@@ -145,7 +147,7 @@ func encodeUnpin(list []pinned) []byte {
 	return wire.AppendBytes(nil, 4, packed)
 }
 
-// encodeAnswer writes the response to a request that a subscription gave up.
+// encodeAnswer encodes the operation by which the leader itself answers a request, as when it became a dead letter.
 func encodeAnswer(request event.Position, id uint64, encoded []byte) []byte {
 	return wire.AppendBytes(wire.AppendUint(wire.AppendUint(nil, 1, uint64(request)), 2, id), 3, encoded)
 }
@@ -164,7 +166,8 @@ func packPositions(from event.Position, positions []event.Position) []byte {
 	return packed
 }
 
-// unpackPositions calls f for each position, which is in (from, to].
+// unpackPositions decodes the output of packPositions, and calls f for each position. It fails if a position is outside
+// (from, to].
 func unpackPositions(packed []byte, from, to event.Position, f func(event.Position) error) error {
 	return wire.EachVarint(packed, func(beyond uint64) error {
 		if beyond == 0 || beyond > uint64(to-from) {

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Numbers of edri.v1.Settle.Verb.
+// These are the results that a member can report for a delivery. The numbers match edri.v1.Settle.Verb.
 const (
 	verbAck  = 0
 	verbNak  = 1
@@ -15,7 +15,7 @@ const (
 	verbSkip = 3
 )
 
-// verbLost is an internal verb for attempts that ended without a settlement.
+// verbLost marks an attempt whose member never reported a result. Clients cannot send it.
 const verbLost = 4
 
 const (
@@ -35,13 +35,14 @@ type settleOp struct {
 	verb     int
 	reason   []byte
 	delay    int64
-	delayed  bool // the delay is given
+	delayed  bool // true if the member has set the field delay, even to 0
 }
 
-// fails reports whether the settlement reports a failed attempt, which apply counts.
+// fails reports whether the member's result counts as a failed attempt.
 func (o *settleOp) fails() bool { return o.verb == verbNak || o.verb == verbPark }
 
-// sendOp is an edri.v1.SendRequest. Only the leader uses the field call, before it appends the operation to the log.
+// sendOp is a decoded edri.v1.SendRequest. The field call is true if the sender waits for a response. Only the leader
+// uses that field, before it appends the operation to the Raft log.
 type sendOp struct {
 	stream  []byte
 	event   []byte

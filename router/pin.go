@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxPinSteps limits how many done events one checkpoint skips while it searches for the oldest pending event. The
-// next checkpoint continues the search.
+// maxPinSteps limits how many finished events oldestNeeded passes in one search for the oldest pending event. The next
+// search continues from there.
 const maxPinSteps = 1000
 
 func generationPin(generation uint64) []byte {
@@ -18,8 +18,8 @@ func generationPin(generation uint64) []byte {
 
 func deadPin(id uint64) []byte { return binary.BigEndian.AppendUint64([]byte{kindDead}, id) }
 
-// requestPin returns the name of a request's retention pin. The pin lasts as long as the request's row. It also
-// protects the responses, because they have later positions.
+// requestPin returns the name under which a request protects its event from retention. The protection lasts as long as
+// the request's row. It also covers the responses, because they have later positions.
 func requestPin() []byte { return []byte{kindRequest} }
 
 // pin protects a position from retention, and returns the position. If retention has already deleted the event, pin
@@ -31,9 +31,10 @@ func pin(tx *core.Tx, position event.Position, name []byte) (event.Position, err
 	return position, tx.Pin(position, name)
 }
 
-// holds returns the age and size limits up to which a generation's pin protects events from retention rules. Beyond
-// the limits, rules ignore the pin. The pin stays, because it still protects events that no rule covers. The leader
-// removes the other kinds of pins itself (lead_pins.go).
+// holds returns the age and size limits of a subscription's pin. A pin is a row that keeps retention from deleting
+// events. Beyond these limits, the retention rules for single streams or types ignore the pin. The pin stays, because
+// it still protects events that no such rule covers. The leader itself removes the pins of dead letters and requests
+// (lead_pins.go).
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	if len(p.Name) != 9 || p.Name[0] != kindProgress {
 		return 0, 0, nil
@@ -42,7 +43,7 @@ func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error
 	return s.Config.MaxHoldAge, uint64(s.Config.MaxHoldBytes), err
 }
 
-// movePin moves the pin of a generation from g.pin to the oldest event that it still needs.
+// movePin moves g.pin to the oldest event that the subscription still needs. Retention may delete the events before it.
 func movePin(tx *core.Tx, generation uint64, g *progress) error {
 	oldest, err := oldestNeeded(tx, generation, g)
 	if err != nil || oldest == g.pin {
@@ -55,7 +56,8 @@ func movePin(tx *core.Tx, generation uint64, g *progress) error {
 	return err
 }
 
-// lowerPin moves the pin of a generation down to a position, unless it is below already.
+// lowerPin makes a subscription protect events from retention, starting at the given position. It does nothing if that
+// position is already protected.
 func lowerPin(tx *core.Tx, generation uint64, g *progress, position event.Position) error {
 	if g.pin != 0 && g.pin <= position {
 		return nil
@@ -71,12 +73,13 @@ func lowerPin(tx *core.Tx, generation uint64, g *progress, position event.Positi
 	return nil
 }
 
-// oldestNeeded returns a position below which a generation needs no event. This is the oldest pending event or, if
-// none is pending, the first position beyond the cursor. The result is lower if the search stops at maxPinSteps.
-// Events that retention has deleted do not count.
+// oldestNeeded returns a position below which a subscription needs no event. This is the oldest pending event or, if
+// none is pending, the first position beyond the cursor. The result is lower if the search stops at maxPinSteps. Events
+// that retention has deleted do not count.
 func oldestNeeded(tx *core.Tx, generation uint64, g *progress) (event.Position, error) {
 	first := tx.First()
-	// All rows below g.trimmed are pending. All rows from g.trimmed up to the pin are done.
+	// Any event that still has a row below g.trimmed is pending. The events from g.trimmed up to g.pin are finished, so
+	// the search skips them.
 	begin := max(g.trimmed, g.pin, first)
 	it := scanEvents(tx, generation, first, begin)
 	if it.Next() && it.position < g.trimmed {
@@ -102,7 +105,7 @@ func oldestNeeded(tx *core.Tx, generation uint64, g *progress) (event.Position, 
 	return begin, nil
 }
 
-// anyPending reports whether an event of a generation is pending.
+// anyPending reports whether a subscription has a pending event.
 func anyPending(tx *core.Tx, generation uint64) (bool, error) {
 	it := scanEvents(tx, generation, 0, noEnd)
 	defer it.Close()

@@ -14,14 +14,15 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The responses of a request, and the events that announce its dead letters, are stored in shared streams. Purging
-// the request also purges each of these events. Apply cannot read the journal, so the node that receives the purge
-// searches for them.
+// Purging a request also purges its responses, and the events that report it as a dead letter. These events are in
+// other streams, which many requests share. The state machine cannot read the journal, so the node that receives the
+// purge searches for them.
 
 // maxPurged is how many positions one operation purges.
 const maxPurged = 1000
 
-// dependents implements core.StateMachine.Dependents.
+// dependents implements core.StateMachine.Dependents. It returns the operations that purge the responses and
+// dead-letter reports of a stream's requests.
 func dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
 	if v.Feature < feature.PurgeResponses {
 		return nil, nil
@@ -54,12 +55,12 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 	return list, nil
 }
 
-// answerSearch finds the events that tell the outcomes of some requests.
+// answerSearch finds the responses and dead-letter reports that belong to the requests of a purge.
 type answerSearch struct {
 	view    *core.View
 	journal *log.View // journal includes requests that a retention rule or an earlier purge has hidden.
 	first   event.Position
-	// The value in requests is true if the request may still get a response.
+	// requests has the position of each request found. The value is true if the request may still get a response.
 	requests      map[event.Position]bool
 	byCorrelation map[string]map[string]event.Position // the requests, by correlation and id
 	// unfound has the type of each request that has no row any more, and for which no response was found.
@@ -81,7 +82,7 @@ func searchAnswers(v *core.View, q log.Query) (*answerSearch, error) {
 			return nil, err
 		}
 	}
-	// A handler may have chosen another correlation.
+	// Also search by event type, because a handler may have given its response another correlation id.
 	for _, typ := range slices.Compact(slices.Sorted(maps.Values(s.unfound))) {
 		if err := s.each(log.Query{Types: []string{typ + ".response"}, From: s.first}, s.addResponse); err != nil {
 			return nil, err
@@ -150,7 +151,8 @@ func (s *answerSearch) addResponse(rec *log.Record, h *event.Header) error {
 	}
 	request := rec.Cause
 	if request == 0 {
-		// The response was committed without a settlement, so it has no cause.
+		// rec.Cause is set only if the response was committed with an acknowledgement. Find the request by its id
+		// instead.
 		e, err := event.DecodeEvent(rec.Event)
 		if err != nil {
 			return err
@@ -196,8 +198,8 @@ func decodePurgeAnswers(b []byte) (o purgeAnswersOp, _ error) {
 	return o, f.Err()
 }
 
-// purgeAnswers purges single events. Some of them are requests that had no response at the time of the search. It
-// also purges the responses that have arrived since then. purgeWith handles responses that arrive later.
+// purgeAnswers purges the events at the given positions. Some are requests that had no response when the list was made.
+// purgeAnswers also purges the responses that they have received since. purgeWith handles responses that arrive later.
 func purgeAnswers(tx *core.Tx, o purgeAnswersOp) ([]byte, error) {
 	for _, p := range o.positions {
 		r, _, err := getRequest(tx, p)
@@ -211,7 +213,8 @@ func purgeAnswers(tx *core.Tx, o purgeAnswersOp) ([]byte, error) {
 	return nil, tx.TellLosses(core.SingleEvents(o.positions), o.losses)
 }
 
-// purgeWith purges a new event if its request is purged. A timer does it, because the commit may still fail.
+// purgeWith purges the new event at p, such as a response, if its request has been purged. It leaves the purge to a
+// timer, because the current commit may still fail.
 func (m *Machine) purgeWith(tx *core.Tx, request, p event.Position) {
 	if tx.IsPurgedEvent(request) {
 		m.timers.Set(tx, m, max(tx.Now(), 0), numberKey(timerPurge, uint64(p)))

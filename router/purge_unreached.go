@@ -9,7 +9,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// orphanSearch is how many positions are searched for responses without requests. No index has them.
+// orphanSearch limits how many positions are scanned for responses whose requests are deleted. A scan is needed,
+// because no index lists such responses.
 const orphanSearch = 100_000
 
 // unreached implements core.StateMachine.Unreached. It names the responses that a purge may miss.
@@ -24,7 +25,7 @@ func unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ err
 	var unfound, orphans []event.Position
 	for p := range s.unfound {
 		if _, err := v.Journal().Get(p); err == nil && p <= purge.To {
-			// If the request is already deleted, its responses may have been deleted with it.
+			// Report only requests that still exist. The responses of a deleted request may have been deleted with it.
 			unfound = append(unfound, p)
 		}
 	}

@@ -9,12 +9,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxRelease is how many rows of events one operation looks at, and how many pins of
-// dead letters and requests it ends.
+// maxRelease limits the work of one operation that unblocks retention. The operation examines at most this many event
+// rows, and covers at most this many dead letters and requests.
 const maxRelease = 1000
 
-// release removes pins that have blocked retention beyond their limits. If a subscription loses events, it appends an
-// event that says so. The rows of dead letters and requests are kept, but retention may delete their events.
+// release lets retention delete events that a subscription, dead letter or request has protected beyond its age or size
+// limit. If a subscription loses events, release appends an event that says so. The rows of dead letters and requests
+// are kept.
 func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	for _, p := range o.pinned {
 		if p.id == 0 {
@@ -29,7 +30,7 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	}
 	g.name = bytes.Clone(g.name) // Copy the name, because it points into a row that is about to change.
 	was := g
-	// Update the pin first, because it may protect events that are already done.
+	// First update g.pin, the oldest position that is protected from retention. Its event may be finished by now.
 	if err := movePin(tx, o.generation, &g); err != nil {
 		return nil, err
 	}
@@ -43,8 +44,8 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	return nil, err
 }
 
-// lose moves a generation's pin forward to a position, and drops the pending events before it. It examines at most
-// limit rows, so another release may be needed.
+// lose drops a subscription's pending events before a position, so that retention can delete them. The argument limit
+// caps the rows that it examines, so another call may be needed.
 func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event.Position, limit int) error {
 	from := g.pin
 	list, end, err := pendingBetween(tx, generation, from, before, limit)
@@ -65,7 +66,7 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 	if g.cursor = max(g.cursor, end-1); g.cursor >= g.lastOldDead {
 		g.lastOldDead = 0
 	}
-	// The generation no longer needs any event before end.
+	// The subscription no longer needs the events before the position `end`, so let retention delete them.
 	tx.Unpin(from, generationPin(generation))
 	if g.pin, err = pin(tx, end, generationPin(generation)); err != nil {
 		return err
@@ -90,7 +91,8 @@ func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position,
 	return list, end, nil
 }
 
-// loseOne marks a lost event as done. The announcement of the loss counts as the commit that settled it.
+// loseOne marks a pending event as finished, because the subscription gives it up to retention. The event that reports
+// this loss takes the place of the acknowledgement.
 func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position event.Position) error {
 	p, ok, err := getPending(tx, generation, position)
 	if !ok || err != nil {
@@ -100,8 +102,8 @@ func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position 
 	return c.end(g.trimmed)
 }
 
-// announceLost appends the event that announces the lost events of a subscription, from its
-// pin up to a position.
+// announceLost appends an event which reports that a subscription has given up events to retention. The range runs from
+// g.pin to the given position.
 func (m *Machine) announceLost(tx *core.Tx, generation uint64, g *progress, to event.Position, count int) error {
 	s, err := ownSubscription(tx, g.name)
 	if err != nil {
@@ -114,7 +116,8 @@ func (m *Machine) announceLost(tx *core.Tx, generation uint64, g *progress, to e
 	return announce(tx, &config, lostType, lostData(config.Name, generation, g, to, count))
 }
 
-// lostData returns the JSON data of the event that announces a loss. The JSON is written by hand; see deadData.
+// lostData returns the JSON data of the event which reports that a subscription lost events to retention. The JSON is
+// written by hand, so that all nodes produce the same bytes.
 func lostData(name string, generation uint64, g *progress, to event.Position, count int) []byte {
 	b := append([]byte(nil), `{"subscription":`...)
 	b = event.AppendQuoted(b, name)

@@ -54,10 +54,14 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 	return position, false, nil
 }
 
-// respond appends a response. A call accepts its first successful response at any time. Any request that is still
-// stored also accepts a late response that is committed with a settlement. The exception is a late error response to
-// a run's call, because the run's next attempt asks again. Other late responses are dropped without an error, so the
-// rest of their commit takes effect.
+// respond appends a response to a request. It accepts a response after the deadline in two cases:
+//
+// A request that may be retried (see the type call) accepts its first successful response at any time.
+//
+// Any request that is still stored accepts a late response that is committed with the handler's acknowledgement. The
+// exception is a late error response to a run, because the run's next attempt asks again.
+//
+// Other late responses are dropped without an error, so the rest of their commit takes effect.
 func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	switch {
@@ -114,7 +118,8 @@ func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, respon
 	return position, m.ended(tx, p, RequestEnd{Response: position, Event: response})
 }
 
-// expire is called at the deadline of a request. The outcome is kept at least up to the time until.
+// expire runs at the deadline of a request, and marks it as expired if it is still open. The argument until is the
+// earliest time at which the request's outcome may be deleted.
 func (m *Machine) expire(tx *core.Tx, t timers.Timer, position event.Position, until int64) error {
 	r, ok, err := getRequest(tx, position)
 	if err != nil {
@@ -132,7 +137,7 @@ func (m *Machine) expire(tx *core.Tx, t timers.Timer, position event.Position, u
 	return nil
 }
 
-// forget deletes the row and the pin of a request.
+// forget deletes the stored state of a request, and lets retention delete its event.
 func forget(tx *core.Tx, position event.Position) {
 	tx.Delete(numberKey(kindRequest, uint64(position)))
 	tx.Unpin(position, requestPin())

@@ -12,8 +12,8 @@ import (
 type Ender interface {
 	// Name returns the name of the state machine.
 	Name() string
-	// RequestEnded is called in apply, with the Ender's own table, when a request has
-	// all its responses or its deadline passes. An error stops the node.
+	// RequestEnded is called when a request has all its responses or its deadline passes. It runs while a Raft entry is
+	// applied, and tx accesses the Ender's own table. An error stops the node.
 	RequestEnded(tx *core.Tx, request event.Position, end RequestEnd) error
 }
 
@@ -27,7 +27,7 @@ type RequestEnd struct {
 // Tell registers an Ender. Call it before the node is opened.
 func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
 
-// ended records that a request has ended, and notifies the Enders.
+// ended records that a request has ended, and notifies the state machines that registered with Tell.
 func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) error {
 	noteRequestEnded(tx, request)
 	for _, e := range m.enders {
@@ -39,7 +39,8 @@ func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) err
 	return nil
 }
 
-// noteRequestEnded deletes the given-up marker of a request that has ended, and emits the note that wakes its callers.
+// noteRequestEnded wakes the callers that wait for a request. It also deletes any reminder that the leader owes the
+// request an error response.
 func noteRequestEnded(tx *core.Tx, request event.Position) {
 	tx.Delete(unansweredKey(request))
 	tx.Note(noteRequest{request})
@@ -56,8 +57,8 @@ func (m *Machine) SendIn(tx *core.Tx, stream, encoded []byte, timeout time.Durat
 	return position, err
 }
 
-// CancelIn ends a request, if it is open, as its deadline would: responses are no longer
-// taken. No Ender is told.
+// CancelIn makes an open request expire at once, in the transaction of another state machine. Later responses count as
+// late. CancelIn does not notify the state machines that registered with Tell.
 func (m *Machine) CancelIn(tx *core.Tx, request event.Position) error {
 	tx = tx.In(machineName)
 	r, ok, err := getRequest(tx, request)

@@ -11,19 +11,19 @@ import (
 )
 
 const (
-	// blockPositions is how many consecutive positions share a block.
+	// blockPositions is how many consecutive positions have their delivery state in one shared row, called a block.
 	blockPositions = 32
 	blockHeader    = 8
 	maxBlockBytes  = blockHeader + 8*blockPositions
 )
 
-// block is one row for the events of a generation at blockPositions positions. Bit i stands for
-// position first+i:
+// block is one row with a subscription's delivery state for blockPositions consecutive positions. In each bitmap, bit i
+// stands for position first+i. The stored layout is:
 //
 //	BE4 bits of the events that it has | BE4 bits of the done events | BE8 value of each event, ascending
 //
-// The value of a pending event is the hash of its key. The value of a done event is the position of the
-// commit that settled it. A block without events has no row.
+// The value of a pending event is the hash of its ordering key. The value of a finished event is the position of the
+// commit that finished it. A block without events has no row.
 type block struct {
 	first     event.Position // a multiple of blockPositions
 	has, done uint32
@@ -41,7 +41,7 @@ func (b *block) from(p event.Position) []byte {
 	return b.values[8*bits.OnesCount32(b.has&(bitOf(p)-1)):]
 }
 
-// get returns an event, false if the block does not have it.
+// get returns the delivery state of the event at p. It returns false if the block does not have the event.
 func (b *block) get(p event.Position) (pending, bool) {
 	value := binary.BigEndian.Uint64(b.from(p))
 	switch {
@@ -61,7 +61,7 @@ func (b *block) oldest() event.Position {
 	return b.first + event.Position(bits.TrailingZeros32(b.has))
 }
 
-// set adds or replaces an event that fits a block.
+// set stores the delivery state of the event at p. The caller ensures that e.fitsBlock() is true.
 func (b *block) set(p event.Position, e *pending) {
 	values := b.from(p)
 	if b.has&bitOf(p) == 0 {
@@ -89,7 +89,8 @@ func (b *block) remove(p event.Position) bool {
 	return true
 }
 
-// fitsBlock reports whether the event can be stored in a block. A block cannot store failures or a retry time.
+// fitsBlock reports whether the event's state can be stored in a block, the compact row that neighbouring events share.
+// A block cannot store failures or a retry time.
 func (p *pending) fitsBlock() bool { return p.done || p.failures.count == 0 && p.due == 0 }
 
 func (b *block) append(dst []byte) []byte {
@@ -97,7 +98,7 @@ func (b *block) append(dst []byte) []byte {
 	return append(dst, b.values[:8*bits.OnesCount32(b.has)]...)
 }
 
-// parse reads the row of the block that begins at first. A nil row is a block without events.
+// parse decodes a block from its row. The argument first is the block's lowest position. A nil row is an empty block.
 func (b *block) parse(first event.Position, row []byte) error {
 	b.first, b.has, b.done = first, 0, 0
 	if row == nil {

@@ -11,35 +11,39 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// call is the row of a call. Its key is the position of the first attempt, so new rows are adjacent in the table.
+// call groups a request with its retries (attempts), which all share one response. The row's key is the position of the
+// first attempt, so new rows are adjacent in the table. The stored layout is:
 //
-//	version | uvarints: 0, last, answered, response, keep, until, claimedBy, claimedAt | owner | texts: hash, holder, index
+//	version | uvarints: 0, last, answered, response, keep, until, claimedBy, claimedAt | owner |
+//	texts: hash, holder, index
 //
 // Each later attempt has a row that points to the call's row:
 //
 //	version | uvarint first attempt | uvarint previous attempt
 type call struct {
 	first, last event.Position // the positions of the first and the last attempt
-	// answered is the attempt that got the successful response; 0: none has.
+	// These are the positions of the attempt that got the successful response, and of that response. Both are 0 until
+	// then.
 	answered, response event.Position
 	hash               ids.Hash
 	owner              byte
-	keep               int64 // how long other clusters must know the call after an attempt, in nanoseconds
+	keep               int64 // how long other clusters must remember the request after an attempt, in nanoseconds
 	until              int64 // the earliest time at which the rows may be deleted
 
 	holder    event.Epoch    // the cluster that may have begun an attempt; zero: none
-	claimedBy event.Position // the first attempt that the holder has claimed
-	claimedAt int64          // the time of the holder's last claim
+	claimedBy event.Position // the first attempt that the cluster in the field holder has claimed
+	claimedAt int64          // when that cluster last claimed an attempt
 
-	// index is the key of the row by which links find the call. It is empty if the call began in this cluster.
+	// index is the key of the row by which a retry from a linked cluster finds this record. It is empty if the request
+	// began in this cluster.
 	index string
 }
 
-// The owner of a call decides when its rows are deleted.
+// These values of call.owner say what deletes the rows of a request's attempts: a timer, or the run that sent it.
 const (
 	ownerTimer = iota
 	ownerRun
-	ownerSingle // like ownerTimer, for a call with only one attempt: a gather, or a request from NameIn
+	ownerSingle // like ownerTimer, but never retried: the request expects several responses, or NameIn named it
 )
 
 func callKey(attempt event.Position) []byte { return numberKey(kindCall, uint64(attempt)) }
@@ -56,14 +60,15 @@ func putCall(tx *core.Tx, c *call) {
 	tx.Put(callKey(c.first), wire.AppendText(row, c.index))
 }
 
-// putAttempt makes a request the last attempt of a call. The caller writes the call's row.
+// putAttempt records the request at p as the latest retry in c. The caller must then store c with putCall.
 func putAttempt(tx *core.Tx, c *call, p event.Position) {
 	row := binary.AppendUvarint([]byte{rowVersion}, uint64(c.first))
 	tx.Put(callKey(p), binary.AppendUvarint(row, uint64(c.last)))
 	c.last = p
 }
 
-// getCall returns the call that has an attempt at a position, nil if there is none.
+// getCall returns the call to which the request at a position belongs, or nil. A call groups a request with its
+// retries, which all share one response.
 func getCall(tx *core.Tx, attempt event.Position) (*call, error) {
 	if tx.Feature() < feature.Calls {
 		return nil, nil
@@ -71,7 +76,7 @@ func getCall(tx *core.Tx, attempt event.Position) (*call, error) {
 	return readCall(tx.Get, attempt)
 }
 
-// viewCall is getCall outside apply.
+// viewCall is like getCall, but reads from a read-only view instead of a transaction.
 func viewCall(v *core.View, attempt event.Position) (*call, error) {
 	return readCall(getterOf(v), attempt)
 }
@@ -104,10 +109,11 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*ca
 	return c, r.Done(errRow, "call")
 }
 
-// recentAttempts is how many of a call's newest attempts the leader checks for deliveries in progress.
+// recentAttempts is how many of a request's newest retries the leader checks for deliveries in progress.
 const recentAttempts = 100
 
-// attempts returns the positions of at most limit attempts, newest first, followed by the call's first attempt.
+// attempts returns the positions of the request's retries, newest first, followed by its first attempt. The argument
+// limit caps the number of retries.
 func (c *call) attempts(get func(key []byte) ([]byte, error), limit int) (list []event.Position, _ error) {
 	for p := c.last; p != c.first && len(list) < limit; {
 		list = append(list, p)

@@ -8,17 +8,17 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// deadWithRecipe is the version of the rows that have a recipe.
+// deadWithRecipe is the version of the dead-letter rows that also store the inputs of the event's effect id.
 const deadWithRecipe = 2
 
-// dead is the row of a dead letter:
+// dead is the row of a dead letter. The stored layout is:
 //
 //	version | recipe, from version 2 on | uvarint generation | uvarint stamp | failures
 type dead struct {
-	generation uint64 // the generation in which the event became a dead letter
+	generation uint64 // the subscription's generation (it changes at each seek) when the event failed
 	stamp      int64  // when the event became a dead letter, in nanoseconds since 1970
 	failures   failures
-	recipe     recipe // recipe determines the effect id. It is zero for dead letters from before feature.DeliveryIDs.
+	recipe     recipe // the inputs of the effect id; zero for dead letters from before feature.DeliveryIDs
 }
 
 func (d *dead) append(dst []byte) []byte {
@@ -47,14 +47,14 @@ func parseDead(row []byte) (dead, error) {
 	return d, r.Done(errRow, "dead letter")
 }
 
-// putDead writes a dead letter and pins its event.
+// putDead stores a dead letter, and protects its event from retention.
 func putDead(tx *core.Tx, id uint64, position event.Position, d *dead) error {
 	tx.Put(eventKey(kindDead, id, position), d.append(nil))
 	_, err := pin(tx, position, deadPin(id))
 	return err
 }
 
-// deleteDead removes a dead letter and its pin.
+// deleteDead removes a dead letter, and stops protecting its event from retention.
 func deleteDead(tx *core.Tx, id uint64, position event.Position) {
 	tx.Delete(eventKey(kindDead, id, position))
 	tx.Unpin(position, deadPin(id))

@@ -9,27 +9,30 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// oldFilter is the row of a filter that was replaced. Here "filter" includes the streams and the where condition.
+// oldFilter is the row of a filter that was replaced. Here "filter" includes the streams and the where condition. The
+// stored layout is:
 //
 //	version | byStart | uvarint end | tally | config
 type oldFilter struct {
-	// stamp is the time of the change, made unique within the generation. It ends the row's key.
+	// stamp is the time of the filter change, raised if needed to be unique in the subscription. It is the last part of
+	// the row's key.
 	stamp int64
 	// byStart is true if a program replaced the filter at startup, and no operator has updated the subscription
 	// since.
 	byStart bool
-	// end was the journal's last position at the change.
+	// end is the position that was last in the journal when the filter changed.
 	end event.Position
 	skipTally
 	config []byte // the edri.v1.SubscriptionConfig before the change
 }
 
-// skipTally is the leader's count of the events that an old filter selects, and that the subscription skips.
+// skipTally is the leader's count of the events that an old filter selects, and that the subscription skips. The stored
+// layout is:
 //
 //	uvarints: passed, counted, through, events, first, last, found, number of programs | BE8 for each program
 type skipTally struct {
-	// The old filter was in effect for the positions up to passed. The leader counts the skipped events in (passed,
-	// through], and has reached the position counted.
+	// The field passed is the last position for which the old filter was in effect. The leader must count the skipped
+	// events in (passed, through]. The field counted is the position that this count has reached.
 	passed, counted, through event.Position
 
 	events      uint64

@@ -15,9 +15,9 @@ type idForm byte
 
 const (
 	formOpen    idForm = iota // not decided: no event has been handed out
-	formPlain                 // GENERATION/POSITION, for events from before feature.DeliveryIDs
+	formPlain                 // Subscription.Generation/POSITION, for events from before feature.DeliveryIDs
 	formCounted               // ids.Counted/POSITION, for members that compute ids themselves
-	formHashed                // HASH
+	formHashed                // a single hash, which the leader computes
 )
 
 // recipe holds the inputs from which the effect id of a delivery is computed. Its encoding is:
@@ -60,12 +60,13 @@ func readIDKey(r *wire.Row) (key ids.Hash) {
 	return key
 }
 
-// idForms is the row with a generation's effect id key, and the id format for each range of positions:
+// idForms holds the key from which a subscription's effect ids are derived, and the id format for each range of
+// positions. The stored layout is:
 //
 //	version | uvarint 16, key | uvarint set | for each span: uvarint from | form
 type idForms struct {
 	key   ids.Hash
-	set   int64  // when the leader last set or confirmed a form, in nanoseconds since 1970
+	set   int64  // when the leader last set or confirmed an id format, in nanoseconds since 1970
 	spans []span // sorted by position; the first span starts at 0
 }
 
@@ -98,7 +99,7 @@ func parseIDForms(row []byte) (idForms, error) {
 
 func (f *idForms) last() span { return f.spans[len(f.spans)-1] }
 
-// at returns the recipe for a position.
+// at returns the inputs from which the effect id of the event at p is computed.
 func (f *idForms) at(generation uint64, p event.Position) recipe {
 	i := len(f.spans) - 1
 	for i > 0 && f.spans[i].from > p {

@@ -7,22 +7,23 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The row of an event of a generation begins with its state.
+// The row with an event's delivery state begins with one of these bytes.
 const (
 	statePending = 1
 	stateDone    = 2
 )
 
-// pending is the state of a matching event at or below the cursor. It is kept until the event becomes a dead letter
-// or is trimmed. Outside a block, its row is:
+// pending is the delivery state of a matching event at or below a subscription's cursor. It is kept until the event
+// becomes a dead letter, or is finished and far behind the cursor. If the event has a row of its own, the stored layout
+// is:
 //
 //	done     stateDone | uvarint position of the commit that settled it
 //	pending  statePending | BE8 key | uvarint due | uvarint timer | failures
 type pending struct {
 	done bool
-	// settled is the last position when the settling commit was executed.
+	// settled is the journal's last position at the moment when the event was finished, as by an acknowledgement.
 	settled event.Position
-	// key is the hash of its ordering key, 0: none.
+	// key is the hash of the event's ordering key, or 0 if it has none.
 	key uint64
 	// due is when the retry timer fires, in nanoseconds since 1970. It is 0 if the event is ready now.
 	due   int64

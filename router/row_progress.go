@@ -8,17 +8,18 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// progress is the row of a generation. It is kept small, because each advance writes it:
+// progress records how far a subscription has come since its creation or last seek. The row is kept small, because each
+// move of the cursor writes it. The stored layout is:
 //
 //	version | BE8 cursor | BE8 trimmed | BE8 pin | BE8 lastOldDead | name
 type progress struct {
-	// name of the subscription; it aliases the row.
+	// name is the subscription's name. It shares memory with the stored row.
 	name []byte
-	// Every matching event at or below cursor is done, pending or dead.
+	// cursor is the position up to which every matching event is finished, stored as pending, or a dead letter.
 	cursor event.Position
-	// The rows of done events below trimmed have been deleted.
+	// trimmed is the position below which the rows of finished events have been deleted.
 	trimmed event.Position
-	// pin is the first position that the generation protects from retention, or 0. An event below it can be pending
+	// pin is the first position that the subscription protects from retention, or 0. An event below it can be pending
 	// only if retention has already deleted the event.
 	pin event.Position
 	// lastOldDead is the position of the last dead letter that a backward seek left beyond the cursor. It is 0 if there
@@ -45,8 +46,8 @@ func parseProgress(row []byte) (progress, error) {
 	return g, r.Done(errRow, "progress")
 }
 
-// getProgress reads the progress of a generation, false if there is no such generation
-// or it is over.
+// getProgress reads a subscription's progress by its generation number. It returns false if that number is unknown, or
+// if a seek or a deletion has made it obsolete.
 func getProgress(tx *core.Tx, generation uint64) (progress, bool, error) {
 	row, err := tx.Get(numberKey(kindProgress, generation))
 	if row == nil || err != nil {

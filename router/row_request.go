@@ -16,12 +16,13 @@ const (
 	requestExpired  = 2
 )
 
-// request is the row of a request:
+// request is the state of a request. The stored layout is:
 //
 //	version | state | BE8 deadline | uvarint gather | uvarint count | uvarint positions …
 //	text sender | 16 bytes holder | 16 bytes for each cluster that has declined
 //
-// The holder is omitted if no cluster has claimed or declined the request. An empty sender is then omitted too.
+// The holder is the linked cluster that has claimed the request. It is omitted if no cluster has claimed or declined
+// the request. An empty sender is then omitted too.
 type request struct {
 	state     byte
 	deadline  int64 // until when responses are taken, in nanoseconds since 1970

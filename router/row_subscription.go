@@ -17,17 +17,18 @@ const (
 	flagConverts
 )
 
-// subscription is the row of a subscription:
+// subscription is the row of a subscription. The stored layout is:
 //
-//	version | uvarint generation | uvarint id | flags | uvarint length, note | with flagPausedBy: uvarint length, principal |
+//	version | uvarint generation | uvarint id | flags | uvarint length, note |
+//	with flagPausedBy: uvarint length, principal |
 //	with flagConverts: uvarint length, strict where | config
 //
-// The actor precedes these fields; see wire.AppendActor. The config is the encoded edri.v1.SubscriptionConfig,
-// without defaults.
+// The principal that set the config precedes these fields; see wire.AppendActor. The config is the encoded
+// edri.v1.SubscriptionConfig, without defaults.
 type subscription struct {
 	actor      []byte // the principal that set the config; empty if anonymous
 	generation uint64
-	id         uint64 // the first generation; dead letters are stored under this id
+	id         uint64 // the first value of the field generation; dead letters are stored under it
 	paused     bool
 	pausedBy   string
 	linked     bool // true if a link created the subscription
@@ -82,8 +83,8 @@ func parseSubscription(row []byte) (subscription, error) {
 	return s, r.Done(errRow, "subscription")
 }
 
-// getSubscription reads the subscription of a name, false if there is none. The result
-// aliases the row.
+// getSubscription reads a subscription by name, and returns false if there is none. The result shares memory with the
+// stored row.
 func getSubscription(tx *core.Tx, name []byte) (subscription, bool, error) {
 	row, err := tx.Get(subscriptionKey(name))
 	if row == nil || err != nil {

@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// settle applies an ack, nak, park or skip. The event must still be pending in the token's generation; apply does not
-// know about leases.
+// settle applies a member's result for a delivery: ack (done), nak (retry), park (dead letter) or skip. The event must
+// still be pending, and there must have been no seek since the delivery. settle does not check which member holds the
+// event, because only the leader knows that.
 func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	t, bad := parseToken(o.token)
 	if bad != nil {
@@ -31,8 +32,8 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case !ok && o.position > g.cursor:
-		// The leader admitted this settlement, but the advance before it was lost. The leader will propose the
-		// advance again.
+		// The operation that should have stored the event as pending was lost. The leader will propose it again, so the
+		// member must retry.
 		return nil, event.Errorf(event.CodeUnavailable, "the cursor of subscription %q has not come to position %d yet; ask it again", o.name, o.position)
 	case !ok:
 		return nil, alreadyAcked(o.position, 0)
@@ -78,7 +79,7 @@ type pendingUpdate struct {
 	generation uint64
 	position   event.Position
 	pending    pending
-	verb       int // the settlement's verb, or verbLost if there was no settlement
+	verb       int // how the attempt ended, such as verbAck; verbLost if the member reported nothing
 }
 
 // done marks the event as done, and notifies the dispatcher.
@@ -87,7 +88,8 @@ func (c *pendingUpdate) done(trimmed event.Position) error {
 	return c.end(trimmed)
 }
 
-// end marks the event as done. If its position is below trimmed, it deletes the event's row instead.
+// end marks the event as finished. The argument trimmed is the position below which finished events have no rows. For
+// such an event, end deletes the row instead.
 func (c *pendingUpdate) end(trimmed event.Position) error {
 	c.cancel()
 	if c.position < trimmed {
@@ -97,7 +99,7 @@ func (c *pendingUpdate) end(trimmed event.Position) error {
 }
 
 // nak counts a failed attempt. It schedules a retry, or makes the event a dead letter and returns true. If a retry is
-// already scheduled, nak does nothing: the attempt was counted when its lease was lost.
+// already scheduled, nak does nothing: the attempt was counted when it timed out or its member disconnected.
 func (c *pendingUpdate) nak(o *settleOp) (gone bool, err error) {
 	if c.pending.due != 0 {
 		return false, nil
@@ -126,7 +128,7 @@ func backoff(config *event.Subscription, attempts int) time.Duration {
 	return config.Backoff[min(attempts, len(config.Backoff))-1]
 }
 
-// addFailure counts an attempt.
+// addFailure records a failed attempt with its time and reason.
 func (c *pendingUpdate) addFailure(reason []byte) {
 	c.pending.failures = c.pending.failures.with(c.tx.Stamp(), reason)
 }
@@ -165,7 +167,7 @@ func (m *Machine) endWait(tx *core.Tx, t timers.Timer, generation uint64, positi
 	return putPending(tx, generation, position, &p)
 }
 
-// settled is the result of settle.
+// settled encodes the reply to a member that has acknowledged an event or reported another result.
 func settled(position event.Position, dead bool) []byte {
 	var space [16]byte
 	body := wire.AppendUint(space[:0], 1, uint64(position))
@@ -175,7 +177,7 @@ func settled(position event.Position, dead bool) []byte {
 	return wire.AppendMessage(make([]byte, 0, 2+len(body)), 6, body)
 }
 
-// changed is the result of an operation that changes a subscription.
+// changed encodes the reply to an operation that changes a subscription.
 func changed(generation uint64, created bool) []byte {
 	body := wire.AppendUint(nil, 1, generation)
 	if created {

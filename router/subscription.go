@@ -105,7 +105,8 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []b
 		return nil, err
 	}
 	if was.OrderingKey != is.OrderingKey {
-		// Rows of pending events, and barriers, have hashes of the old key.
+		// Pending events and blocking dead letters are stored with hashes of the old ordering key. So the key may
+		// change only if there are none.
 		waits, err := anyPending(tx, s.generation)
 		if err == nil && !waits {
 			waits, err = anyBarrier(tx, s.generation)
@@ -144,7 +145,7 @@ func auditConfig(tx *core.Tx, done string, name, config []byte) error {
 	return tx.AuditAct(act(done, name), target.Push)
 }
 
-// delete executes delete_subscription. Its dead letters go with it.
+// delete executes delete_subscription. It also discards the subscription's dead letters.
 func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	s, err := mustSubscription(tx, name)
 	if err != nil {
@@ -185,7 +186,8 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 	return changed(s.generation, false), err
 }
 
-// seek executes seek_subscription: a new generation in place of the old one.
+// seek executes seek_subscription. It discards the subscription's progress, and starts again at the requested position
+// under a new generation number.
 func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
@@ -211,7 +213,7 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	return changed(s.generation, false), err
 }
 
-// begin stores a subscription with a new generation that starts at cursor.
+// begin stores a subscription with fresh progress that starts at the given cursor, after its creation or a seek.
 func begin(tx *core.Tx, name []byte, s *subscription, cursor event.Position) error {
 	putSubscription(tx, name, s)
 	lastOldDead, err := lastDead(tx, s.id, cursor)
@@ -227,7 +229,7 @@ func begin(tx *core.Tx, name []byte, s *subscription, cursor event.Position) err
 	return nil
 }
 
-// end ends a generation. Its rows are swept later.
+// end discards a subscription's progress at a seek or a deletion. The leader deletes the rows of its events later.
 func end(tx *core.Tx, generation uint64) error {
 	g, ok, err := getProgress(tx, generation)
 	if !ok || err != nil {
@@ -271,7 +273,8 @@ func count(tx *core.Tx, by int) error {
 	return countRows(tx, countKey, "subscriptions", by, maxSubscriptions)
 }
 
-// countRows adds by to the counter that is stored under key. It fails if the counter would exceed most.
+// countRows changes the counter that is stored under key. The argument by is the amount to add. countRows fails if the
+// counter would exceed the argument most.
 func countRows(tx *core.Tx, key []byte, what string, by, most int) error {
 	row, err := tx.Get(key)
 	if err != nil {

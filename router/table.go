@@ -66,13 +66,14 @@ func (m *Machine) StateMachine() core.StateMachine {
 	}}
 }
 
-// on returns the right to do something to a subscription.
+// on returns the permission to perform an action (verb) on the named subscription.
 func on(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Subscriptions, Name: string(name)}}
 }
 
-// rightsToDefine returns the rights that a caller needs to define a subscription. Members need no right to read the
-// events. So the caller must be allowed to read all selected streams, however narrow the filter is.
+// rightsToDefine returns the permissions that a caller needs to define a subscription. Members receive its events
+// without a read permission of their own. So the caller must be allowed to read all selected streams, however narrow
+// the filter is.
 func rightsToDefine(name, config []byte) []core.Right {
 	rights := on(core.Define, name)
 	s, err := parseConfig(name, config)
@@ -83,8 +84,8 @@ func rightsToDefine(name, config []byte) []core.Right {
 	if s.DeadLetterStream != "" {
 		rights = append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: s.DeadLetterStream})
 	}
-	// The other cluster of a link defines such subscriptions. Holding events beyond the default limits needs an extra
-	// right, because it could fill this cluster's disks.
+	// A link's subscription is defined by the other cluster. Blocking retention beyond the default age or size needs an
+	// extra permission, because it could fill this cluster's disks.
 	if forward.IsSubscription(string(name)) && (s.MaxHoldAge > event.DefaultMaxHoldAge || s.MaxHoldBytes > event.DefaultMaxHoldBytes) {
 		rights = append(rights, on(core.Control, name)...)
 	}
@@ -99,9 +100,9 @@ func rightsToSettle(o settleOp) []core.Right {
 	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: string(o.name), Delivered: o.position}}
 }
 
-// rightsToRespond returns the rights that a caller needs to respond. They cover the response's stream and source.
-// They also cover the request's stream, because positions can be guessed. A commit that settles the request's
-// delivery needs no right to the request's stream.
+// rightsToRespond returns the permissions that a caller needs to respond to a request. They cover the response's stream
+// and source. They also cover the request's stream, because anyone could guess a request's position. That last
+// permission is not needed if the same commit acknowledges the request's delivery.
 func rightsToRespond(v *core.View, o respondOp) ([]core.Right, error) {
 	rights := core.Appends(o.stream, o.event)
 	for i := range rights {
@@ -115,7 +116,7 @@ func rightsToRespond(v *core.View, o respondOp) ([]core.Right, error) {
 		return append(rights, asked), nil
 	}
 	if r, known, err := RequestOf(v, o.request); !known && r.call == nil {
-		return rights, err // that position will never have a request
+		return rights, err // There is no request at that position, and never will be, so no stream needs protection.
 	}
 	switch request, err := v.Journal().Get(o.request); {
 	case err == nil:
@@ -130,8 +131,8 @@ func checkUpdate(o updateOp) error { return checkConfig(o.name, o.config) }
 
 func checkRedrive(o redriveOp) error { return checkName(o.name) }
 
-// settlesAlone returns the error for a settlement that shares its commit with effects. Only an ack may do that. After
-// a nak the event is delivered again, so its effects would be repeated.
+// settlesAlone returns an error if the member's result must not share its commit with effects. Only an acknowledgement
+// may have effects. After a failure the event is delivered again, so its effects would be repeated.
 func settlesAlone(o settleOp) *event.Error {
 	if o.verb == verbAck {
 		return nil

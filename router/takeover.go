@@ -11,21 +11,23 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Taken is a delivery that another state machine has taken over. That machine keeps it in a row:
+// Taken is a delivery that another state machine has taken over, for example to run a tunnel. That state machine stores
+// the value. The stored layout is:
 //
 //	BE8 generation | BE8 position | failures
 //
-// For its subscription the event is done, so it counts against no limit and holds no ordering key.
+// The subscription treats the event as finished. So the event does not count against limits such as max_pending, and
+// does not block later events with its ordering key.
 type Taken []byte
 
-// Return says why a Taken goes back to its subscription.
+// Return says why a state machine gives a delivery that it had taken over back to the subscription.
 type Return int
 
 // These are the reasons for handing a delivery back.
 const (
 	Unfinished Return = iota // the attempt does not count
-	Failed                   // the attempt failed, as with a nak
-	Lost                     // the attempt failed, as if its lease had expired
+	Failed                   // the attempt failed, as if a handler had reported an error
+	Lost                     // the attempt failed, as if it had timed out
 	Rejected                 // the event becomes a dead letter at once
 	Afresh                   // the count of failed attempts is reset
 )
@@ -37,15 +39,16 @@ func (t Taken) parse() (generation uint64, position event.Position, f failures, 
 	return generation, position, f, r.Done(errRow, "delivery that was taken over")
 }
 
-// TakeOver executes an edri.v1.Settle that acknowledges, and returns the delivery with the number of
-// its attempt. The taker pins the event for as long as it may call HandBack.
+// TakeOver lets another state machine take responsibility for a delivery. It executes the argument settle, which is an
+// encoded edri.v1.Settle with an acknowledgement. It returns the delivery and its attempt number. The caller must
+// protect the event from retention for as long as it may call HandBack.
 func (m *Machine) TakeOver(tx *core.Tx, settle []byte) (_ Taken, attempt int, _ error) {
 	tx = tx.In(machineName)
 	o, err := decodeSettle(settle)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: settle: %v", core.ErrUndecodable, err)
 	}
-	t, _ := parseToken(o.token) // settle reports a bad token
+	t, _ := parseToken(o.token) // m.settle, below, returns the error for a bad token.
 	p, _, err := getPending(tx, t.generation, o.position)
 	if err != nil {
 		return nil, 0, err
@@ -56,8 +59,9 @@ func (m *Machine) TakeOver(tx *core.Tx, settle []byte) (_ Taken, attempt int, _ 
 	return taken, p.failures.count + 1, err
 }
 
-// HandBack makes the event pending again, outside the order of keys. It reports false if no further
-// attempt follows: the event is a dead letter now, or its generation is over.
+// HandBack undoes TakeOver, and makes the event pending again. The next delivery ignores the event's ordering key.
+// HandBack returns false if no further attempt follows: the event is now a dead letter, or the subscription was deleted
+// or moved by a seek.
 func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, delay time.Duration) (again bool, _ error) {
 	tx = tx.In(machineName)
 	generation, position, failed, err := Taken(bytes.Clone(t)).parse()
@@ -90,7 +94,7 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 		c.addFailure(o.reason)
 		return false, c.giveUpAs(g.name)
 	case Lost:
-		c.verb, o.delayed = verbLost, failed.count == 0 // the first loss has no backoff
+		c.verb, o.delayed = verbLost, failed.count == 0 // If this is the first failure, retry without a delay.
 	}
 	gone, err := c.nak(&o)
 	return !gone, err

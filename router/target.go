@@ -14,22 +14,24 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A subscription with a target is delivered like any other: each node joins it as a member (package
-// server). The router only keeps the target, lists such subscriptions, and says when one has changed.
-// One rule differs: a new leader counts no attempt for the pending events of a push (lead_load.go).
+// A target is a URL to push events to, or a workflow to start or signal. A subscription with a target is delivered like
+// any other: each node joins it as a member (package server). The router only stores the target, lists such
+// subscriptions, and reports their changes. There is one difference: a new leader counts no failed attempt for the
+// pending events of a push (lead_load.go).
 //
 // A config without the field target keeps the stored target, so that older clients do not drop it. An empty target
-// removes the stored target. The caller that sends a target becomes its maker. The exception is a target that equals
-// the stored target, including the maker, because clients send back the config that they have read.
+// removes the stored target. The caller that sends a target becomes its maker, the principal for which the nodes act.
+// The maker stays if the target equals the stored target in all fields, because clients send back the config that they
+// have read.
 
 const (
-	// fieldTarget is the number of the target in an edri.v1.SubscriptionConfig.
+	// fieldTarget is the protobuf field number of the target in an edri.v1.SubscriptionConfig.
 	fieldTarget = 17
-	// maxTargets is how many subscriptions may have a target. Each has a member in every node.
+	// maxTargets is how many subscriptions may have a target, such as a push URL. Each costs one member on every node.
 	maxTargets = 1000
 )
 
-// noteTarget reports a change to a subscription that has or had a target.
+// noteTarget reports a change to a subscription that has or had a target, such as a push URL.
 type noteTarget struct{}
 
 // decodeTarget reads an edri.v1.SubscriptionTarget.
@@ -66,7 +68,7 @@ func decodeTarget(b []byte) (*event.Target, error) {
 	return t, f.Err()
 }
 
-// withTarget returns a copy of a valid config that has this target, or none if it is zero.
+// withTarget returns a copy of a valid encoded config, with its target replaced by t. A zero t removes the target.
 func withTarget(config []byte, t *event.Target) []byte {
 	var out []byte
 	for len(config) > 0 {
@@ -96,8 +98,9 @@ func targetOf(name, config []byte) (*event.Target, error) {
 	return s.Target, nil
 }
 
-// retarget returns the config to store when a client's config replaces the stored one, which is nil
-// for a new subscription. It keeps the list of the subscriptions with targets.
+// retarget decides which target, such as a push URL, a subscription has after a client has sent a config. It returns
+// the config to store, and updates the list of subscriptions with targets. The argument stored is the previous config,
+// or nil for a new subscription.
 func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 	was, err := targetOf(name, stored)
 	if err != nil {
@@ -105,7 +108,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 	}
 	is, err := targetOf(name, config)
 	if hasHeadersWithoutPush(is) {
-		// A client that does not know headers sends the stored ones back, also when it removes the push.
+		// An older client that does not know the field Headers sends its stored value back, even when it removes the
+		// push URL. Drop the headers in that case.
 		if was == nil || was.Headers != is.Headers {
 			return nil, event.Errorf(event.CodeInvalid, "headers: needs push")
 		}
@@ -116,7 +120,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 		return config, err
 	case is == nil:
 		is = was
-		// The node that checked the rights may not have known this target.
+		// Check the caller's permissions for the stored target again. The node that checked them first may have seen an
+		// older target.
 		for _, r := range targetRights(was) {
 			if !tx.Granted().Allows(r.Verb, r.Object, r.Name) {
 				return nil, event.Errorf(event.CodeCheckFailed, "the target of subscription %q has changed since the rights were checked; try again", name)
@@ -139,7 +144,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 
 func hasHeadersWithoutPush(t *event.Target) bool { return t != nil && t.Push == "" && t.Headers != "" }
 
-// tellTarget notes a change of a subscription if it has a target, and reports whether it has.
+// tellTarget reports whether a subscription has a target, such as a push URL. If so, it notifies the node that the
+// subscription has changed.
 func tellTarget(tx *core.Tx, name []byte) (bool, error) {
 	row, err := tx.Get(targetKey(name))
 	if row != nil {
@@ -148,7 +154,8 @@ func tellTarget(tx *core.Tx, name []byte) (bool, error) {
 	return row != nil, err
 }
 
-// unlistTarget notes that a subscription has no target any more, if it had one.
+// unlistTarget removes a subscription from the list of subscriptions with a target, such as a push URL, if it is
+// listed.
 func unlistTarget(tx *core.Tx, name []byte) error {
 	if had, err := tellTarget(tx, name); !had {
 		return err
@@ -157,7 +164,7 @@ func unlistTarget(tx *core.Tx, name []byte) error {
 	return countRows(tx, targetCountKey, "subscriptions with a target", -1, maxTargets)
 }
 
-// checkSecret refuses a target whose secrets are not the names of files.
+// checkSecret verifies that a push's Secret and Headers are valid names for files in the nodes' secrets directories.
 func checkSecret(t *event.Target) error {
 	if t == nil {
 		return nil
@@ -171,8 +178,9 @@ func checkSecret(t *event.Target) error {
 	return nil
 }
 
-// targetRights returns the rights that a caller needs to choose which events go to a target. The right to signal a
-// run without starting it is checked for each signal, because the run's workflow is not known earlier.
+// targetRights returns the permissions that a caller needs to send a subscription's events to a URL or a workflow. If
+// the target only signals runs and starts none, the workflow is not known yet. That permission is checked for each
+// signal instead.
 func targetRights(t *event.Target) (rights []core.Right) {
 	need := func(verb core.Verb, object core.Object, name string) {
 		if name != "" {
@@ -209,10 +217,12 @@ func rightsToRedefine(v *core.View, name, config []byte) ([]core.Right, error) {
 // restoredNote is why the pushes of a restored cluster are paused.
 const restoredNote = "the cluster was restored, and the original may still push"
 
-// PausedByRestore reports whether a restore has paused the subscription, and no person has decided since.
+// PausedByRestore reports whether a restore has paused the subscription, and no operator has resumed or paused it
+// since.
 func (s *Subscription) PausedByRestore() bool { return s.Paused && s.Note == restoredNote }
 
-// pausePushes implements core.StateMachine.Restored.
+// pausePushes implements core.StateMachine.Restored. It pauses all pushes, because the original cluster may still send
+// them.
 func pausePushes(tx *core.Tx) error {
 	var names [][]byte
 	it := tx.Scan([]byte{kindTarget}, []byte{kindTarget + 1}, false)

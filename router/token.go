@@ -6,16 +6,16 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// tokenBytes is the length of a token:
+// tokenBytes is the length of the token that identifies a delivery. The encoded layout is:
 //
 //	0            8 9              16     20      24
 //	├────────────┼─┼──────────────┼──────┼───────┤
 //	│ generation │a│   position   │ term │ lease │   big-endian
 //	└────────────┴─┴──────────────┴──────┴───────┘
 //
-// The byte a has its highest bit set. Its other 7 bits hold the attempt, or 0 if that is unknown. Older binaries
-// wrote term and lease as 8 bytes each, and no position. In their tokens the bit is 0, because terms are below 2^32.
-// The leader rejects such tokens, but existing log entries still contain them.
+// The byte marked "a" has its highest bit set. Its other 7 bits hold the attempt number, or 0 if that is unknown. Older
+// binaries wrote the Raft term and the lease number as 8 bytes each, and no position. In their tokens the bit is 0,
+// because terms are below 2^32. The leader rejects such tokens, but existing log entries still contain them.
 //
 // From feature.DeliveryIDs on, the last tokenEpochBytes of the epoch follow. Only the leader checks them.
 const (
@@ -31,10 +31,10 @@ const (
 	maxAttempt   = 1<<7 - 1
 )
 
-// token identifies one delivery of an event to a member. It is not signed, because a caller that could use a forged
-// token could also consume the event. Apply checks the generation of every settlement. For a nak or park it also
-// checks the attempt, because a member may resend the settlement to the next leader. The leader checks the other
-// fields against its leases.
+// token identifies one delivery of an event to a member, which sends it back with its result. It is not signed, because
+// a caller that could use a forged token could also consume the event. The state machine always checks the generation,
+// which changes at each seek. For a failure it also checks the attempt, because a member may report the same failure
+// again to the next leader. The leader checks the other fields against its deliveries in flight.
 type token struct {
 	generation uint64
 	attempt    int            // counted from 1; 0 if unknown
@@ -43,7 +43,7 @@ type token struct {
 	lease      uint32         // the leader's sequence number for the delivery; it may wrap around
 }
 
-// parseToken returns *event.Error invalid if b is no token.
+// parseToken decodes a delivery token. If b is malformed, the error has the code "invalid".
 func parseToken(b []byte) (token, *event.Error) {
 	if len(b) != tokenBytes && len(b) != tokenBytes+tokenEpochBytes {
 		return token{}, event.Errorf(event.CodeInvalid, "token of %d bytes: a delivery's token has %d or %d", len(b), tokenBytes, tokenBytes+tokenEpochBytes)

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// unanswered is the row that marks an open request on which a subscription has given up:
+// unanswered marks a request that has become a dead letter while its caller still waits. The stored layout is:
 //
 //	version | uvarint id of the subscription that gave it up last
 //
@@ -30,9 +30,9 @@ func parseUnanswered(row []byte) (unanswered, error) {
 
 func unansweredKey(p event.Position) []byte { return numberKey(kindUnanswered, uint64(p)) }
 
-// markUnanswered records that a subscription has given up on an event, if the event is an open request. exhausted is
-// true if a link has used up its attempts. In that case no failure is recorded for a claimed request, because it may
-// have taken effect in the other cluster.
+// markUnanswered records that the leader owes an error response, if a new dead letter is an open request. The argument
+// exhausted is true if a link has used up its attempts. In that case nothing is recorded if the other cluster has
+// claimed the request, because the request may have taken effect there.
 func markUnanswered(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
 	r, ok, err := getRequest(tx, p)
 	if !ok || err != nil || r.state != requestOpen || exhausted && !r.holder.IsZero() {

@@ -16,14 +16,14 @@ import (
 type Subscription struct {
 	// Config has defaults for missing fields.
 	Config     event.Subscription
-	Generation uint64 // identifies its progress; a seek starts a new generation
-	// ID is the number of the first generation. Dead letters are stored under it.
+	Generation uint64 // a unique number under which the progress is stored; each seek assigns a new number
+	// ID is the first value of Generation, and never changes. Dead letters are stored under it.
 	ID     uint64
 	Paused bool   // whether deliveries are paused
 	Note   string // the operator's note about a pause
 	// Actor is the principal that set the config. It is empty for an anonymous caller.
 	Actor string
-	// Every matching event at or below Cursor is done, pending or dead.
+	// Cursor is the position up to which every matching event is finished, stored as pending, or a dead letter.
 	Cursor event.Position
 	// Wire is the encoded edri.v1.SubscriptionConfig, without defaults.
 	Wire []byte
@@ -46,8 +46,8 @@ func SubscriptionOf(v *core.View, name string) (Subscription, bool, error) {
 	return s, err == nil, err
 }
 
-// Subscriptions yields the subscriptions whose names begin with prefix and come after the name after, in the order of
-// their bytes. The sequence stops after the first error.
+// Subscriptions yields the subscriptions whose names have the given prefix, in the byte order of their names. It skips
+// the names up to and including the argument after. The sequence stops after the first error.
 func Subscriptions(v *core.View, prefix, after string) iter.Seq2[Subscription, error] {
 	lo := subscriptionKey(prefix)
 	if after >= prefix && after != "" {
@@ -109,7 +109,7 @@ func (s *Subscription) configure(name string, config []byte, meaning whereMeanin
 	return nil
 }
 
-// Pending is an event of a generation that is not done.
+// Pending is an event that a subscription has selected and not finished.
 type Pending struct {
 	Position event.Position
 	Attempts int    // the number of failed attempts
@@ -117,7 +117,8 @@ type Pending struct {
 	Key      uint64 // hash of its ordering key, 0: none
 }
 
-// PendingOf yields the pending events of a generation, oldest first. The sequence stops after the first error.
+// PendingOf yields the pending events of the subscription with this Subscription.Generation, oldest first. The sequence
+// stops after the first error.
 func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 	return func(yield func(Pending, error) bool) {
 		it := viewEvents(v, generation, 0, noEnd)
@@ -136,8 +137,8 @@ func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 	}
 }
 
-// GarbageOf returns the number of a generation or id that is to be swept, false if
-// there is none.
+// GarbageOf finds rows that a seek or a deleted subscription has left behind. It returns the Subscription.Generation or
+// Subscription.ID under which they are stored, or false if there are none.
 func GarbageOf(v *core.View) (number uint64, ok bool, err error) {
 	it := v.Scan(machineName, []byte{kindGarbage}, []byte{kindGarbage + 1}, false)
 	defer it.Close()

@@ -6,10 +6,10 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// DeadLetter is an event that was given up.
+// DeadLetter is an event that a subscription has stopped retrying.
 type DeadLetter struct {
 	Position   event.Position
-	Generation uint64 // the generation in which the event became a dead letter
+	Generation uint64 // the value of Subscription.Generation when the event became a dead letter
 	Stamp      int64  // when the event became a dead letter, in nanoseconds since 1970
 	Attempts   []Attempt
 }
@@ -42,7 +42,7 @@ func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []De
 	return list, false, it.Err()
 }
 
-// DeadCount returns the number of a subscription's dead letters. It stops counting when it reaches most.
+// DeadCount returns the number of a subscription's dead letters. The argument most caps the count.
 func DeadCount(v *core.View, id uint64, most int) (int, error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventsEnd(kindDead, id), false)
 	defer it.Close()
@@ -72,15 +72,16 @@ type Request struct {
 	// Sender is the principal that sent the request. It is empty for anonymous callers, and in rows that predate
 	// permissions.
 	Sender string
-	// Call is the hash that all attempts of one call share; zero: the request belongs to no call.
+	// Call is a hash that the request shares with all its retries. It is zero if the router does not track retries of
+	// this request.
 	Call ids.Hash
 
 	claims claims
 	call   *call // may be nil
 }
 
-// RequestOf returns the request at a position. known is false if there is none, or if its outcome is no longer kept;
-// Call may be set even then. An open request may already be past its deadline.
+// RequestOf returns the request at a position. The second result is false if there is none, or if its outcome is no
+// longer kept. Request.Call may be set even then. An open request may already be past its deadline.
 func RequestOf(v *core.View, position event.Position) (q Request, known bool, err error) {
 	if q.call, err = viewCall(v, position); err != nil {
 		return q, false, err

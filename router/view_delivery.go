@@ -10,12 +10,13 @@ import (
 // Standing is the delivery status of one event in one subscription.
 type Standing struct {
 	Subscription *Subscription
-	// Owed is true if the event is pending or beyond the cursor. Dead is true if it is a dead letter.
+	// Owed is true if the subscription still has to handle the event. Dead is true if the event is a dead letter.
 	Owed, Dead bool
 	Attempts   int     // the number of failed attempts
 	Last       Attempt // the last failed attempt, if any
-	// Settled is the last position before the effects of the commit that settled the event. It is 0 if the
-	// event is not done, and may be 0 from 10,000 positions behind the cursor on.
+	// Settled is the journal's last position at the moment when the event was acknowledged or skipped. The handler's
+	// events follow that position. Settled is 0 if the event is unfinished. It may also be 0 once the event is 10,000
+	// positions behind the subscription's cursor.
 	Settled event.Position
 }
 

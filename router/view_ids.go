@@ -30,7 +30,7 @@ func newEffectKeys(v *core.View) (*effectKeys, error) {
 	return &effectKeys{lineage: lineage, lastBefore: lastBefore}, err
 }
 
-// forms is getForms for a view.
+// forms reads a subscription's effect id formats from a read-only view, as getForms does from a transaction.
 func (k *effectKeys) forms(v *core.View, generation uint64) (idForms, error) {
 	row, err := v.Get(machineName, numberKey(kindForms, generation))
 	if row == nil || err != nil {
@@ -39,7 +39,8 @@ func (k *effectKeys) forms(v *core.View, generation uint64) (idForms, error) {
 	return parseIDForms(row)
 }
 
-// keptRecipe returns the recipe that was stored for a redriven dead letter. If there is none, it returns usual.
+// keptRecipe returns the inputs for the effect id of the event at p. A dead letter that was redriven after a seek has
+// its original inputs stored. For any other event, keptRecipe returns the argument usual.
 func keptRecipe(v *core.View, usual recipe, p event.Position) (recipe, error) {
 	row, err := v.Get(machineName, eventKey(kindRecipe, usual.generation, p))
 	if row == nil || err != nil {
@@ -48,7 +49,7 @@ func keptRecipe(v *core.View, usual recipe, p event.Position) (recipe, error) {
 	return parseRecipe(row)
 }
 
-// number returns the NUMBER of an unhashed effect key, which has the format NUMBER/POSITION.
+// number returns the NUMBER for an unhashed effect id, which ends in NUMBER/POSITION.
 func (k *effectKeys) number(r recipe, p event.Position) uint64 {
 	if r.form == formPlain {
 		return r.generation
@@ -56,7 +57,8 @@ func (k *effectKeys) number(r recipe, p event.Position) uint64 {
 	return ids.Counted(k.lineage.Cluster(), r.key, k.lineage.At(p))
 }
 
-// at returns an effect key that depends on the position, and not on the event's content.
+// at returns an effect id, without the subscription's name, that depends on the event's position and not on its
+// content.
 func (k *effectKeys) at(r recipe, p event.Position) string {
 	if r.form == formHashed {
 		return ids.DeliveryAt(k.lineage.Cluster(), r.key, k.lineage.At(p), p).String()
@@ -68,7 +70,7 @@ func countedKey(number uint64, p event.Position) string {
 	return strconv.FormatUint(number, 10) + "/" + p.String()
 }
 
-// of returns the effect key of a stored event.
+// of returns the effect id of a journal event, without the subscription's name.
 func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header) (string, error) {
 	if r.form != formHashed || strings.HasPrefix(string(h.Type), event.OwnTypePrefix) {
 		return k.at(r, rec.Position), nil
@@ -82,8 +84,9 @@ func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header
 	return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
 }
 
-// Maker finds the subscription whose handler appended an event, given the event's id and the position of its cause.
-// It recognizes only default ids, and returns nil if no subscription in the list fits.
+// Maker finds the subscription whose handler appended the event with the given id. The argument cause is the position
+// of the event that the handler was processing. Maker recognizes only default ids, and returns nil if no subscription
+// in the list fits.
 func Maker(v *core.View, list []Subscription, cause event.Position, id string) (*Subscription, error) {
 	for i := range list {
 		if strings.HasPrefix(id, countedKey(list[i].Generation, cause)+"/") {
@@ -120,7 +123,7 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 	return nil, nil
 }
 
-// effectKeyIn returns the key of an event's delivery in a generation.
+// effectKeyIn returns the effect id that an event has in a subscription, without the subscription's name.
 func effectKeyIn(v *core.View, generation uint64, rec *log.Record, h *event.Header) (string, error) {
 	k, err := newEffectKeys(v)
 	if err != nil {

@@ -10,18 +10,20 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The requests of one call may have different ids, which later events inherit as correlation and causation. These
-// later events are still the same work, and must lead to the same effect keys. So a handler's events get ids of the
-// form OWN-WORK/INDEX. OWN is derived from the delivered event, and prevents id conflicts. WORK is the handler's
-// effect key. Later effect keys use WORK and ignore OWN. The id of a step's event is WORK/INDEX. For a response over
-// a link, see forward.ResponseID.
+// The retries of a request may have different event ids, which later events inherit as correlation and causation ids.
+// These later events are still the same work, and must lead to the same effect ids.
+//
+// So the events that a handler appends get ids of the form OWN-WORK/INDEX. OWN is derived from the delivered event, and
+// prevents id conflicts. WORK is the handler's effect id without the subscription's name. Later effect ids use WORK and
+// ignore OWN. The id of a step's event is WORK/INDEX. For a response over a link, see forward.ResponseID.
 const (
 	workMark   = "-"
 	hashDigits = 2 * len(ids.Hash{})
 	stepSource = "/workflows/" // The workflow's name follows this prefix.
 )
 
-// workID returns the WORK/INDEX part of an event's id, if a call may have caused the event. Otherwise it returns nil.
+// workID returns the part of an event's id that stays the same if the request that caused the event is retried. It
+// returns nil if the id has no such part.
 func workID(h *event.Header) []byte {
 	if string(h.Kind) == event.KindResponse {
 		if work := forward.WorkOf(h.ID); work != nil {
@@ -48,8 +50,9 @@ func beginsWithHash(id []byte, next byte) bool {
 	return ok
 }
 
-// ofWork returns the hashed key of a call's request, or of an event with a workID. For other events it
-// returns "". c may be nil.
+// ofWork returns an effect id, without the subscription's name, that stays the same in all retries of a request. The
+// event is either such a request, whose attempts c describes, or a later event that workID recognizes. For other events
+// ofWork returns "". c may be nil.
 func (k *effectKeys) ofWork(r recipe, rec *log.Record, h *event.Header, c *call) (string, error) {
 	if c != nil {
 		return ids.DeliveryOfCall(k.lineage.Cluster(), r.key, c.hash).String(), nil

@@ -8,8 +8,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// whereMeaning decides whether a subscription's where condition is evaluated in strict mode (filter.Where.Strict). A
-// condition from before feature.WhereConverts stays strict, even if it is replaced and a rollback later restores it.
+// whereMeaning decides whether a subscription's `where` condition is evaluated in strict mode, which converts no
+// strings (filter.Where.Strict). A condition from before feature.WhereConverts stays strict, even if it is replaced and
+// a rollback later restores it.
 type whereMeaning struct {
 	converts bool
 	except   string
@@ -17,7 +18,8 @@ type whereMeaning struct {
 
 func (m whereMeaning) isStrict(where string) bool { return !m.converts || where == m.except }
 
-// findingsOp is the leader's operation save_findings. It may be repeated. The row has the same bytes.
+// findingsOp is the operation save_findings, by which the leader saves its statistics about a `where` condition.
+// Repeating it is harmless. The operation and the stored row have the same layout:
 //
 //	version | uvarints: generation, selection, through | filter.Findings
 type findingsOp struct {
@@ -40,7 +42,7 @@ func decodeFindings(b []byte) (findingsOp, error) {
 	return o, r.Done(wire.ErrMalformed, "findings")
 }
 
-// putFindings executes save_findings.
+// putFindings stores the leader's statistics about a subscription's `where` condition.
 func putFindings(tx *core.Tx, o findingsOp) ([]byte, error) {
 	_, exists, err := getProgress(tx, o.generation)
 	if exists {
