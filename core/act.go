@@ -8,18 +8,19 @@ import (
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
-// actTypePrefix, followed by Act.Done, is the type of an act's audit event.
+// actTypePrefix begins the type of the audit event for a change such as a pause. The value of Act.Done follows it.
 const actTypePrefix = "edri.control."
 
-// Act describes, for the audit stream, a change to an object that has no history of its own. It contains no user's note
-// or key, because the audit stream cannot be erased.
+// Act describes a caller's change to an object that has no history of its own, such as pausing a
+// subscription. It is recorded in the audit stream. That stream cannot be erased, so an Act contains no
+// comment or key that a user supplied.
 type Act struct {
 	Done string // such as "paused"
 	Kind string // such as "subscription"
 	Name string
 }
 
-// PausedOrResumed returns Act.Done for an operation that sets a pause.
+// PausedOrResumed returns the word for the field Act.Done, for an operation that pauses or resumes an object.
 func PausedOrResumed(paused bool) string {
 	if paused {
 		return "paused"
@@ -42,11 +43,12 @@ func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
 	return o
 }
 
-// AuditAct appends the audit event of an act. It does nothing below feature.FullAudit, or if the caller is anonymous.
-// Call it only if the operation changes something, because programs repeat their definitions at each start.
+// AuditAct appends the audit event for a caller's change to an object. It does nothing below the feature level
+// feature.FullAudit, or if the caller is anonymous. Call it only if the operation changes something, because programs
+// repeat their definitions at each start.
 //
-// destinations are the addresses to which the object sends events. The event has only their hosts, because the
-// other parts of a URL may be secret.
+// The argument destinations lists the addresses to which the object sends events. The audit event has only their hosts,
+// because the other parts of a URL may be secret.
 func (t *Tx) AuditAct(act Act, destinations ...string) error {
 	if t.Feature() < feature.FullAudit || t.Principal() == "" {
 		return nil
@@ -79,8 +81,9 @@ func (t *Tx) Actor() string {
 	return t.Principal()
 }
 
-// AppendAs appends an event that actor requested in an earlier commit. The event records that actor instead of the
-// sender of the current commit. Below feature.NamedActs it records the sender.
+// AppendAs appends an event that a principal requested in an earlier commit. The argument actor names that principal.
+// The event records the actor as its author, instead of the sender of the current commit. Below the feature level
+// feature.NamedActs, the event records the sender.
 func (t *Tx) AppendAs(actor, stream string, encoded []byte) (event.Position, event.Revision, error) {
 	sender := t.core.principal
 	defer func() { t.core.principal = sender }()

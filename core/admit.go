@@ -6,21 +6,22 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// The leader checks some operations before it proposes them, against facts that only it knows,
-// such as leases. A StateMachine has two functions for that.
+// The leader checks some operations before it adds them to the Raft log. This admission check uses facts that only the
+// leader knows, such as which consumer holds a delivery. A StateMachine sets two functions for the check.
 //
-// Admits reports whether an operation is checked.
+// Admits reports whether an operation needs the check.
 //
-// Admit is called on the leader, by any goroutine, for each such operation of a commit right before the commit is put
-// into the proposer's queue. Operations that it enqueues (consensus.Node.Enqueue) enter the log before the commit. An
-// error refuses the whole commit, unexecuted. It must not block.
+// The leader calls Admit for each such operation, right before it queues the commit for the log. Any goroutine may make
+// the call. Operations that Admit enqueues (consensus.Node.Enqueue) enter the log before the commit. If Admit returns
+// an error, the leader refuses the whole commit without executing it. Admit must not block.
 //
 // An admitted commit may still fail. Leadership may end before the commit is in the log, and two commits may be queued
 // in a different order than they were admitted in. A new leader may call Admit before the functions of
-// consensus.Config.Leading run. Admit is also called when a session retries a commit. It must accept an operation that
-// may already have been executed, because apply has the stored result.
+// consensus.Config.Leading run. Admit is also called when a session retries a commit. So Admit must accept an operation
+// that may already have been executed, so that the retry gets the stored result.
 
-// admitter returns the machine that must admit an operation, or nil if the operation needs no admission.
+// admitter returns the state machine that must check an operation on the leader, before the operation enters the Raft
+// log. It returns nil if the operation needs no such check.
 func (m *Mux) admitter(number uint32) *StateMachine {
 	if e, ok := m.find(number); ok && e.machine.Admits != nil && e.machine.Admits(number) {
 		return e.machine
@@ -28,14 +29,15 @@ func (m *Mux) admitter(number uint32) *StateMachine {
 	return nil
 }
 
-// holds reports whether the leader checks one of the operations.
+// holds reports whether the leader must check any of the operations before it adds their commit to the Raft log.
 func (m *Mux) holds(ops []op) bool {
 	return slices.ContainsFunc(ops, func(o op) bool { return m.admitter(o.number) != nil })
 }
 
-// Admit runs the state machines' admission checks on a sealed commit. It returns nil if the commit is admitted, or an
-// error in the same form as the errors of apply. It stops at the first refused operation, so that later operations are
-// not admitted needlessly. If refusal is not nil, it replaces the result of every check.
+// Admit lets the state machines check a commit on the leader, before the commit enters the Raft log. The commit must
+// come from Seal.Append. Admit returns nil if all checks pass. Otherwise it stops at the first refused operation, to
+// avoid needless checks, and returns an error in the same form as for a failed commit. If the argument refusal is not
+// nil, every operation that needs a check fails with that error.
 func (m *Mux) Admit(sealed []byte, refusal *event.Error) *event.Error {
 	var few [4]op
 	c := commit{ops: few[:0]}

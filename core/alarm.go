@@ -3,11 +3,12 @@ package core
 // PrivateAlarm is an alarm that quotes users' data, such as a run's id, a key, an address or an error.
 // The right to read the cluster's status is not enough to see that data.
 type PrivateAlarm struct {
-	// Text is for the log, and for callers who may read the object Name of the kind Object.
+	// Text is the full message. It is logged, and shown to callers who may read the object that the fields
+	// Object and Name identify.
 	Text   string
 	Object Object
 	Name   string
-	// Public is for all other callers. It may have the object's name, and counts.
+	// Public is the message for callers who may not see Text. It may contain the object's name and counts.
 	Public string
 }
 

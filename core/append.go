@@ -12,13 +12,14 @@ import (
 const (
 	// If a commit has at most this many events, duplicates within it are found by a linear search.
 	stagedByScan = 16
-	// Fingerprint rows that have left the deduplication window are deleted after every trimEvents appended events. One
-	// entry deletes at most trimRows rows.
+	// The stored hashes (fingerprints) of events that are too old for duplicate detection are deleted after every
+	// trimEvents appended events. One Raft entry deletes at most trimRows rows of these hashes.
 	trimEvents = 1024
 	trimRows   = 4096
 )
 
-// staged holds the fingerprints of the events that the current commit has appended so far.
+// staged holds the fingerprints of the events that the current commit has appended so far. A fingerprint is a set of
+// hashes by which a duplicate of the event is recognized.
 type staged struct {
 	list []event.Fingerprint
 	// earlier[i] is the position of a purged event with the same identity as list[i], or 0 if there is none.
@@ -58,7 +59,7 @@ func (s *staged) add(f *event.Fingerprint, earlier event.Position) {
 	s.index[idOf(f)] = len(s.list) - 1
 }
 
-// truncate removes all fingerprints except the first n.
+// truncate keeps the hashes of the commit's first n events, and forgets the later events.
 func (s *staged) truncate(n int) {
 	for i := n; i < len(s.list) && len(s.index) > 0; i++ {
 		delete(s.index, idOf(&s.list[i]))
@@ -88,7 +89,8 @@ func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error)
 	return c.append(nil, &a, f)
 }
 
-// append appends an event. layer holds the changes of the calling operation, and is nil for a plain append.
+// append appends an event. If a state machine's operation appends it, the argument layer is the transaction with that
+// operation's changes. For a client's plain append, layer is nil.
 func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
 	from := c.origin
 	c.origin = ""
@@ -166,8 +168,9 @@ func (c *State) isFullyPurged(stream *head) bool {
 	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.purged, c.purges.Through(stream.name)) >= stream.position
 }
 
-// findEvent looks up an event in the current commit and in the deduplication window. It returns the event's position
-// and its stored fingerprint. The position is 0 if the event is not found.
+// findEvent looks for an event with the given identity, to detect a duplicate. It searches the current commit and the
+// recent events (the deduplication window). It returns the event's position and its stored hashes. The position is 0 if
+// the event is not found.
 func (c *State) findEvent(id eventID) (event.Position, event.Fingerprint, error) {
 	if i := c.staged.find(id); i >= 0 {
 		return c.meta.Mark.Last + 1 + event.Position(i), c.staged.list[i], nil
@@ -206,7 +209,8 @@ func (c *State) savepoint() savepoint {
 	return savepoint{staged: len(c.staged.list), heads: len(c.heads.undo), notes: len(c.notes), first: c.first, incarnation: c.meta.Incarnation, editions: c.meta.Editions}
 }
 
-// rollback undoes the changes since s: appended events, notes, and increases of the incarnation and the editions.
+// rollback undoes the changes since the savepoint s. It drops the appended events and the queued change notifications.
+// It also restores the counter of unique ids, and the version numbers of permissions and event types.
 func (c *State) rollback(s savepoint) {
 	kept := len(c.batch) - len(c.staged.list) + s.staged
 	clear(c.batch[kept:])
@@ -229,8 +233,9 @@ func (c *State) discard(began savepoint) {
 	}
 }
 
-// keepFingerprints writes the fingerprints of the entry's events as one row, and periodically deletes rows that have
-// left the deduplication window. Both happen at the same entry on every node.
+// keepFingerprints stores the hashes that detect duplicates (fingerprints), in one row for all events of
+// the current Raft entry. Periodically it deletes the rows that are too old for duplicate detection. Every
+// node does both at the same entry.
 func (c *State) keepFingerprints() error {
 	if len(c.fingerprints) == 0 {
 		return nil
@@ -243,9 +248,10 @@ func (c *State) keepFingerprints() error {
 	return c.trimFingerprints()
 }
 
-// trimFingerprints deletes rows that lie wholly below the window.
+// trimFingerprints deletes the rows of event hashes in which all events are too old for duplicate detection.
 func (c *State) trimFingerprints() error {
-	// Keep the last row that begins at or below the window's floor, because it may reach into the window.
+	// Duplicate detection covers the positions from c.window.floor on. Keep the last row that begins at or below that
+	// position, because the row may also cover later events.
 	var rows [][]byte
 	it := c.tx.Scan(c.tables.fingerprints, be8(c.meta.Trimmed), be8(c.window.floor+1), false)
 	for len(rows) <= trimRows && it.Next() {

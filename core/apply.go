@@ -10,13 +10,13 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// Apply executes the commits of one committed entry, in order, and returns an outcome for each. An entry at or below
-// the applied index was executed before and has no outcomes. The caller must not modify entry, because the events refer
-// to its bytes until they are flushed.
+// Apply executes the commits of one committed Raft entry, in order, and returns an outcome for each commit. It skips an
+// entry that was applied before, and returns no outcomes for it. The caller must not modify the slice entry, because
+// the events refer to its bytes until they are written to disk.
 //
 // The node must stop after an error. The error wraps ErrUndecodable, ErrPanic or store.ErrCorrupt, or is a storage
-// error. The State then refuses all further entries. Unpublished entries are lost, and must be applied again from the
-// log.
+// error. The State then refuses all further entries. The entries since the last call of Publish are lost, and must be
+// applied again from the log.
 func (c *State) Apply(index, term uint64, entry []byte) ([]Outcome, error) {
 	if c.err != nil || index <= c.meta.Index {
 		return nil, c.err
@@ -31,8 +31,8 @@ func (c *State) Apply(index, term uint64, entry []byte) ([]Outcome, error) {
 	return outcomes, nil
 }
 
-// ApplyConfiguration records the configuration of the Raft cluster, in Raft's own
-// bytes, and that the entry at index was applied.
+// ApplyConfiguration applies a Raft entry that changes the cluster's membership. It stores the configuration in Raft's
+// encoding, and records the given index and term as applied.
 func (c *State) ApplyConfiguration(index, term uint64, configuration []byte) error {
 	if c.err != nil || index <= c.meta.Index {
 		return c.err
@@ -110,7 +110,8 @@ func decodeSome(dst []commit, e *Entry) error {
 	return nil
 }
 
-// applyCommit checks a commit's epoch, session and editions, and executes the commit if they are valid.
+// applyCommit executes a commit if its epoch and its client session are valid. It also refuses a commit that was
+// checked against outdated permissions or event types.
 func (c *State) applyCommit(m *commit) (Outcome, error) {
 	if err := c.checkEpoch(m); err != nil {
 		return c.refuse(m, err), nil
@@ -153,8 +154,8 @@ func (c *State) applyCommit(m *commit) (Outcome, error) {
 	return Outcome{Waiter: m.waiter, Session: m.session, Sequence: m.sequence, Result: result}, nil
 }
 
-// decodeSealed decodes a commit of an entry. No node of this version ever sends a
-// commit that CheckCommit would refuse, or one without its seal.
+// decodeSealed decodes a commit from a Raft entry, including the fields that the receiving node has added (see Seal).
+// No node of this version sends a commit that lacks these fields, or that CheckCommit would refuse.
 func decodeSealed(m *commit, b []byte) error {
 	if _, err := m.decode(b, math.MaxInt); err != nil {
 		return err
@@ -188,8 +189,9 @@ func (c *State) checkEpoch(m *commit) *event.Error {
 	return nil
 }
 
-// checkUnsearched refuses a commit whose duplicates could go unnoticed. The caller has searched for duplicates below
-// position m.unsearched, so the deduplication window must cover all positions from there on.
+// checkUnsearched refuses a commit whose duplicates could go unnoticed. The commit's sender has searched for duplicates
+// only below the position m.unsearched. So the cluster's own duplicate detection, which covers only recent events, must
+// reach back to that position.
 func (c *State) checkUnsearched(m *commit) *event.Error {
 	if m.unsearched == 0 || c.window.floor <= m.unsearched {
 		return nil
@@ -199,8 +201,8 @@ func (c *State) checkUnsearched(m *commit) *event.Error {
 	return err
 }
 
-// outOfSequence answers a commit whose first sequence is not the session's next sequence. A retry gets the stored
-// result. The commit is not executed and consumes no sequence.
+// outOfSequence answers a commit that does not have the next sequence number of its client session. If the commit is a
+// retry, the answer is the stored result. The commit is not executed, and uses up no sequence number.
 func (c *State) outOfSequence(m *commit, s *session) Outcome {
 	switch {
 	case m.first > s.last:
@@ -227,15 +229,16 @@ func (c *State) refuse(m *commit, err *event.Error) Outcome {
 	return Outcome{Waiter: m.waiter, Session: m.session, Sequence: m.sequence, Result: c.resultSince(start)}
 }
 
-// refuseOutdated is refuse for a commit that must be checked again.
+// refuseOutdated refuses a commit that was checked against outdated information, such as old permissions. The outcome
+// says that the commit must be checked again.
 func (c *State) refuseOutdated(m *commit, err *event.Error) Outcome {
 	o := c.refuse(m, err)
 	o.Outdated = true
 	return o
 }
 
-// resultSince returns the bytes appended to c.results since start. The outcomes of an
-// entry share that memory; nothing is ever written to the same place twice.
+// resultSince returns the bytes of c.results from the offset start on. All outcomes of a Raft entry share that buffer.
+// This is safe, because its bytes are never overwritten.
 func (c *State) resultSince(start int) []byte {
 	return c.results[start:len(c.results):len(c.results)]
 }
@@ -318,9 +321,9 @@ func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 	return opResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.number)
 }
 
-// applyMachine executes an operation of a state machine. The operation writes to its own scratch layer above the
-// commit's layer, so that a failure leaves no changes. If alone is true, it is the commit's only operation. It then
-// writes directly to the commit's layer, which is discarded if it fails.
+// applyMachine executes an operation of a state machine. The operation runs in a nested transaction, so that a failure
+// leaves no changes. The argument alone says that the commit has no other operation. The operation then writes directly
+// to the commit's transaction, which is discarded after a failure.
 func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, error) {
 	e, ok := c.mux.find(o.number)
 	if !ok {

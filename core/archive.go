@@ -14,11 +14,11 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The rows about the archive are stored in the table meta:
+// The rows about the archive are in the table "meta". The stored layout is:
 //
 //	archive/owner          the epoch that may write | the epochs that it took over: 16 bytes each
 //	archive/segment/FIRST  an ArchivedSegment; FIRST has 8 bytes, big-endian
-//	archive/note/NAME      a leader's note for later leaders
+//	archive/note/NAME      a value that a leader stores for later leaders
 const (
 	archiveKeys        = "archive/"
 	archiveOwnerKey    = archiveKeys + "owner"
@@ -32,14 +32,15 @@ const (
 // Archive is the replicated state of the archive.
 type Archive struct {
 	Keep time.Duration // how far back a restore can go
-	// Owner is the epoch that may write. It is zero until a leader begins the archive. In a restored
-	// cluster it is an earlier epoch, until a person resumes the archive.
+	// Owner is the epoch in which the cluster may write to the archive. It is zero until a leader begins the archive.
+	// After a restore, Owner remains an earlier epoch until a person resumes archiving.
 	Owner event.Epoch
-	// Earlier are the epochs that Owner took over, and whose objects it may delete.
+	// Earlier lists the previous epochs whose archived files the Owner epoch has taken over, and may delete.
 	Earlier []event.Epoch
 }
 
-// ArchivedSegment is a sealed segment that was uploaded, read back and checked.
+// ArchivedSegment describes a finished journal file (a segment) that was uploaded to the archive, read back
+// and checked.
 type ArchivedSegment struct {
 	First, Last event.Position
 	Digest      [32]byte
@@ -70,7 +71,7 @@ func (v *View) Archive() (Archive, error) {
 	return a, nil
 }
 
-// ArchivedSegments returns the rows of the archived segments, oldest first.
+// ArchivedSegments describes the journal files (segments) that are in the archive, oldest first.
 func (v *View) ArchivedSegments() ([]ArchivedSegment, error) {
 	it := v.state.Scan(v.core.tables.meta, []byte(archiveSegmentKeys), prefixEnd(archiveSegmentKeys), false)
 	defer it.Close()
@@ -85,14 +86,14 @@ func (v *View) ArchivedSegments() ([]ArchivedSegment, error) {
 	return segments, it.Err()
 }
 
-// ArchiveNote returns a note that ArchiveNoteCommit stored, or nil.
+// ArchiveNote returns the value that a leader stored under a name with ArchiveNoteCommit, or nil.
 func (v *View) ArchiveNote(name string) ([]byte, error) {
 	note, err := v.state.Get(v.core.tables.meta, []byte(archiveNoteKeys+name))
 	return bytes.Clone(note), err
 }
 
-// OwnArchiveCommit returns the commit that makes the cluster's epoch the archive's owner, and deletes
-// the notes of any other owner.
+// OwnArchiveCommit returns the commit that lets the cluster write to the archive in its current epoch. If another epoch
+// owned the archive, the commit deletes the values that ArchiveNoteCommit stored.
 func OwnArchiveCommit(earlier []event.Epoch, waiter uint64) []byte {
 	var list []byte
 	for _, epoch := range earlier {
@@ -101,8 +102,8 @@ func OwnArchiveCommit(earlier []event.Epoch, waiter uint64) []byte {
 	return InternalCommit(ops.OwnArchive, wire.AppendBytes(nil, 1, list), waiter)
 }
 
-// ArchiveSegmentCommit returns the commit that adds or replaces the row of a segment. A segment
-// without an Object deletes the row.
+// ArchiveSegmentCommit returns the commit that adds or replaces the record of an archived journal file. If s.Object is
+// empty, the commit deletes the record.
 func ArchiveSegmentCommit(s ArchivedSegment, waiter uint64) []byte {
 	var row []byte
 	if s.Object != "" {
@@ -111,7 +112,8 @@ func ArchiveSegmentCommit(s ArchivedSegment, waiter uint64) []byte {
 	return archiveRowCommit(archiveSegmentKeys+string(be8(uint64(s.First))), row, waiter)
 }
 
-// ArchiveNoteCommit returns the commit that keeps a note for later leaders, or deletes it if it is empty.
+// ArchiveNoteCommit returns the commit that stores a named value about the archive, for later leaders to read. If the
+// argument note is empty, the commit deletes the value.
 func ArchiveNoteCommit(name string, note []byte, waiter uint64) []byte {
 	return archiveRowCommit(archiveNoteKeys+name, note, waiter)
 }
@@ -164,8 +166,8 @@ func (c *State) deleteArchiveRows(prefix string) error {
 	return nil
 }
 
-// appendRow appends the encoded row to dst. The row has a version byte, then First, Last, Bytes, Size and Erased as
-// uvarints, then Digest and Object with length prefixes.
+// appendRow appends the encoded row to dst. The stored layout is: a version byte, then First, Last, Bytes, Size and
+// Erased as uvarints, then Digest and Object with length prefixes.
 func (s *ArchivedSegment) appendRow(dst []byte) []byte {
 	dst = append(dst, archivedSegmentVersion)
 	for _, n := range [...]uint64{uint64(s.First), uint64(s.Last), uint64(s.Bytes), uint64(s.Size), uint64(s.Erased)} {

@@ -23,7 +23,7 @@ var auditTypes = [...]string{
 // typeChangeTypes are the type prefixes of all events in event.TypesStream, which records changes to event types.
 var typeChangeTypes = [...]string{"edri.types."}
 
-// EndsAudit reports whether the rule could delete events of event.AuditStream or event.TypesStream.
+// EndsAudit reports whether the retention rule could delete events of event.AuditStream or event.TypesStream.
 func (r *Rule) EndsAudit() bool {
 	return r.ends(event.AuditStream, auditTypes[:]) || r.ends(event.TypesStream, typeChangeTypes[:])
 }
@@ -34,8 +34,8 @@ func (r *Rule) ends(stream string, types []string) bool {
 	})
 }
 
-// AskedBy adds the requesting principal to an internal commit, if the feature level supports principals. An empty
-// principal means an anonymous caller, or the cluster itself.
+// AskedBy records who requested a commit that a node has built itself, such as a purge. It leaves the commit unchanged
+// if the feature level is too low for that. An empty principal means an anonymous caller, or the cluster itself.
 func AskedBy(principal string, commit []byte, level uint32) []byte {
 	if level < feature.PrincipalsInSeals {
 		return commit
@@ -58,8 +58,9 @@ func (t *Tx) Tell(stream, typ string, data []byte) error {
 	return err
 }
 
-// ownEvent encodes an event of edri itself, which must be the next event that the commit appends. The id consists of
-// the event's position and the entry's stamp. Clients cannot predict the stamp, so they cannot use the id first.
+// ownEvent encodes an event of edri itself, which must be the next event that the commit appends. The id
+// consists of the event's position and its stamp. Clients cannot predict the stamp, so they cannot take the
+// id for an event of their own.
 func (c *State) ownEvent(stream, typ string, data []byte) []byte {
 	return event.AppendEvent(nil, &event.Event{
 		ID:     (c.lastPosition() + 1).String() + "-" + strconv.FormatInt(c.meta.Stamp, 36),

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
-// Types of the events that the cluster's own operations leave in the audit stream. An erasure is
-// such an event itself.
+// Types of the events that the cluster's own operations leave in the audit stream. The type for an erasure
+// is in erase.go.
 const (
 	typeMembersChanging     = "edri.members.changing" // a membership change has begun
 	typeMembersChanged      = "edri.members.changed"
@@ -31,8 +31,8 @@ func (c *State) auditOwn(typ string, data *jsonwrite.Object) error {
 	return (&Tx{core: c}).Audit(typ, data.Done())
 }
 
-// auditChange records the start or the end of a membership change. In both cases the actor is the principal that
-// requested the change. If the change was abandoned, reason says why.
+// auditChange records the start or the end of a membership change. Both audit events name the principal that requested
+// the change. If the change was abandoned, the argument reason says why.
 func (c *State) auditChange(typ string, change Change, reason []byte) error {
 	c.principal = change.By
 	var data jsonwrite.Object

@@ -14,9 +14,9 @@ type ChangeKind uint8
 
 // The kinds of membership change. Their numbers are stored, and must not change.
 const (
-	ChangeJoin    ChangeKind = 1 // New becomes a voter
-	ChangeRemove  ChangeKind = 2 // Old is removed permanently
-	ChangeReplace ChangeKind = 3 // New becomes a voter in the place of Old
+	ChangeJoin    ChangeKind = 1 // the server Change.New becomes a voter
+	ChangeRemove  ChangeKind = 2 // the server Change.Old is removed permanently
+	ChangeReplace ChangeKind = 3 // the server Change.New becomes a voter in place of Change.Old
 )
 
 // Change is a membership change in progress. Only one change runs at a time. It is stored in the replicated state, so
@@ -86,24 +86,26 @@ func decodeChange(b []byte) (Change, error) {
 	return c, f.Err()
 }
 
-// Keys of the table changes. A row expect/NAME holds the server id that the next
-// node of that name replaces.
+// These are the keys of the table "changes", which tracks membership changes. The table also has a row expect/NAME for
+// each planned replacement. That row holds the id of the server that the next node called NAME will replace.
 var (
 	pendingChangeKey = []byte("pending") // the change that is under way
-	// lastChangeKey is the key of the last ended change. Field 1 is its number, and field 2 says why it was abandoned.
+	// lastChangeKey is the key of the last membership change that has ended. The row is a protobuf message: field 1 is
+	// the change's number, and field 2 says why the change was abandoned.
 	lastChangeKey = []byte("last")
 )
 
 const expectPrefix = "expect/"
 
-// BeginChangeCommit returns the commit that begins a membership change. The commit fails with unavailable while a
-// different change is in progress. Repeating the current change succeeds.
+// BeginChangeCommit returns the commit that begins a membership change. The commit fails with the error code
+// unavailable while a different change is in progress. Repeating the current change succeeds.
 func BeginChangeCommit(c Change, waiter uint64) []byte {
 	return InternalCommit(ops.BeginChange, wire.AppendBytes(nil, 1, c.append(nil)), waiter)
 }
 
-// EndChangeCommit returns the commit that ends a membership change. reason says why the change was abandoned, and is
-// empty if it succeeded. If removed is not empty, that server is marked as permanently removed.
+// EndChangeCommit returns the commit that ends a membership change. The argument reason says why the change was
+// abandoned, and is empty if it succeeded. If the argument removed has a server id, that server is marked as
+// permanently removed.
 func EndChangeCommit(number uint64, removed, reason string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, removed)
 	body = wire.AppendUint(body, 2, number)
@@ -111,8 +113,8 @@ func EndChangeCommit(number uint64, removed, reason string, waiter uint64) []byt
 	return InternalCommit(ops.EndChange, body, waiter)
 }
 
-// ExpectCommit returns the commit that lets the next node with the given name replace the server old. An empty old
-// cancels the expected replacement.
+// ExpectCommit returns the commit that lets the next node with the given name replace a server. The argument old is
+// that server's id. If old is empty, the commit cancels the planned replacement.
 func ExpectCommit(name, old string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, name)
 	body = wire.AppendBytes(body, 2, old)
@@ -167,7 +169,7 @@ func (c *State) endChange(in internalOp) error {
 	return c.auditChange(typeMembersChanged, *pending, in.more)
 }
 
-// dropExpectations deletes the expected replacements of a server that is gone.
+// dropExpectations cancels every plan to replace the given server, after that server has left the cluster.
 func (c *State) dropExpectations(old string) error {
 	it := c.tx.Scan(c.tables.changes, []byte(expectPrefix), prefixEnd(expectPrefix), false)
 	var keys []string

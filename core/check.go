@@ -16,23 +16,23 @@ type CommitInfo struct {
 	Each          bool
 	Ops           int
 	Appends       int
-	Held          bool // the leader must admit some of the operations, see admit.go
+	Held          bool // the leader must check some operations before they enter the Raft log, see admit.go
 
-	fingerprints []byte // 24 bytes for each append, in order
+	fingerprints []byte // hashes for duplicate detection: 24 bytes for each appended event, in order
 }
 
-// CheckCommit validates the bytes of an edri.v1.Commit where they enter the
-// cluster, without decoding events into memory. Apply can execute every commit that
-// it accepts. It knows no state machines: their operations are refused, see Mux.
+// CheckCommit validates an encoded edri.v1.Commit on the node that receives it, without decoding events into memory.
+// State.Apply can execute every commit that passes. This function refuses the operations of state machines; use
+// Mux.CheckCommit for them.
 //
 // Errors are *event.Error with code invalid or too_large. If a commit's only operation is invalid, the error is that
 // operation's error. With several operations, the error is check_failed and lists all violations. A refused commit is
-// not executed and consumes no sequence.
+// not executed and uses up no sequence number of its client session.
 func CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 	return (*Mux)(nil).CheckCommit(b, limits)
 }
 
-// CheckCommit is the function CheckCommit for a node with state machines.
+// CheckCommit is like the package-level function CheckCommit, but also accepts the operations of m's state machines.
 func (m *Mux) CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 	if len(b) > limits.Commit {
 		return CommitInfo{}, event.TooLarge("commit in bytes", int64(len(b)), int64(limits.Commit))
@@ -64,8 +64,8 @@ func (m *Mux) CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 	return info, nil
 }
 
-// CheckSealed checks that apply can decode a commit that another node has checked and sealed. It sets only the fields
-// Session, Sequence and Held of the result.
+// CheckSealed verifies that State.Apply can decode a commit from another node. That node has already validated the
+// commit and added its Seal. CheckSealed sets only the fields Session, Sequence and Held of the result.
 func (m *Mux) CheckSealed(sealed []byte) (CommitInfo, error) {
 	var few [4]op
 	c := commit{ops: few[:0]}
@@ -116,7 +116,7 @@ func (c *commit) checkHeader() error {
 	return nil
 }
 
-// checkOps checks every operation and returns the fingerprints of the appends.
+// checkOps validates every operation. It returns the hashes by which duplicates of the appended events are detected.
 func (m *Mux) checkOps(c *commit, limits event.Limits) ([]byte, error) {
 	var fingerprints []byte
 	if c.appends > 0 {
@@ -227,7 +227,7 @@ func invalidWire(what string, err error) *event.Error {
 	return event.Errorf(event.CodeInvalid, "decode %s: %v", what, err)
 }
 
-// failure combines a commit's violations into one error. It returns nil if there are none.
+// failure combines the errors of a commit's operations into one error. It returns nil if there are none.
 func failure(violations []event.Violation, ops int) *event.Error {
 	switch {
 	case len(violations) == 0:

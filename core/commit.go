@@ -29,26 +29,26 @@ const (
 
 const fingerprintBytes = 24
 
-// commit is a decoded edri.v1.Commit whose fields alias the bytes.
+// commit is a decoded edri.v1.Commit. Its byte slices point into the encoded message, and are not copies.
 type commit struct {
 	epoch        []byte // empty if the commit is valid in any epoch
 	session      uint64
-	first        uint64 // first sequence of the commit; 0 only without a session
+	first        uint64 // the commit's first sequence number in its client session; 0 without a session
 	sequence     uint64
 	acked        uint64
 	each         bool
-	unsearched   uint64 // see checkUnsearched; 0 turns that check off
+	unsearched   uint64 // the sender has looked for duplicates below this position; 0 turns checkUnsearched off
 	ops          []op
 	appends      int // number of appends in ops
 	fingerprints []byte
 	waiter       uint64
 	principal    []byte
 	editions     Editions
-	unseen       bool   // see Seal
-	refused      []byte // see appendRefusals
+	unseen       bool   // the receiving node did not know the session; see Seal.Unseen
+	refused      []byte // the events that failed validation, encoded by appendRefusals
 	granted      Granted
-	sealed       bool // a field of the seal (fieldFingerprints or higher) is present, even if empty
-	own          bool // an internal commit, marked by a fingerprints field that is present but empty
+	sealed       bool // a field that only nodes set (fieldFingerprints or higher) is present, even if empty
+	own          bool // a node built the commit itself; its fingerprints field is then present but empty
 }
 
 // op is one operation: its number and its message.
@@ -244,7 +244,8 @@ func decodeEmpty(b []byte) error {
 	return f.Err()
 }
 
-// SealCommit calls Seal.Append with an anonymous principal and with all editions set to 0.
+// SealCommit appends the validated commit b to dst, with the fields that a node adds before replication. It is
+// Seal.Append with only Seal.Waiter set, so the sender is anonymous.
 func SealCommit(dst, b []byte, info CommitInfo, waiter uint64) []byte {
 	return (&Seal{Waiter: waiter}).Append(dst, b, info)
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// contentsAhead is how many fingerprints Contents reads at a time.
+// contentsAhead is the number of events whose hashes Contents reads and caches at a time.
 const contentsAhead = 256
 
-// Contents looks up the content hashes of stored events. The deduplication window has the hashes of recent events, so
-// their data need not be hashed again. The zero Contents is ready for use by one goroutine.
+// Contents looks up the content hashes of stored events. The hashes of recent events are already stored for duplicate
+// detection, so their data need not be hashed again. The zero Contents is ready for use by one goroutine.
 type Contents struct{ ahead fingerprintRow }
 
-// Of returns h.Fingerprint().Content for the event at a position.
+// Of returns the content hash of the event at position p, whose header is h. The result equals h.Fingerprint().Content.
 func (c *Contents) Of(v *View, p event.Position, h *event.Header) ([8]byte, error) {
 	position := uint64(p)
 	if f, found := fingerprintIn(c.ahead.value, c.ahead.first, position); found {

@@ -40,7 +40,7 @@ func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error)
 	return l, nil
 }
 
-// branch notes that a new epoch begins after the last event.
+// branch adds a new epoch to the stored list of the cluster's epochs. The epoch begins after the journal's last event.
 func (c *State) branch(epoch event.Epoch) error {
 	l, err := (&Tx{core: c, tx: c.tx}).Lineage()
 	if err == nil {
@@ -49,23 +49,27 @@ func (c *State) branch(epoch event.Epoch) error {
 	return err
 }
 
-// Arrives sets the origin of the next event that this operation appends; see log.Record.
+// Arrives marks the next event that this operation appends as a copy from another cluster. The argument origin says
+// where the event came from; see log.Record.
 func (t *Tx) Arrives(origin string) { t.core.origin = origin }
 
-// copies is set if the events that the current commit appends are copied from another cluster.
+// copies holds the information for a commit whose events are copied from another cluster. It is unused in
+// other commits.
 type copies struct {
-	origins  []string // one origin for each remaining append
+	origins  []string // for each remaining append, where its event came from
 	machine  string
 	conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error
 }
 
-// Copies sets the origins of the commit's following appends, in order. If such an append fails with id_conflict,
-// conflict is called instead. An append with an empty origin is treated as a duplicate.
+// Copies marks the commit's following appends as copies from another cluster. The argument origins says where each
+// event came from, in order. An append with an empty origin is skipped as a duplicate. If an append would fail with
+// id_conflict, the conflict callback is called instead.
 func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error) {
 	t.core.copies = copies{origins, t.machine, conflict}
 }
 
-// appendCopy appends a copied event, with the next origin from c.copies.
+// appendCopy appends an event that was copied from another cluster. The next element of c.copies.origins says where the
+// event came from.
 func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
 	from := c.copies.origins[0]
 	c.origin, c.copies.origins = from, c.copies.origins[1:]

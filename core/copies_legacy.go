@@ -12,16 +12,17 @@ import (
 
 // This file serves links that copy events from older workers and nodes.
 //
-// Older workers and nodes make event ids from a counter, so two sites can give the same source and id to different
-// events. The deduplication window therefore also identifies a copy of such an event by its cluster of origin.
+// Older workers and nodes make event ids from a counter, so two clusters can give the same source and id to different
+// events. If such an event is copied, duplicate detection therefore also compares the cluster that it came from.
 
 // defaultSources are the prefixes of the default sources of events from handlers, steps and schedules.
 var defaultSources = [...]string{"/subscriptions/", "/workflows/", "/edri/schedules"}
 
-// maxCounterDigits is the length of the largest 64-bit number. A hash is longer.
+// maxCounterDigits is the number of digits of the largest 64-bit counter. An id that is made from a hash is longer.
 const maxCounterDigits = 20
 
-// isCounted reports whether an event has a default source, and an id that begins with a number and a slash.
+// isCounted reports whether an event's id looks as if an older worker or node made it from a counter. Such an event has
+// a default source, and an id that begins with a number and a slash.
 func isCounted(h *event.Header) bool {
 	rest := bytes.TrimLeft(h.ID, "0123456789")
 	if digits := len(h.ID) - len(rest); digits == 0 || digits > maxCounterDigits || !bytes.HasPrefix(rest, []byte("/")) {
@@ -35,8 +36,8 @@ func isCounted(h *event.Header) bool {
 	return false
 }
 
-// fingerprintOfCopy returns the fingerprint that the deduplication window uses for an event copied from another
-// cluster. If the event has a Refusal, the refusal's id is changed to match.
+// fingerprintOfCopy returns the hashes that detect duplicates of an event copied from another cluster. They may give
+// the event a new identity. If the event has failed validation, its item in c.refusals gets the new identity too.
 func (c *State) fingerprintOfCopy(a *appendOp, sealed *event.Fingerprint, from string) (event.Fingerprint, error) {
 	f := *sealed
 	if c.meta.Feature < feature.CountedCopies {
@@ -65,8 +66,9 @@ func (c *State) fingerprintOfCopy(a *appendOp, sealed *event.Fingerprint, from s
 	return f, nil
 }
 
-// storedBeforeIDs reports whether the window has an equal event from before feature.DeliveryIDs, when fingerprints did
-// not include the cluster of origin. A new link or a second route may deliver that event again.
+// storedBeforeIDs reports whether an equal recent event was stored below the feature level feature.DeliveryIDs. At
+// those levels, an event's hashes did not include the cluster that it came from. The check is needed because a new link
+// or a second route may deliver that event again.
 func (c *State) storedBeforeIDs(f event.Fingerprint) (bool, error) {
 	first, found, err := c.findEvent(idOf(&f))
 	if err != nil || found != f {

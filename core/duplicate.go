@@ -10,22 +10,24 @@ import (
 )
 
 // An event that is appended again is a duplicate: the append succeeds and stores nothing. That is correct only if the
-// first event is in the same stream, and apply cannot read the journal to check. So from feature level 2 on, the window
-// replaces the last 4 bytes of an event's identity with a hash of the stream's name. The first 12 bytes identify the
-// event. The fingerprints in a commit's seal lack this hash, because apply can compute it.
+// first event is in the same stream, and Apply cannot read the journal to check. It has only the event's fingerprint,
+// which consists of an identity hash and a content hash. So from feature level 2 on, a hash of the stream's name
+// replaces the last 4 bytes of the stored identity. The first 12 bytes identify the event. The fingerprints inside a
+// commit lack the stream's hash, because Apply can compute it. The stored layout is:
 //
 //	0          12       16        24
 //	| identity | stream | content |
 //
-// Level 1 looked at the identity alone. Its fingerprints do not name the stream, and
-// stay in the window when the level rises.
+// Feature level 1 compared only the identity. Its fingerprints have no hash of the stream, and stay in use
+// when the level rises.
 const identityBytes = 12
 
 type eventID [identityBytes]byte
 
 func idOf(f *event.Fingerprint) eventID { return eventID(f.Identity[:identityBytes]) }
 
-// inStream returns the fingerprint that an event has in the window.
+// inStream adds a hash of the stream's name to an event's hashes. The result is the form that is stored for
+// duplicate detection.
 func inStream(f event.Fingerprint, stream string) event.Fingerprint {
 	sum := xxhash.Sum64String(stream)
 	for i := range f.Identity[identityBytes:] {
@@ -34,10 +36,10 @@ func inStream(f event.Fingerprint, stream string) event.Fingerprint {
 	return f
 }
 
-// isDuplicate reports whether an append repeats the stored event at position first, which has the same source and id. f
-// is the new event's sealed fingerprint, and found is the stored event's fingerprint. It returns a conflict error if
-// the stored event is in another stream or has different content. It returns false and no error if the stored event was
-// purged, so that the append stores it again.
+// isDuplicate reports whether an append repeats a stored event with the same source and id. The argument f has the new
+// event's hashes. The arguments found and first are the stored event's hashes and position. isDuplicate returns a
+// conflict error if the stored event is in another stream or has different content. It returns false and no error if
+// the stored event was purged, so that the append stores the event again.
 func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Fingerprint, first event.Position) (bool, error) {
 	if c.meta.Feature >= feature.StreamsInWindow {
 		if !c.mayHold(stream, f, found, first) {
@@ -53,8 +55,9 @@ func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Finger
 	return true, nil
 }
 
-// mayHold reports whether the event at position first may be in the stream. A fingerprint from feature level 1 does not
-// name its stream. Such an event is ruled out only if the stream ends before that position.
+// mayHold reports whether a stored event may belong to the stream. The arguments found and first are the event's hashes
+// and position. Hashes from feature level 1 do not cover the stream's name. Such an event is ruled out only if the
+// stream ends before the event's position.
 func (c *State) mayHold(stream *head, f, found *event.Fingerprint, first event.Position) bool {
 	if found.Identity == inStream(*f, stream.name).Identity {
 		return true

@@ -6,8 +6,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// DurablePin holds the state as it is on disk, without the changes still in memory. The state file grows while the pin
-// is open, so close the pin soon.
+// DurablePin is a read-only snapshot of the state as it is on disk, without the changes still in memory. The state file
+// grows while the snapshot is open, so close it soon.
 type DurablePin struct {
 	Meta  Meta
 	State *store.Pin
@@ -16,7 +16,7 @@ type DurablePin struct {
 	configuration []byte
 }
 
-// PinDurable pins the state file as of its last flush.
+// PinDurable opens a read-only snapshot of the state as it was last written to disk.
 func (c *State) PinDurable() (*DurablePin, error) {
 	pin, err := c.db.Pin()
 	if err != nil {
@@ -51,5 +51,5 @@ func (p *DurablePin) Configuration() (index uint64, configuration []byte) {
 	return p.configIndex, p.configuration
 }
 
-// Close releases the pin.
+// Close releases the snapshot of the state file.
 func (p *DurablePin) Close() { p.State.Close() }

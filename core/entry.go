@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// FeatureLevel is the newest level of commands that this binary can apply.
+// FeatureLevel is the highest feature level that this binary supports.
 const FeatureLevel uint32 = feature.Newest
 
 const (
@@ -18,20 +18,20 @@ const (
 	entryCountOffset = 37
 )
 
-// ErrUndecodable says that a committed entry cannot be understood. The node must
-// stop: its peers may have applied it.
+// ErrUndecodable says that this node cannot decode a committed Raft entry. The node must stop instead of skipping the
+// entry, because other nodes may have applied it.
 var ErrUndecodable = errors.New("entry cannot be decoded")
 
-// EntryHeader is stamped into an entry by the proposer, since apply may read no
-// clock of its own.
+// EntryHeader is the header that the leader writes into each Raft entry. It carries the time, because nodes must not
+// read their own clocks while they apply an entry.
 type EntryHeader struct {
 	Feature uint32      // feature level of the entry's commands
-	Epoch   event.Epoch // the proposer's epoch
-	Now     int64       // the proposer's time in nanoseconds since 1970
+	Epoch   event.Epoch // the leader's epoch
+	Now     int64       // the leader's time in nanoseconds since 1970
 	Stamp   int64       // max(the previous entry's stamp, Now)
 }
 
-// Entry is a decoded entry: a header and the commits that were coalesced.
+// Entry is a decoded entry of the Raft log: a header and a batch of commits. The stored layout is:
 //
 //	offset  bytes
 //	     0      1  version, 1
@@ -73,15 +73,14 @@ func AppendEntryHeader(dst []byte, h EntryHeader, n int) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(n))
 }
 
-// AppendCommit appends one sealed commit to an entry.
+// AppendCommit appends one encoded commit, with its length, to the Raft entry in dst. The commit must have its Seal.
 func AppendCommit(dst, commit []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(commit)))
 	return append(dst, commit...)
 }
 
-// DecodeEntry decodes an entry whose commits alias b. Every length is checked
-// before it returns, so that an entry that is torn has no effect at all. Errors
-// wrap ErrUndecodable.
+// DecodeEntry decodes an entry of the Raft log. The commits of the result point into b, and are not copies. DecodeEntry
+// checks all lengths first, so that no part of a truncated entry is executed. Errors wrap ErrUndecodable.
 func DecodeEntry(b []byte) (Entry, error) {
 	if len(b) < entryHeaderBytes {
 		return Entry{}, fmt.Errorf("%w: %d bytes are less than a header", ErrUndecodable, len(b))
@@ -114,7 +113,7 @@ func DecodeEntry(b []byte) (Entry, error) {
 // Len returns the number of commits.
 func (e Entry) Len() int { return e.commits }
 
-// Commits returns the commits, which alias the entry.
+// Commits returns the encoded commits. They share memory with the entry, and are not copies.
 func (e Entry) Commits() [][]byte {
 	list := make([][]byte, 0, min(e.commits, len(e.rest)))
 	for range e.commits {

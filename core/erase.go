@@ -10,9 +10,9 @@ import (
 )
 
 // An erasure removes deleted events from the disks of all nodes, whether a purge or retention deleted them. The erasure
-// is recorded as an event in the audit stream. That event starts a new journal segment, so all earlier events are in
-// finished segments. Each node rewrites these segments in the background (log.Journal.Erase). The state records which
-// events to remove, so a node that was offline, or that received files from another node, erases them later. See
+// is recorded as an event in the audit stream. That event starts a new journal file (a segment), so all earlier events
+// are in finished segments. Each node rewrites these segments in the background (log.Journal.Erase). The state records
+// which events to remove, so a node that was offline, or that received files from another node, erases them later. See
 // leftovers.go for deleted data in the state.
 
 const (
@@ -47,8 +47,8 @@ func (c *State) erase(encoded []byte) error {
 	if err != nil {
 		return err
 	}
-	// Force a new segment: with a size limit of 1 byte, the event fits in no segment that already has events. The
-	// commit has no other event.
+	// Start a new journal file (a segment), so that all earlier files are finished and can be rewritten. With a size
+	// limit of 1 byte, the erasure's event fits in no segment that already has events. The commit has no other event.
 	segmentBytes := c.segmentBytes
 	c.segmentBytes = 1
 	c.merge()
@@ -81,7 +81,8 @@ func (v *View) Erasure() (e Erasure, err error) {
 	return e, err
 }
 
-// ErasedIncarnation returns the last incarnation before the last erasure, 0 if it is not known.
+// ErasedIncarnation returns the highest unique number that Tx.Incarnation had issued at the last erasure. Objects with
+// higher numbers were created after that erasure. It returns 0 if the number is unknown.
 func (v *View) ErasedIncarnation() (uint64, error) {
 	n, _, err := v.Setting(settingErasedIncarnation)
 	return n, err

@@ -9,24 +9,27 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// beforeIDsKey is the key of LastBeforeIDs in the table meta. The row is absent if the value is 0.
+// beforeIDsKey is the key, in the table "meta", of the journal's last position before the cluster reached the feature
+// level feature.DeliveryIDs. The row is absent if that position is 0.
 var beforeIDsKey = []byte("before ids")
 
-// noteLastBeforeIDs stores the last position if the cluster is about to reach feature.DeliveryIDs. Call it before
-// raising the feature level.
+// noteLastBeforeIDs stores the journal's last position if the cluster is about to reach the feature level
+// feature.DeliveryIDs. Deliveries of the events up to that position keep their old form of ids. Call it before raising
+// the feature level.
 func (c *State) noteLastBeforeIDs(level uint32) {
 	if c.meta.Feature < feature.DeliveryIDs && level >= feature.DeliveryIDs && c.meta.Mark.Last > 0 {
 		c.put(c.tables.meta, beforeIDsKey, be8(uint64(c.meta.Mark.Last)))
 	}
 }
 
-// LastBeforeIDs returns the last position before the cluster reached feature.DeliveryIDs. The deliveries of
-// events up to there keep their earlier ids.
+// LastBeforeIDs returns the journal's last position before the cluster reached the feature level feature.DeliveryIDs.
+// That level changes how the ids of deliveries are made. Events up to this position keep the old form.
 func (v *View) LastBeforeIDs() (event.Position, error) {
 	return parseLastBeforeIDs(v.state.Get(v.core.tables.meta, beforeIDsKey))
 }
 
-// LastBeforeIDs is like View.LastBeforeIDs.
+// LastBeforeIDs returns the position of the last event whose deliveries keep the old form of ids; see
+// View.LastBeforeIDs.
 func (t *Tx) LastBeforeIDs() (event.Position, error) {
 	return parseLastBeforeIDs(t.tx.Get(t.core.tables.meta, beforeIDsKey))
 }

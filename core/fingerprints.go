@@ -6,14 +6,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// fingerprintRow caches a row of the table fingerprints. The cache helps because duplicates often arrive in the same
-// order as the original events.
+// fingerprintRow caches one stored row of fingerprints, which are the hashes that detect duplicate events. The cache
+// helps because duplicates often arrive in the same order as the original events.
 type fingerprintRow struct {
 	first uint64 // position of the row's first event
-	value []byte // a copy of the row's fingerprints
+	value []byte // a copy of the row, which has the hashes of consecutive events
 }
 
-// fingerprintAt reads the fingerprint of an event in the window.
+// fingerprintAt reads the stored hashes of the event at a position. The event must be recent enough for
+// duplicate detection.
 func (c *State) fingerprintAt(position uint64) (event.Fingerprint, error) {
 	if f, found := fingerprintIn(c.fingerprints, uint64(c.entryFirst), position); found {
 		return f, nil
@@ -35,8 +36,8 @@ func (c *State) fingerprintAt(position uint64) (event.Fingerprint, error) {
 	return event.Fingerprint{}, fmt.Errorf("%w: no fingerprint of the event at %d", errRow, position)
 }
 
-// fingerprintIn returns the fingerprint of the event at position. list holds the fingerprints of consecutive events,
-// starting at position first.
+// fingerprintIn picks the hashes of the event at the given position out of a list. The list has the hashes of
+// consecutive events. The argument first is the position of the list's first event.
 func fingerprintIn(list []byte, first, position uint64) (event.Fingerprint, bool) {
 	if position < first || position-first >= uint64(len(list)/fingerprintBytes) {
 		return event.Fingerprint{}, false

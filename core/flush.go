@@ -6,15 +6,16 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Flush is the state published up to one index, on its way to disk.
+// Flush holds the state's changes up to one Raft index, while they wait to be written to disk.
 type Flush struct {
 	core   *State
 	frozen *store.Frozen
 	meta   *Meta
 }
 
-// Freeze returns a Flush with all published changes, or nil if they are already on disk. Only one flush may exist at a
-// time: Run must have succeeded before the next Freeze. Call it on the goroutine that calls Apply.
+// Freeze collects all changes that readers can already see, so that Flush.Run can write them to disk. It returns nil if
+// they are already on disk. Only one Flush may exist at a time: its Run must succeed before the next Freeze. Call
+// Freeze on the goroutine that calls Apply.
 func (c *State) Freeze() *Flush {
 	meta := c.published.Load()
 	frozen := c.db.Freeze()
@@ -38,8 +39,8 @@ func (f *Flush) Run() error {
 	return err
 }
 
-// SealSome does a piece of the work that a flush left for later, and reports whether more is
-// left: see log.Journal.SealSome. While there is nothing to flush, call it from time to time.
+// SealSome does part of the work of finishing full journal files, which Flush.Run leaves for later. It reports whether
+// work remains; see log.Journal.SealSome. Call it periodically while there are no changes to write to disk.
 func (c *State) SealSome() (more bool, err error) { return c.journal.SealSome() }
 
 // RemoveRetained deletes some of the journal's files whose events are past retention according to the state on disk.
@@ -48,16 +49,16 @@ func (c *State) RemoveRetained() error {
 	return c.journal.Remove(c.durable.Load().Mark)
 }
 
-// Durable returns the meta row as the state has it on disk.
+// Durable returns the state's metadata, such as the applied index, as it was last written to disk.
 func (c *State) Durable() Meta { return *c.durable.Load() }
 
 // DurableIndex returns the index of the last entry whose effects are on disk.
 func (c *State) DurableIndex() uint64 { return c.durable.Load().Index }
 
-// DirtyLeaves estimates how many pages with rows the next flush changes in the state's file. The
-// goroutine of Apply calls it.
+// DirtyLeaves estimates how many data pages of the state file the next write to disk will change. Call it on the
+// goroutine that calls Apply.
 func (c *State) DirtyLeaves() int {
-	return c.db.DirtyLeaves() + len(c.heads.dirty) // only Publish writes the streams' rows
+	return c.db.DirtyLeaves() + len(c.heads.dirty) // changed streams are not in c.db until Publish writes them
 }
 
 // DirtyBytes returns about how much a flush would write.

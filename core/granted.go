@@ -7,9 +7,10 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Some operations look up their target only during apply, such as a run by its id, or a delayed event by its source and
-// id. By then the target may differ from the target that the receiving node saw. So that node adds the caller's
-// deferred rights (Right.Deferred) to the seal, and apply checks that they cover the actual target.
+// Some operations look up their target only when they are applied, such as a run by its id, or a delayed event by its
+// source and id. By then the target may differ from the target that the receiving node saw. So that node adds the
+// caller's relevant permissions to the commit (it "seals" them), and Apply checks that they cover the actual target.
+// These permissions are called deferred rights (Right.Deferred).
 //
 //	node that checks                 log                        apply
 //	run 7 is of "mine": sealed  ──▶  run 7 of "payroll" begins
@@ -17,10 +18,11 @@ import (
 //
 // Apply only compares names and knows nothing of roles, so a later version is free to change how roles match.
 
-// Granted is the encoded set of a caller's deferred rights. It is empty if the caller may do everything, or if no
-// rights were sealed. It may be stored in rows.
+// Granted is an encoded set of a caller's permissions. A commit carries the set, so that the permissions can be checked
+// when the commit is applied. It is empty if the caller may do everything, or if the commit carries no permissions.
+// State machines may store it in rows. The stored layout is:
 //
-//	1 version | 12 bytes of a SHA-256 for each right
+//	1 version | 12 bytes of a SHA-256 for each permission
 type Granted []byte
 
 const (
@@ -28,11 +30,12 @@ const (
 	grantBytes     = 12
 )
 
-// Reset returns a Granted without any right. It reuses the memory of g.
+// Reset returns a set that grants no permission. It reuses the memory of g.
 func (g Granted) Reset() Granted { return append(g[:0], grantedVersion) }
 
-// With adds a right if allows returns true for it, and reports whether it did. g must come from Reset. If the caller
-// has the right for all names ("*"), With adds that wider right, which covers any target that apply finds.
+// With adds the permission r to the set if the allows callback accepts it, and reports whether it did. The set g must
+// come from Reset. If the caller has the permission for all names ("*"), With adds that wider permission. It covers any
+// object that the commit turns out to affect.
 func (g Granted) With(r Right, allows func(Right) bool) (Granted, bool) {
 	for _, name := range [...]string{"*", r.Name} {
 		r.Name = name
@@ -46,7 +49,7 @@ func (g Granted) With(r Right, allows func(Right) bool) (Granted, bool) {
 	return g, false
 }
 
-// Allows reports whether the caller has a deferred right.
+// Allows reports whether the set permits an action on the named object.
 func (g Granted) Allows(verb Verb, object Object, name string) bool {
 	return len(g) == 0 || g.has(grantOf(Right{Verb: verb, Object: object, Name: "*"})) ||
 		g.has(grantOf(Right{Verb: verb, Object: object, Name: name}))
@@ -67,7 +70,8 @@ func grantOf(r Right) [grantBytes]byte {
 	return [grantBytes]byte(sum[:])
 }
 
-// Granted returns the deferred rights of the commit's caller.
+// Granted returns the caller's permissions that the commit carries, so that an operation can check them against the
+// object that it finds.
 func (t *Tx) Granted() Granted {
 	if t.granted == nil {
 		return nil
@@ -75,7 +79,7 @@ func (t *Tx) Granted() Granted {
 	return *t.granted
 }
 
-// As returns the same transaction with the rights of an earlier caller, for work on its behalf.
+// As returns the same transaction with the permissions g. Use it for work on behalf of an earlier caller.
 func (t *Tx) As(g Granted) *Tx {
 	as := *t
 	as.granted = &g

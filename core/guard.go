@@ -5,15 +5,17 @@ import "github.com/edri-io/edri/event"
 // A guard is the first operation of a commit, and decides whether the other operations are executed. If the guard
 // fails, the commit fails with only the guard's error.
 
-// Guards makes the operation a guard. Apply calls passed after the commit's other operations have succeeded. first is
-// the position of the first event that they appended or found as a duplicate. If there is no such event, it is the
-// journal's last position. An error from passed stops the node.
+// Guards makes the operation a guard: it comes first in its commit, and the other operations run only if it succeeds.
+// Apply calls the passed callback after they have all succeeded. The callback's argument first is the position of the
+// first event that they appended or found as a duplicate. Without such an event, it is the journal's last position. An
+// error from the callback stops the node.
 func (o *Operation[T]) Guards(passed func(tx *Tx, message T, first event.Position) error) *Operation[T] {
 	o.guards, o.passed = true, passed
 	return o
 }
 
-// Leads makes the operation a guard that may be the only operation of its commit, and that has no passed callback.
+// Leads requires the operation to come first in its commit. The other operations run only if it succeeds. Unlike
+// Guards, Leads takes no callback, and allows a commit without other operations.
 func (o *Operation[T]) Leads() *Operation[T] {
 	o.guards, o.leads = true, true
 	return o
@@ -30,7 +32,8 @@ func (o *Operation[T]) passedBody(tx *Tx, body []byte, first event.Position) err
 	return o.passed(tx, message, first)
 }
 
-// guardOf returns the guard of a commit, false if it has none.
+// guardOf returns a commit's first operation, and reports whether it is a guard. A guard must succeed before the other
+// operations run.
 func (m *Mux) guardOf(list []op) (entry, bool) {
 	if len(list) < 2 {
 		return entry{}, false
@@ -39,7 +42,8 @@ func (m *Mux) guardOf(list []op) (entry, bool) {
 	return e, ok && e.columns().guards
 }
 
-// checkGuard refuses operation i if it is a guard in a place where it cannot guard other operations.
+// checkGuard refuses operation i if it is a misplaced guard. A guard decides whether the other operations run, so it
+// must come first in an all-or-nothing commit.
 func (m *Mux) checkGuard(c *commit, i int) *event.Error {
 	e, ok := m.find(c.ops[i].number)
 	if !ok || !e.columns().guards || i == 0 && (len(c.ops) > 1 || e.columns().leads) && !c.each {
@@ -55,7 +59,8 @@ func (c *State) noteFirst(p event.Position) {
 	}
 }
 
-// passGuard tells the guard of a commit, if it has one, that the other operations succeeded.
+// passGuard runs after all operations of a commit have succeeded. If the first operation has registered a callback with
+// Operation.Guards, passGuard calls it.
 func (c *State) passGuard(list []op) error {
 	guard, ok := c.mux.guardOf(list)
 	if !ok {

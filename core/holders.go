@@ -10,31 +10,34 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A pin stops the retention of the whole history at the pin's position. A retention rule deletes only some events. So a
-// pin stops a rule only at an event that the rule would delete and that the pin's owner needs.
+// A pin marks a position from which its owner, such as a subscription, still needs events. Retention of the whole
+// journal stops at the pin. A retention rule deletes only the events of some streams or types. So a rule stops only at
+// an event that it would delete and that the pin's owner needs.
 
 // MaxNeedsLooked is how many events one call of StateMachine.Needs looks at.
 const MaxNeedsLooked = 50_000
 
-// Owner identifies the object, such as a subscription, that has pinned an event.
+// Owner identifies the object, such as a subscription, that keeps retention from deleting an event.
 type Owner struct {
 	Kind string // such as "subscription" or "run"
 	Name string
-	// Read is the right that a caller needs to see Name.
+	// Read is the permission that a caller needs to see the field Name.
 	Read Right
 }
 
-// Holder is an owner whose pin keeps events that retention would otherwise delete.
+// Holder is an object, such as a subscription, that still needs events which retention would otherwise delete.
 type Holder struct {
-	// StreamPrefix and TypePrefix identify the blocked retention rule. Both are empty for the whole history.
+	// StreamPrefix and TypePrefix identify the blocked retention rule. Both are empty if the retention of the whole
+	// journal is blocked.
 	StreamPrefix, TypePrefix string
-	// Position is that of the first event that is kept.
+	// Position is the position of the first event that this object keeps from being deleted.
 	Position event.Position
 	Owner
 }
 
-// Holders returns the owners whose pins block the retention of the whole history, or a retention rule. now is in
-// nanoseconds since 1970. The error has the code compacted if a segment was deleted during the search.
+// Holders returns the objects, such as subscriptions, that block the retention of the whole journal or a retention
+// rule. The argument now is in nanoseconds since 1970. The error has the code compacted if a journal file was deleted
+// during the search.
 func (v *View) Holders(now int64) (holders []Holder, err error) {
 	steps, err := v.ruleSteps(now, func(*Rule) bool { return true })
 	if err != nil {
@@ -63,14 +66,15 @@ func (v *View) Holders(now int64) (holders []Holder, err error) {
 	return holders, nil
 }
 
-// ruleStep says how far a retention rule can advance.
+// ruleStep says up to which position a retention rule may delete events now.
 type ruleStep struct {
 	Rule
 	stop event.Position // the rule may delete events only before this position
-	pin  []byte         // key of the pin that stops the rule; nil if the next event is too young
+	pin  []byte         // key of the Pin that protects the next event; nil if that event is just too young
 }
 
-// historyStep returns how far the retention of the whole history can advance, as a rule without prefixes.
+// historyStep returns the position up to which retention of the whole journal may delete events. The result has the
+// form of a retention rule that matches all events.
 func (v *View) historyStep(now int64) (s ruleStep, err error) {
 	if s.stop, err = v.Wanted(now); err != nil {
 		return s, err
@@ -83,8 +87,8 @@ func (v *View) historyStep(now int64) (s ruleStep, err error) {
 	return s, it.Err()
 }
 
-// ruleSteps returns how far each rule can advance. It skips a rule if look returns false, or if no further events have
-// reached the rule's age.
+// ruleSteps returns, for each retention rule, the position up to which it may delete events. It skips a rule if the
+// look callback returns false, or if no further events have reached the rule's maximum age.
 func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, err error) {
 	rules, err := v.Rules()
 	if err != nil {
@@ -105,7 +109,8 @@ func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, er
 	return steps, v.stopAtPins(now, steps)
 }
 
-// stopAtPins shortens each step so that it deletes no event that the owner of a pin needs.
+// stopAtPins lowers the position at which each retention rule stops deleting, to spare events that are still needed.
+// Subscriptions and other objects declare that need with Tx.Pin.
 func (v *View) stopAtPins(now int64, steps []ruleStep) error {
 	it := v.state.Scan(v.core.tables.pins, nil, nil, false)
 	defer it.Close()
@@ -123,7 +128,7 @@ func (v *View) stopAtPins(now int64, steps []ruleStep) error {
 		for i := range steps {
 			s := &steps[i]
 			if pin.Position >= s.stop {
-				continue // an owner needs no event before its pin
+				continue // this pin protects only events that the rule does not reach
 			}
 			open = true
 			needed, err := v.needed(machine, pin, from, s)
@@ -141,7 +146,8 @@ func (v *View) stopAtPins(now int64, steps []ruleStep) error {
 	return nil
 }
 
-// needed returns the first position of a step, at or after from, that a pin keeps; 0 if there is none.
+// needed returns the position of the first event that the retention rule s would delete, but that the given pin
+// protects. It ignores positions below the argument from. It returns 0 if there is no such event.
 func (v *View) needed(machine *StateMachine, pin Pin, from event.Position, s *ruleStep) (event.Position, error) {
 	if machine == nil || machine.Needs == nil || machine.stopsRules(v.Feature) {
 		if pin.Position < from {
@@ -156,14 +162,15 @@ func (v *View) needed(machine *StateMachine, pin Pin, from event.Position, s *ru
 	return machine.Needs(v, pin, q)
 }
 
-// hold has the age and size limits up to which a pin blocks retention rules.
+// hold has the limits up to which an object, such as a subscription, protects an event from retention rules: the
+// event's age, and the bytes of the journal after it.
 type hold struct {
 	age   time.Duration
 	bytes uint64
 }
 
-// heldFrom returns the first position that is within the pin's age and size limits. The pin does not protect earlier
-// events from rules. passed caches the results.
+// heldFrom returns the first position that a pin may still protect from retention rules. Earlier events exceed the age
+// limit or the size limit of the pin's owner. The map passed caches the result for each pair of limits.
 func (v *View) heldFrom(now int64, machine *StateMachine, pin Pin, passed map[hold]event.Position) (from event.Position, err error) {
 	if machine == nil || machine.Holds == nil {
 		return 0, nil
@@ -182,13 +189,14 @@ func (v *View) heldFrom(now int64, machine *StateMachine, pin Pin, passed map[ho
 	return from, err
 }
 
-// stopsRules reports whether apply stops every rule at the machine's pins.
+// stopsRules reports whether every retention rule must stop at a position that this state machine protects (Tx.Pin),
+// whichever events the rule deletes. Apply enforces that stop.
 func (s *StateMachine) stopsRules(level uint32) bool {
 	return s == nil || s.Holds == nil && (s.Needs == nil || level < feature.NarrowHolds)
 }
 
-// firstBlockingPin returns the position of the first pin in (after, through] at which apply stops a rule, or
-// math.MaxUint64 if there is no such pin.
+// firstBlockingPin returns the first position in the range (after, through] that a state machine protects from all
+// retention rules. It returns math.MaxUint64 if there is no such position.
 func (c *State) firstBlockingPin(after, through event.Position) (event.Position, error) {
 	if c.meta.Feature < feature.NarrowHolds {
 		after = 0

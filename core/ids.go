@@ -5,13 +5,13 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// Cluster returns the cluster's id, which a restore keeps.
+// Cluster returns the cluster's id, which stays the same after a restore from a backup.
 func (t *Tx) Cluster() (event.Epoch, error) {
 	lineage, err := t.Lineage()
 	return lineage.Cluster(), err
 }
 
-// FreshKey returns a key that no cluster and no epoch has made before. It uses an incarnation.
+// FreshKey returns a hash that is unique across all clusters and epochs. It uses up one number of Tx.Incarnation.
 func (t *Tx) FreshKey() (ids.Hash, error) {
 	cluster, err := t.Cluster()
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The cluster's own operations are written by the leader as commits without a
-// session, each alone in its commit. Their messages, in protobuf's encoding:
+// internalOp is a decoded operation that manages the cluster itself. The leader writes each such operation alone in a
+// commit, without a client session. The table shows each operation's number, name and protobuf fields:
 //
 //	100 lead             1 server id, 2 epoch   a new leader's first command; the
 //	                                            first ever gives the cluster its epoch
@@ -32,7 +32,8 @@ import (
 //	114 archive_row      1 key, 2 row; an empty row deletes, see archive.go
 //	115 own_archive      1 the epochs that the cluster takes over, 16 bytes each
 //
-// Retain, purge and pass_rules have their losses in field 4, see losses_notify.go.
+// In retain, purge and pass_rules, field 4 lists the readers that still needed the deleted events; see
+// losses_notify.go.
 type internalOp struct {
 	text  []byte // field 1
 	bytes []byte // field 2, if it is length-delimited
@@ -51,7 +52,7 @@ func LeadCommit(serverID string, epoch event.Epoch, waiter uint64) []byte {
 	return InternalCommit(ops.Lead, body, waiter)
 }
 
-// AdvertiseCommit returns the commit of a member's addresses.
+// AdvertiseCommit returns the commit that records a node's API URL and Raft address.
 func AdvertiseCommit(serverID, apiURL, raftAddress string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, serverID)
 	body = wire.AppendBytes(body, 2, apiURL)
@@ -59,14 +60,14 @@ func AdvertiseCommit(serverID, apiURL, raftAddress string, waiter uint64) []byte
 	return InternalCommit(ops.Advertise, body, waiter)
 }
 
-// IdleSession is a session as the leader saw it when it found it idle.
+// IdleSession identifies a client session that the leader has found idle, and wants to expire.
 type IdleSession struct {
 	ID   uint64
 	Used int64 // stamp of its last use, in nanoseconds since 1970
 }
 
-// ExpireSessionsCommit returns the commit that ends idle sessions. Apply skips named producers, and sessions that were
-// used after the leader found them idle.
+// ExpireSessionsCommit returns the commit that ends idle sessions. Apply skips named sessions (producers), and sessions
+// that were used after the leader found them idle.
 func ExpireSessionsCommit(idle []IdleSession, waiter uint64) []byte {
 	var list []byte
 	for _, s := range idle {
@@ -76,7 +77,7 @@ func ExpireSessionsCommit(idle []IdleSession, waiter uint64) []byte {
 	return InternalCommit(ops.ExpireSessions, wire.AppendBytes(nil, 1, list), waiter)
 }
 
-// InternalCommit returns the commit of one operation that only nodes propose.
+// InternalCommit returns a commit with a single operation that a node submits itself, rather than for a client.
 func InternalCommit(number uint32, body []byte, waiter uint64) []byte {
 	b := wire.AppendMessage(nil, fieldOps, wire.AppendMessage(nil, number, body))
 	b = wire.AppendMessage(b, fieldFingerprints, "") // the empty field marks an internal commit, see commit.own

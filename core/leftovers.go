@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Deleted data is in the state too: in the results that sessions keep, in rows of state machines, and
-// in the file's free pages. An erasure removes it from there in this order.
+// Deleted data may remain in the state: in the results that client sessions keep for retries, in rows of state
+// machines, and in the state file's free pages. An erasure cleans these three places in that order.
 
-// eraseResults drops the kept results that may quote deleted data. A client that repeats such a commit
-// gets outcome_unknown, as for any result that is no longer kept.
+// eraseResults drops the commit results that client sessions keep for retries, if they may contain deleted data. A
+// client that retries such a commit gets the error outcome_unknown, as for any result that is no longer kept.
 func (c *State) eraseResults() {
 	for _, id := range slices.Sorted(maps.Keys(c.sessions.byID)) {
 		if s := c.sessions.byID[id]; s.dropIf(c.mux.hasUserData) {
@@ -40,13 +40,13 @@ func (m *Mux) opHasUserData(result []byte) bool {
 	return m != nil && slices.ContainsFunc(m.machines, func(s StateMachine) bool { return s.Quotes != nil && s.Quotes(result) })
 }
 
-// Leftover stands for rows that still have deleted data.
+// Leftover describes how to remove rows that still contain a copy of deleted data.
 type Leftover struct {
-	// Op and Body are an operation that removes the data. It does no harm if several nodes propose it. Op is 0 if the
-	// rows will be deleted without an extra operation.
+	// Op and Body are the number and the encoded message of an operation that removes the data. It does no harm if
+	// several nodes propose it. Op is 0 if the rows will be deleted without an extra operation.
 	Op   uint32
 	Body []byte
-	// Purges are the positions of the events that an operation of StateMachine.Dependents purges.
+	// Purges lists the positions of the events that the operation purges. Only StateMachine.Dependents sets it.
 	Purges []event.Position
 }
 
@@ -68,7 +68,7 @@ func (v *View) Leftovers(erasure event.Position) (all []Leftover, err error) {
 	return all, nil
 }
 
-// SetErased notes that this node has finished an erasure. Any goroutine may call it.
+// SetErased records that this node has finished an erasure. Any goroutine may call it.
 func (c *State) SetErased(erasure event.Position) { c.erased.Store(uint64(erasure)) }
 
 // Erased returns the position of the last erasure that was finished since the state was opened.

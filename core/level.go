@@ -32,7 +32,7 @@ func FeatureCommit(level uint32, waiter uint64) []byte {
 	return InternalCommit(ops.Feature, wire.AppendUint(nil, 2, uint64(level)), waiter)
 }
 
-// raiseFeature executes operation 106. The level never goes down.
+// raiseFeature raises the cluster's feature level (operation 106). It never lowers the level.
 func (c *State) raiseFeature(level uint64) error {
 	if level > uint64(c.featureLevel) {
 		return TooOld(uint32(level), c.featureLevel)
@@ -45,7 +45,7 @@ func (c *State) raiseFeature(level uint64) error {
 // FeatureLevel returns the cluster's feature level.
 func (c *State) FeatureLevel() uint32 { return c.published.Load().Feature }
 
-// NeededLevel returns the feature level that a sealed commit needs.
+// NeededLevel returns the lowest feature level that allows an encoded commit. The commit must have its Seal.
 func (m *Mux) NeededLevel(sealed []byte) uint32 {
 	var few [4]op
 	c := commit{ops: few[:0]}

@@ -9,9 +9,9 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// incarnationGap is how many incarnation numbers a restored cluster skips. The original cluster may have issued more
-// numbers after the backup. A session or run with such a number must not be mistaken for a session or run of the
-// restored cluster.
+// incarnationGap is how far a restored cluster moves the counter that gives sessions and runs their unique numbers. The
+// original cluster may have issued more numbers after the backup. A session or run with such a number must not be
+// mistaken for a session or run of the restored cluster.
 const incarnationGap = 1 << 32
 
 // Lineage has the settings with which a restored state starts as a new cluster.
@@ -19,20 +19,20 @@ type Lineage struct {
 	Epoch         event.Epoch
 	Self          Member // the only member of the new cluster
 	Configuration []byte // Raft's configuration, which contains only Self
-	// Former are the server ids of the cluster that the state comes from, as Raft knew them.
+	// Former lists the Raft server ids of the cluster from which the backup was taken.
 	Former []string
-	Paused bool // see SettingPaused
-	// Site, unless it is zero, replaces the cluster's id and its earlier epochs.
+	Paused bool // start no due work until an operator resumes the cluster; see SettingPaused
+	// Site is a new id for the cluster, which then forgets its earlier epochs. If Site is zero, the cluster keeps both.
 	Site event.Epoch
 }
 
-// BeginLineage turns the state into the state of a new cluster, as of the last applied entry. It returns how many
-// sessions it ended, and how many producers it kept.
+// BeginLineage turns a restored state into the state of a new cluster, as of the last applied Raft entry. It returns
+// how many client sessions it ended, and how many named sessions (producers) it kept.
 //
 // The history, streams, deduplication window, settings and rows of state machines are kept. Named producers keep their
-// sequences and results, so that an import can resume. Other sessions end, because their new results could not be
-// distinguished from results of the old cluster. Clients notice the new epoch and open new sessions. The members of the
-// old cluster are marked as removed, so an old node stops if it contacts the new cluster.
+// sequence numbers and results, so that an import can resume. Other sessions end, because their new results could not
+// be distinguished from results of the old cluster. Clients notice the new epoch and open new sessions. The members of
+// the old cluster are marked as removed, so an old node stops if it contacts the new cluster.
 func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	for _, s := range c.sessions.byID {
 		if s.producer == "" {
@@ -54,7 +54,7 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	}
 	if !l.Site.IsZero() {
 		c.put(c.tables.meta, lineageKey, origin.Lineage{{Epoch: l.Site}, {Epoch: l.Epoch, After: c.meta.Mark.Last}}.Append(nil))
-		// A new site has its own archive, and must never take over the archive of its source.
+		// A cluster with a new id needs its own archive. It must never take over the archive of the original cluster.
 		if err := c.deleteArchiveRows(archiveKeys); err != nil {
 			return 0, 0, err
 		}
@@ -89,7 +89,7 @@ func (c *State) runRestoreHooks() error {
 	return nil
 }
 
-// removeMembers marks the former servers, and all others that have a row, as permanently removed.
+// removeMembers marks the given servers, and all servers in the table "members", as permanently removed.
 func (c *State) removeMembers(former []string) error {
 	keys, err := c.keys(c.tables.members)
 	if err != nil {

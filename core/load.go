@@ -43,8 +43,8 @@ func (c *State) loadMeta() error {
 	return nil
 }
 
-// loadSegmentBytes loads the replicated segment size. It overrides the node's configuration, so that all nodes end
-// their segments at the same positions.
+// loadSegmentBytes loads the replicated setting for the size of a journal file. The setting overrides the node's
+// configuration, so that all nodes end their files at the same positions.
 func (c *State) loadSegmentBytes() error {
 	size, err := c.loadSetting(SettingSegmentBytes, uint64(c.segmentBytes))
 	c.segmentBytes = int64(size)
@@ -70,8 +70,8 @@ func (c *State) loadSessions() error {
 	return nil
 }
 
-// loadWindow fills the window from the fingerprints, which must be there for all
-// of its positions.
+// loadWindow rebuilds the in-memory index for duplicate detection from the stored hashes of recent events. It fails if
+// the hashes of any such event are missing.
 func (c *State) loadWindow() error {
 	size, err := c.loadSetting(SettingWindow, DefaultWindow)
 	if err != nil {

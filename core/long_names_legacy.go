@@ -10,8 +10,8 @@ import (
 
 // This file serves clusters whose feature level is below feature.LongNames.
 //
-// Below feature.LongNames, Tx.Append refuses long names. The functions here find them earlier,
-// so that the commit is refused where it enters.
+// Below feature.LongNames, Tx.Append refuses long names. The functions here find them earlier, so that the node that
+// receives the commit can refuse it.
 
 // maxNesting is an upper bound on how deeply an event is nested in an operation's message.
 const maxNesting = 8

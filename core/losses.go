@@ -10,22 +10,24 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// View.Losses is the only function that finds the readers that still need events. Each state machine reports its own
-// readers in StateMachine.Losses. Purges, rules, the retention of the whole history and dry runs all use it. The code
-// in losses_notify.go notifies the readers.
+// A loss is a set of events that are deleted although a reader, such as a subscription, still needs them. View.Losses
+// is the only function that finds losses. It asks each state machine through StateMachine.Losses. Purges, retention
+// rules, the retention of the whole journal and dry runs all use it. The code in losses_notify.go notifies the readers.
 
 const (
-	// maxLossesLooked is how many events are looked at to count the losses of one deletion. Beyond it, the
-	// search of each reader ends at its first loss.
+	// maxLossesLooked limits how many events a search reads to count the events that readers would miss after a
+	// deletion. Beyond this limit, the search looks only for the first missed event of each reader.
 	maxLossesLooked = 200_000
-	// If a purge deletes at most maxListed events, their positions are read once and reused for all readers.
+	// If a purge deletes at most maxListed events, their positions are read once and reused to check each reader that
+	// may still need the events.
 	maxListed = 1000
 )
 
-// Cause says why events are deleted. Its values appear in the events that report a loss.
+// Cause says why events are deleted. Its values appear in the events that tell a reader about deleted
+// events which it still needed.
 type Cause string
 
-// The ways of deleting.
+// The values of Cause: a purge of a stream, a retention rule, or the retention of the whole journal.
 const (
 	ByPurge     Cause = "purge"
 	ByRule      Cause = "rule"
@@ -37,9 +39,9 @@ type Deletion struct {
 	By Cause
 	// An empty name or prefix matches all events.
 	Stream, StreamPrefix, TypePrefix string
-	// From and To are both included.
+	// From and To are the first and the last position of the range to delete.
 	From, To event.Position
-	// Only lists, in ascending order, the positions of single events that are deleted along with a purge
+	// The field Only lists, in ascending order, the positions of single events that are deleted along with a purge
 	// (purge_events.go). If it is nil, the deletion covers the whole range.
 	Only []event.Position
 }
@@ -53,32 +55,32 @@ func SingleEvents(positions []event.Position) Deletion {
 	return d
 }
 
-// Query returns a query for the deletion's events. It ignores Only, and selects the whole range.
+// Query returns a query for the deletion's events. It ignores the field Only, and selects the whole range.
 func (d Deletion) Query() log.Query {
 	return log.Query{Stream: d.Stream, StreamPrefix: d.StreamPrefix, TypePrefix: d.TypePrefix, From: d.From, To: d.To}
 }
 
-// Loss describes the events of a deletion that one reader still needs.
+// Loss describes events that are about to be deleted although one reader, such as a subscription, still needs them.
 type Loss struct {
 	Owner
-	// Events is the number of lost events. More is true if counting stopped early. A loss with no events is only passed
-	// to apply, and is not listed in Plan.Losses.
+	// Events counts the deleted events that the reader still needs. More is true if counting stopped early. If Events
+	// is 0, the Loss is still passed to the deleting commit, but is not listed in Plan.Losses.
 	Events uint64
 	More   bool
-	// From and To bound the positions of the lost events, both included.
+	// The deleted events that the reader still needs lie between the positions From and To, inclusive.
 	From, To event.Position
-	// HoldAge and HoldBytes are the limits up to which the reader protects events from rules and retention. An age of 0
-	// sets no limit.
+	// The reader protects an event from retention until the event is older than HoldAge, or more than HoldBytes of the
+	// journal follow it. A HoldAge of 0 means that the protection has no limit.
 	HoldAge   time.Duration
 	HoldBytes uint64
-	// Key identifies the reader for StateMachine.Lose. It is nil if the reader needs no notice, because its read will
-	// fail.
+	// Key identifies the reader for StateMachine.Lose, which tells the reader about the deletion. Key is nil if the
+	// reader needs no notice, because its read will fail.
 	Key []byte
 
 	machine string
 }
 
-// Search is the search for the losses of one deletion.
+// Search holds the progress of a search for readers that still need the events of one planned deletion.
 type Search struct {
 	Deletion
 	View *View
@@ -87,8 +89,8 @@ type Search struct {
 	looked int
 }
 
-// Losses returns the readers that still need events of a deletion. The error has the code compacted if a segment was
-// deleted during the search.
+// Losses returns the readers, such as subscriptions, that still need events which d would delete. The error has the
+// code compacted if a journal file was deleted during the search.
 func (v *View) Losses(d Deletion) (all []Loss, err error) {
 	s := &Search{Deletion: d, View: v}
 	if err := s.narrow(); err != nil || s.From > s.To || v.core.mux == nil {
@@ -151,7 +153,8 @@ func (s *Search) Deletes(p event.Position) (bool, error) {
 	return err == nil && s.Query().Matches(record), err
 }
 
-// CountAt adds the event at a position to a loss, if the event is part of the deletion. Positions must ascend.
+// CountAt counts the event at position p in l, as an event that a reader will miss, if the deletion includes it. Call
+// it with ascending positions.
 func (s *Search) CountAt(l *Loss, p event.Position) error {
 	if s.stopCounting(l) {
 		return nil
@@ -163,7 +166,8 @@ func (s *Search) CountAt(l *Loss, p event.Position) error {
 	return err
 }
 
-// Count adds to l each event of the deletion that matches q and for which needs returns true.
+// Count counts, in l, the events that a reader will miss. These are the events of the deletion that match q, and for
+// which the needs callback returns true.
 func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, error)) error {
 	q, overlap := q.Within(s.Query())
 	q.From = max(q.From, s.View.journal.Begin(q))
@@ -220,8 +224,9 @@ func (s *Search) singleRecords(q log.Query) iter.Seq2[log.Record, error] {
 	}
 }
 
-// stopCounting reports whether to stop counting a loss, because the search has read too many events. It stops only
-// after one lost event was found, so only the count is inexact, never the existence of the loss.
+// stopCounting reports whether to stop counting the events that a reader will miss, because the search has
+// read too many events. It stops only after one such event was found. So the count may be too low, but no
+// affected reader is overlooked.
 func (s *Search) stopCounting(l *Loss) bool {
 	if l.Events > 0 && s.looked >= maxLossesLooked {
 		l.More, l.To = true, s.To
@@ -237,8 +242,8 @@ func (l *Loss) add(p event.Position) {
 	l.To = p
 }
 
-// Holds reports whether a reader keeps all events of a loss from rules and retention, at a time in
-// nanoseconds since 1970.
+// Holds reports whether the reader described by l still protects all events of l from retention, including retention
+// rules. The argument now is in nanoseconds since 1970.
 func (v *View) Holds(l Loss, now int64) (bool, error) {
 	if l.HoldAge == 0 {
 		return true, nil
@@ -247,7 +252,7 @@ func (v *View) Holds(l Loss, now int64) (bool, error) {
 	return from <= l.From, err
 }
 
-// Count counts the events of a deletion. more is true if there are too many to count.
+// Count counts the events that d would delete. The result more is true if there are too many to count.
 func (v *View) Count(d Deletion) (events uint64, more bool, err error) {
 	var all Loss
 	if d.To > 0 {
@@ -263,8 +268,8 @@ type Unreached struct {
 	Count uint64
 }
 
-// Unreached returns the places that may keep data of a purge's streams. If purge is nil, it returns the places that may
-// keep any deleted data.
+// Unreached returns the places that may keep a copy of the purged streams' data, even after an erasure. If the argument
+// purge is nil, it returns the places that may keep any deleted data.
 func (v *View) Unreached(purge *Deletion) (all []Unreached, err error) {
 	if v.core.mux == nil {
 		return nil, nil

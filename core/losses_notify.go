@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Apply does not read the journal. So the node that proposes a deletion finds its losses, and the commit
-// carries them in field 4 of its operation:
+// Readers must be told if events that they still need are deleted. Apply cannot find these readers, because it does not
+// read the journal. So the node that proposes a deletion lists them in field 4 of the operation. The stored layout is:
 //
 //	texts: prefix of streams, prefix of types, machine, key | uvarints: events, more, from, to | …
 //
@@ -19,9 +19,9 @@ import (
 // crash cannot lose the notice. A reader that starts between the search and the commit is treated as if it started
 // after the commit.
 
-// Plan is a deletion that is ready to be proposed.
+// Plan is a prepared operation that deletes events, together with the readers that still need these events.
 type Plan struct {
-	// Losses lists the readers that lose at least one event.
+	// Losses lists the readers that still need at least one of the events to be deleted.
 	Losses []Loss
 
 	op   uint32
@@ -31,17 +31,20 @@ type Plan struct {
 // Commit returns the commit that deletes the events and tells their readers.
 func (p Plan) Commit(waiter uint64) []byte { return InternalCommit(p.op, p.body, waiter) }
 
-// PlanPurge is like PurgeCommit, but also finds the losses. It returns the same errors as Losses.
+// PlanPurge is like PurgeCommit, but also finds the readers that still need the purged events. It returns the same
+// errors as View.Losses.
 func (v *View) PlanPurge(stream string, before event.Revision, through event.Position) (Plan, error) {
 	return v.plan(ops.Purge, purgeBody(stream, before, through), Deletion{By: ByPurge, Stream: stream, To: through})
 }
 
-// PlanRetain is like RetainCommit, but also finds the losses. It returns the same errors as Losses.
+// PlanRetain prepares the deletion of all events before the given position, like RetainCommit. It also finds the
+// readers that still need these events. It returns the same errors as View.Losses.
 func (v *View) PlanRetain(first event.Position) (Plan, error) {
 	return v.plan(ops.Retain, retainBody(first), Deletion{By: ByRetention, To: max(first, 1) - 1})
 }
 
-// PlanRules is like PassRulesCommit, but also finds the losses. It returns the same errors as Losses.
+// PlanRules prepares the deletion of events by the given retention rules, like PassRulesCommit. It also finds the
+// readers that still need these events. It returns the same errors as View.Losses.
 func (v *View) PlanRules(due []Rule) (Plan, error) {
 	deletions := make([]Deletion, len(due))
 	for i := range due {
@@ -50,7 +53,8 @@ func (v *View) PlanRules(due []Rule) (Plan, error) {
 	return v.plan(ops.PassRules, passRulesBody(due), deletions...)
 }
 
-// AppendLosses appends the losses of a deletion as field 4 to a machine's operation, for Tx.TellLosses.
+// AppendLosses finds the readers that still need events which d deletes. It appends their list as field 4 to a state
+// machine's encoded operation. Tx.TellLosses uses that list to notify the readers.
 func (v *View) AppendLosses(body []byte, d Deletion) ([]byte, error) {
 	p, err := v.plan(0, body, d)
 	return p.body, err
@@ -93,8 +97,9 @@ func appendLoss(list []byte, d Deletion, l Loss) []byte {
 	return list
 }
 
-// TellLosses calls StateMachine.Lose for each loss in list, which is field 4 of the operation. It limits each loss to
-// the range that d actually deleted.
+// TellLosses notifies readers that events which they still needed were deleted, by calling
+// StateMachine.Lose. The argument list names the readers, and is field 4 of the operation. Each notice
+// covers only the range that d actually deleted.
 func (t *Tx) TellLosses(d Deletion, list []byte) error {
 	c := t.core
 	r := wire.ReadRow(list)
@@ -117,7 +122,8 @@ func (t *Tx) TellLosses(d Deletion, list []byte) error {
 	return r.Done(ErrUndecodable, "losses")
 }
 
-// tellLosses is TellLosses within one of the cluster's own operations.
+// tellLosses notifies readers that events which they still needed were deleted. It wraps Tx.TellLosses for this
+// package's own operations, which have no Tx.
 func (c *State) tellLosses(d Deletion, list []byte) error {
 	if len(list) == 0 {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Member is a server's row in the state.
+// Member is the replicated record of one node of the cluster.
 type Member struct {
 	ServerID    string
 	APIURL      string
@@ -15,8 +15,8 @@ type Member struct {
 	Removed     bool   // removed permanently; the server id can never join again
 }
 
-// appendRow appends the row's value, in protobuf's encoding: 1 API URL, 2 raft
-// address, 3 whether it was removed.
+// appendRow appends the encoded row to dst. The stored layout is a protobuf message: field 1 is the API URL, field 2 is
+// the Raft address, and field 3 says whether the node was removed.
 func (m Member) appendRow(dst []byte) []byte {
 	dst = wire.AppendBytes(dst, 1, m.APIURL)
 	dst = wire.AppendBytes(dst, 2, m.RaftAddress)
@@ -75,7 +75,7 @@ func (v *View) Member(id string) (Member, error) {
 	return decodeMember(id, row)
 }
 
-// member returns the row of a server, including changes that are not published yet.
+// member returns the row of a server, including changes that readers cannot see yet.
 func (c *State) member(id []byte) (Member, error) {
 	row, err := c.tx.Get(c.tables.members, id)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *State) member(id []byte) (Member, error) {
 	return decodeMember(string(id), row)
 }
 
-// advertise executes operation 101.
+// advertise stores a node's API URL and Raft address (operation 101).
 func (c *State) advertise(in internalOp) error {
 	if len(in.text) == 0 {
 		return event.Errorf(event.CodeInvalid, "a member without a server id")

@@ -15,23 +15,23 @@ var (
 	configurationKey = []byte("configuration")
 )
 
-// Meta records the last entry that was applied to the state, and holds the counters that belong to no table.
+// Meta records the last Raft entry that was applied to the state, and holds the counters that belong to no table.
 type Meta struct {
 	Index, Term uint64      // last Raft entry that was applied
 	Epoch       event.Epoch // zero until the cluster has had its first leader
 	Stamp       int64       // stamp of the last entry, in nanoseconds since 1970
 	Incarnation uint64      // last unique number that was issued, see Tx.Incarnation
-	Floor       uint64      // lowest position in the deduplication window
-	Trimmed     uint64      // fingerprint rows begin at this position
+	Floor       uint64      // oldest position that duplicate detection covers
+	Trimmed     uint64      // oldest position whose hashes for duplicate detection are still stored
 	Leader      string      // server id of the last leader that began its term
 	Feature     uint32      // the cluster's feature level
-	Hash        uint64      // state hash after the entry at Index, see statehash.go
-	Checkpoint  Checkpoint  // newest checkpoint of the state hash
-	Mark        log.Mark    // how far the journal goes
-	Editions    Editions    // editions of the rights and event types; stored in a separate row
+	Hash        uint64      // hash of all changes up to Index, which nodes compare; see statehash.go
+	Checkpoint  Checkpoint  // newest value of Hash that was saved for comparison between nodes
+	Mark        log.Mark    // the extent of the journal, such as its first and last position
+	Editions    Editions    // version numbers of the permissions and event types; stored in a separate row
 }
 
-// append appends the row.
+// append appends the encoded metadata to dst. The stored layout is:
 //
 //	offset  bytes
 //	     0      1  version, 2
@@ -39,7 +39,7 @@ type Meta struct {
 //	               hash, index and hash of the checkpoint: big-endian
 //	    81     16  epoch
 //	    97      n  uvarint length, leader
-//	               then the journal's mark, see package log
+//	               then the extent of the journal, see log.Mark
 func (m *Meta) append(dst []byte) []byte {
 	dst = append(dst, metaVersion)
 	for _, v := range [...]uint64{m.Index, m.Term, uint64(m.Stamp), m.Incarnation, m.Floor, m.Trimmed,

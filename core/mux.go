@@ -12,24 +12,26 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// StateMachine executes some operations of commits, in the transaction of the whole commit
-// and with rows of its own. The functions may be nil.
+// StateMachine is a component, such as the key-value store, that executes some kinds of operations. It has its own
+// table in the replicated state, and works in the transaction of the whole commit. Its function fields may be nil.
 type StateMachine struct {
-	// Name names the machine and its table in the state: lower-case letters, not one of
-	// the core's own tables. It never changes.
+	// Name is the name of the state machine and of its table. It consists of lower-case letters, and must differ from
+	// the names of this package's tables. It must never change.
 	Name string
-	// Ops are its operations, whose numbers are fields of edri.v1.Op within 16-99 or 128-255.
+	// Ops lists the machine's operations. Their numbers are field numbers of edri.v1.Op, within 16-99 or 128-255.
 	Ops []Row
 
-	// Observe is given the notes that the machine made in a batch of entries, see notes.go.
+	// Observe receives the change notifications that the machine queued with Tx.Note during a batch of Raft
+	// entries. See notes.go.
 	Observe func(index uint64, notes []any)
-	// If ObservesFirst is true, Observe is called before views show the changes, see notes.go.
+	// If ObservesFirst is true, Observe is called before readers can see the changes, see notes.go.
 	ObservesFirst bool
-	// Foresee is called with each note before the note's change is visible in views, see notes.go.
+	// Foresee receives each change notification (Tx.Note) before readers can see the change. See notes.go.
 	Foresee func(note any)
 	// Opened is called when the node opens a state or switches to another state, see notes.go.
 	Opened func(v *View) error
-	// Replaced is called when views show a state that came as a snapshot, see notes.go.
+	// Replaced is called after a snapshot from the leader has replaced the state, as soon as readers see
+	// it. See notes.go.
 	Replaced func(v *View) error
 	// Restored may change the machine's rows in a restored state, before any node runs on it.
 	Restored func(tx *Tx) error
@@ -38,32 +40,36 @@ type StateMachine struct {
 	Appended func(tx *Tx, e Appended) error
 	// CheckPurge refuses a purge of events that the machine still needs, see purge.go.
 	CheckPurge func(v *View, stream string, before event.Revision) error
-	// Holds returns the limits up to which a pin blocks retention rules: the age of an event, and the bytes of the
-	// journal after it. An age of 0 means no limit. Set Holds only if the machine can continue without the event. Never
-	// add it to a released machine, because it changes apply: rules do not stop at such a machine's pins (rules.go).
+	// Holds returns the limits up to which a pin protects an event from retention rules: the event's age, and the bytes
+	// of the journal after it. An age of 0 means no limit. Set Holds only if the machine can continue without the
+	// event. Never add it to a released machine, because that changes the results of Apply. Apply does not stop
+	// retention rules at the pins of a machine that has Holds (rules.go).
 	Holds func(v *View, pin Pin) (age time.Duration, bytes uint64, err error)
-	// Needs returns the position of the first event that matches q and that the pin's owner needs, or 0 if there is
-	// none. q has the prefixes of a rule of retention, From and To. After MaxNeedsLooked events it may return the
-	// position that it has reached. Without Needs, a pin stops every rule (holders.go).
+	// Needs says which events a pin protects from a retention rule. The query q has the rule's prefixes and a range of
+	// positions. Needs returns the position of the first matching event that the pin's owner needs, or 0 if there is
+	// none. After MaxNeedsLooked events, it may return the position that it has reached. If Needs is nil, a pin stops
+	// every retention rule (holders.go).
 	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
-	// Owner returns the owner of a pin.
+	// Owner returns the object, such as a subscription, for which the pin keeps retention from deleting events.
 	Owner func(v *View, pin Pin) (Owner, error)
-	// Losses returns the machine's readers that need events of a deletion. Unreached returns the places where the
-	// machine keeps deleted data. See losses.go.
+	// Losses returns the machine's readers that still need events which are about to be deleted. Unreached returns the
+	// places where the machine keeps data that no purge or erasure deletes. See losses.go.
 	Losses    func(s *Search) ([]Loss, error)
 	Unreached func(v *View, purge *Deletion) ([]Unreached, error)
-	// Lose notifies a reader of its loss. l.Owner is not set. Apply calls it in the commit that deletes the events. An
-	// error stops the node.
+	// Lose tells a reader that events which it still needed were deleted. l.Owner is not set. Apply calls Lose in the
+	// commit that deletes the events. An error stops the node.
 	Lose func(tx *Tx, d Deletion, l Loss) error
-	// Leftovers finds rows with data that was deleted before an erasure, and Quotes reports whether an
-	// edri.v1.OpResult has stored data of the machine. See leftovers.go. Apply calls Quotes.
+	// Leftovers and Quotes help an erasure to find copies of deleted data; see leftovers.go. Leftovers finds the rows
+	// that still contain such data. Quotes reports whether an encoded edri.v1.OpResult contains data that the machine
+	// stores. Apply calls Quotes.
 	Leftovers func(v *View, erasure event.Position) ([]Leftover, error)
 	Quotes    func(result []byte) bool
 	// Dependents returns operations that purge related events when a stream is purged up to a position.
 	Dependents func(v *View, stream string, through event.Position) ([]Leftover, error)
 	// Rules returns the current validation rules for events, see refusal.go. At most one machine may set it.
 	Rules func() EventRules
-	// Admits and Admit are the leader's check of operations, see admit.go.
+	// Admit checks an operation on the leader, before the operation enters the Raft log. Admits reports which
+	// operations need that check. See admit.go.
 	Admits func(op uint32) bool
 	Admit  func(op uint32, body []byte) *event.Error
 }
@@ -71,7 +77,7 @@ type StateMachine struct {
 // Machine provides a StateMachine. Every call must return the same machine.
 type Machine interface{ StateMachine() StateMachine }
 
-// StateMachine makes each StateMachine a Machine.
+// StateMachine returns s itself, so that s implements the Machine interface.
 func (s StateMachine) StateMachine() StateMachine { return s }
 
 // Mux finds the state machine of an operation. It never changes once made.
@@ -79,7 +85,7 @@ type Mux struct {
 	machines []StateMachine
 	byName   map[string]int
 	ops      [ops.SecondLast + 1]entry // indexed by operation number; zero for unused numbers
-	rules    func() EventRules         // nil if no machine sets Rules
+	rules    func() EventRules         // returns the validation rules for events; nil if no machine provides them
 }
 
 // entry is an operation and its machine.
@@ -118,7 +124,7 @@ func NewMux(machines ...Machine) (*Mux, error) {
 	return m, nil
 }
 
-// With returns a mux of the machines of m and more.
+// With returns a new Mux that has the state machines of m, followed by the given machines.
 func (m *Mux) With(more ...Machine) (*Mux, error) {
 	var all []Machine
 	for _, machine := range m.machines {
@@ -159,12 +165,12 @@ func (s *StateMachine) Apply(tx *Tx, op uint32, body []byte) ([]byte, error) {
 func (s *StateMachine) Level(op uint32, body []byte) uint32 {
 	row, err := s.row(op)
 	if err != nil {
-		return feature.First // refused by Check
+		return feature.First // Check refuses an unknown operation
 	}
 	return row.levelOfBody(body)
 }
 
-// Rights returns the rights that the caller of an operation must have.
+// Rights returns the permissions that the caller of an operation must have.
 func (s *StateMachine) Rights(v *View, op uint32, body []byte) ([]Right, error) {
 	row, err := s.row(op)
 	if err != nil {

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// StateMachine.Observe tells a machine about the changes that took effect. It receives, in order, the notes that the
-// machine made in a batch of entries. Notes of failed operations and commits are left out. index is the index of the
-// batch's last entry. The apply goroutine calls Observe after views show the changes, but before the node's Applied
-// channel closes and before callers get their results. Observe must not block, and must not keep the slice.
+// A note is an in-memory change notification, which an operation queues with Tx.Note. StateMachine.Observe receives, in
+// order, the machine's notes from a batch of Raft entries. Notes of failed operations and commits are left out. The
+// argument index is the index of the batch's last entry. The goroutine that applies entries calls Observe after readers
+// can see the changes. It does so before the node's Applied channel closes, and before callers get their results.
+// Observe must not block, and must not keep the slice.
 //
-// A machine with ObservesFirst is told before views show the changes. This ensures that a reader cannot get an event
-// with a right that an earlier entry of the same batch revoked. Any other observer may set Foresee, which receives each
-// note at that earlier moment. Its readers then know that a view may be ahead of the observed notes.
+// A machine with ObservesFirst is told before readers can see the changes. This ensures that a reader cannot get an
+// event with a permission that an earlier entry of the same batch revoked. Any other observer may set Foresee, which
+// receives each note at that earlier moment. Its readers then know that a view may be ahead of the observed notes.
 //
 // Every node observes all entries that it applies, including entries that it applies again after a restart. Installing
 // a snapshot produces no notes. So code that acts on notes must first start to listen, then read the rows from a new
@@ -25,25 +26,26 @@ import (
 // A reader that Opened wakes may still get a view of the old state. So a machine that wakes readers sets Replaced,
 // which is called as soon as views show a snapshot's state. Replaced is not called at startup.
 
-// note is a value that was passed to Tx.Note. machine is an index into Mux.machines.
+// note is a change notification that an operation has queued with Tx.Note. The field machine is the index of its
+// receiver in Mux.machines.
 type note struct {
 	machine int
 	what    any
 }
 
-// maxNotes is the largest capacity at which the slice of notes is kept for reuse.
+// maxNotes is the largest capacity at which the slice of change notifications is kept for reuse.
 const maxNotes = 4096
 
-// Note queues a value for the Observe function of the transaction's machine, if it has one. The value is delivered only
-// if the operation takes effect.
+// Note queues a change notification for the Observe function of the transaction's machine, if it has one. The
+// notification is delivered only if the operation takes effect.
 func (t *Tx) Note(what any) {
 	if i := t.core.mux.byName[t.machine]; t.core.mux.machines[i].Observe != nil {
 		t.core.notes = append(t.core.notes, note{machine: i, what: what})
 	}
 }
 
-// Notify gives the observers the notes since the last Notify. It is called after
-// Publish, by the same goroutine.
+// Notify delivers the queued change notifications (see Tx.Note) to the Observe functions of the state machines. Call it
+// after Publish, on the same goroutine.
 func (c *State) Notify() {
 	index, _ := c.AppliedIndex()
 	c.notify(false, index)
@@ -52,7 +54,8 @@ func (c *State) Notify() {
 	}
 }
 
-// foresee shows the machines the notes of the batch that is about to be published.
+// foresee passes each queued change notification to its state machine's Foresee function, just before
+// readers can see the changes.
 func (c *State) foresee() {
 	for _, n := range c.notes {
 		if see := c.mux.machines[n.machine].Foresee; see != nil {
@@ -61,8 +64,8 @@ func (c *State) foresee() {
 	}
 }
 
-// notify passes the notes to their observers, and then removes them. If first is true, it handles only machines with
-// ObservesFirst.
+// notify delivers the queued change notifications to the state machines' Observe functions, and removes them from the
+// queue. If the argument first is true, it handles only machines that set ObservesFirst.
 func (c *State) notify(first bool, index uint64) {
 	if len(c.notes) == 0 {
 		return
@@ -91,8 +94,8 @@ func (c *State) Announce() error {
 	return c.announce(func(m *StateMachine) func(*View) error { return m.Opened })
 }
 
-// AnnounceReplacement tells the machines that views show this state in place of another. It is
-// called after Announce, before the next Apply.
+// AnnounceReplacement tells the state machines that this state has replaced another, and that readers now see it. Call
+// it after Announce, before the next Apply.
 func (c *State) AnnounceReplacement() error {
 	return c.announce(func(m *StateMachine) func(*View) error { return m.Replaced })
 }

@@ -8,22 +8,23 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// Op defines an operation for StateMachine.Ops. number and name must match the operation's field in edri.v1.Op.
+// Op defines an operation for StateMachine.Ops. The arguments number and name must match the operation's
+// field in edri.v1.Op.
 //
-// decode reads the message. Its result may alias the bytes, which nobody changes.
+// The decode callback parses the operation's message. Its result may point into the input, which never changes.
 //
-// check validates an operation where it enters the cluster. It is called by any goroutine and
-// sees no state. Its errors are *event.Error. If it is nil, only nodes propose the operation
-// (consensus.Node.Propose).
+// The check callback validates the operation on the node that receives it. Any goroutine may call it, and it sees no
+// state. Its errors are *event.Error. If check is nil, only nodes may submit the operation (consensus.Node.Propose).
 //
-// apply executes an operation and returns the bytes of its edri.v1.OpResult, without `error`. It must be deterministic,
-// and depend only on its arguments. An *event.Error fails the operation, whose changes are dropped; any other error
-// stops the node. It must not keep tx.
+// The apply callback executes the operation and returns the bytes of its edri.v1.OpResult, without the field `error`.
+// It must be deterministic, and depend only on its arguments. An *event.Error fails the operation, whose changes are
+// dropped; any other error stops the node. The callback must not keep the Tx.
 func Op[T any](number uint32, name string, decode func([]byte) (T, error), check func(T) error, apply func(*Tx, T) ([]byte, error)) *Operation[T] {
 	return &Operation[T]{row: row{number: number, name: name, level: feature.First}, decode: decode, check: check, apply: apply}
 }
 
-// Operation is a Row whose message decodes to a T. Its methods change it, and return it.
+// Operation defines one kind of operation, whose message decodes to a T. It implements Row. Its exported methods set an
+// option and return the Operation, so that calls can be chained.
 type Operation[T any] struct {
 	row
 	decode  func([]byte) (T, error)
@@ -53,11 +54,11 @@ type row struct {
 	number   uint32
 	name     string
 	level    uint32
-	weight   func(body []byte) int         // see Weighs; nil means a weight of 1
-	prefetch func(p Prefetch, body []byte) // see Prefetches; may be nil
+	weight   func(body []byte) int         // how many operations this one counts as; nil means 1
+	prefetch func(p Prefetch, body []byte) // starts to read the operation's rows early; may be nil
 	spares   bool
 	guards   bool
-	leads    bool // a guard that may be the only operation of its commit
+	leads    bool // the operation must come first in its commit, and may be alone; see Leads
 }
 
 func (r *row) columns() *row { return r }
@@ -68,22 +69,23 @@ func (o *Operation[T]) Since(level uint32) *Operation[T] {
 	return o
 }
 
-// SinceFor is like Since, for an operation whose feature level depends on its fields. level is called after check.
+// SinceFor sets a callback that returns the lowest feature level that allows a given message. Use it instead of Since
+// if the level depends on the message's fields. The callback gets only validated messages.
 func (o *Operation[T]) SinceFor(level func(T) uint32) *Operation[T] {
 	o.levelOf = level
 	return o
 }
 
 // Weighs sets a function that says how much the operation counts toward the limit on operations in a commit. The
-// function must use only sizes, because it is called before check and the body may be malformed.
+// function must use only sizes, because it is called before validation, and the body may be malformed.
 func (o *Operation[T]) Weighs(weight func(body []byte) int) *Operation[T] {
 	o.weight = weight
 	return o
 }
 
 // Alone sets a function that returns an error if the operation must not share a commit with other operations. Commits
-// with `each` are exempt. The node that receives the commit calls the function after check. Apply does not call it,
-// because older entries may contain such commits.
+// whose operations succeed or fail separately (the flag `each`) are exempt. The node that receives the commit calls the
+// function after validation. Apply does not call it, because older Raft entries may contain such commits.
 func (o *Operation[T]) Alone(why func(T) *event.Error) *Operation[T] {
 	o.alone = why
 	return o

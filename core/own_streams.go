@@ -10,13 +10,14 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// EndStreams purges streams of a state machine and deletes their rows. Each stream's name is prefix followed by a
-// number. The machine must not need any event of such streams at or below the position unneeded.
+// EndStreams purges streams of a state machine and deletes their rows. Each stream's name is the given
+// prefix, followed by a number. The argument unneeded is a position up to which the machine needs no event
+// of any stream with that prefix.
 //
 // Purges are kept in memory, and a machine may end any number of streams. To limit memory, a retention rule without an
-// age deletes all these events up to unneeded, and replaces their purges. If the number of purges still reaches half of
-// maxPurges, the events stay until that rule reaches them. The rule does not advance while a stream has the prefix
-// without a number, because that stream belongs to a user.
+// age deletes all these events up to that position, and replaces their purges. If the number of purges still reaches
+// half of maxPurges, the events stay until that rule reaches them. The rule does not advance while a stream has the
+// prefix without a number, because that stream belongs to a user.
 //
 // From feature.SpareOldStreams on, the rule deletes only the machine's event types. Their prefix is the stream prefix
 // with slashes replaced by dots. So the rule keeps the events that users appended before the prefix was reserved.
@@ -48,10 +49,11 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 	return t.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
 }
 
-// hasUnnumbered reports whether a stream begins with a prefix, and no digit from 1 to 9 follows.
+// hasUnnumbered reports whether any stream's name has the prefix without a digit from 1 to 9 after it. Such a stream
+// belongs to a user, not to a state machine.
 func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
-	// Streams created in this batch are not in the table yet. Check them too, because nodes batch entries differently
-	// and must all get the same result.
+	// Streams created in this batch of Raft entries are not in the table yet. Check them too, because nodes batch
+	// entries differently and must all get the same result.
 	for _, h := range t.core.heads.dirty {
 		if rest, ok := strings.CutPrefix(h.name, prefix); ok && h.revision > 0 && (rest < "1" || rest[0] > '9') {
 			return true, nil
@@ -68,7 +70,8 @@ func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 	return false, nil
 }
 
-// endUpTo advances the retention rule for a stream prefix, which deletes its events up to a position.
+// endUpTo deletes the events of the streams with a prefix, up to the given position. It does so by updating the
+// retention rule for that prefix.
 func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	c := t.core
 	rule := Rule{StreamPrefix: prefix}

@@ -1,7 +1,7 @@
 package core
 
 // Paused reports whether the state was restored and has not been resumed yet. The result includes changes that are
-// applied but not yet published. Any goroutine may call it.
+// applied but not yet visible to readers. Any goroutine may call it.
 func (c *State) Paused() bool { return c.paused.Load() }
 
 // pause sets or clears SettingPaused in a restored state.

@@ -8,20 +8,19 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A state machine that will still read events of the journal pins them, in the
-// same transaction that makes it need them: retention then stops there on every
-// node. Pins are rows of the core's table
+// A pin keeps retention from deleting the events from a position on. A state machine sets the pin in the same
+// transaction in which it starts to need the events, so retention stops there on every node. Pins are rows of the table
+// "pins". The stored layout is (BE8 means 8 bytes, big-endian):
 //
 //	BE8 position | machine | 0 | name -> 1
 //
-// so that the lowest pin is the first row. Pins block retention, but not purges. Mux.CheckPurge blocks purges.
+// So the lowest pin is the first row. Pins block retention, but not purges. Mux.CheckPurge blocks purges.
 
-// First is the first position that retention has left. Lower ones cannot be pinned
-// any more.
+// First returns the oldest position that retention has not deleted. Tx.Pin fails for lower positions.
 func (t *Tx) First() event.Position { return max(t.core.meta.Mark.First, 1) }
 
-// Pin stops retention from deleting events from position on, until Unpin is called with the same position and name. Pin
-// is idempotent. A position below First fails with the code compacted.
+// Pin stops retention from deleting events from the given position on, until Unpin is called with the same position and
+// name. Pin is idempotent. A position below First fails with the code compacted.
 func (t *Tx) Pin(position event.Position, name []byte) error {
 	if first := t.First(); position < first {
 		e := event.Errorf(event.CodeCompacted, "pin position %d: the journal begins at %d", position, first)
@@ -34,7 +33,7 @@ func (t *Tx) Pin(position event.Position, name []byte) error {
 	return nil
 }
 
-// Unpin removes a pin, if it exists.
+// Unpin ends the protection from retention that Pin set with the same position and name, if there is any.
 func (t *Tx) Unpin(position event.Position, name []byte) {
 	key := t.pinKey(position, name)
 	t.core.hashRow(t.core.tables.pins, key, nil, true)
@@ -56,8 +55,8 @@ type Pin struct {
 	Name     []byte
 }
 
-// Pins yields a state machine's pins in ascending order. It starts after the given pin, and stops before the position
-// below. Pass the zero Pin to start at the beginning. It stops after the first error.
+// Pins yields the positions that a state machine protects from retention, in ascending order. The arguments after and
+// below are exclusive bounds. Pass the zero Pin to start at the beginning. Pins stops after the first error.
 func (v *View) Pins(machine string, after Pin, below event.Position) iter.Seq2[Pin, error] {
 	lo, mark := append(pinKey(after.Position, machine, after.Name), 0), append([]byte(machine), 0)
 	return func(yield func(Pin, error) bool) {

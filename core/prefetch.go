@@ -6,9 +6,9 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Prefetch takes the names of the rows that an operation is about to read. If the state is larger than
-// memory, the disk then reads the rows of many operations at a time. A Prefetch cannot change the
-// state, so a wrong or missing name only costs time.
+// Prefetch starts to load the rows that an operation is about to read. If the state is larger than memory,
+// the disk then reads the rows of many operations at a time. A Prefetch cannot change the state, so a wrong
+// or missing key only costs time.
 type Prefetch struct {
 	core  *State
 	table store.Table
@@ -31,8 +31,8 @@ func (p Prefetch) Get(key []byte) []byte {
 	return value
 }
 
-// Prefetches sets the function that names the rows which the operation will read at random places on disk. It is called
-// only on some nodes and at some times, so it must change nothing.
+// Prefetches sets a callback that names the rows which the operation will read at random places on disk, so that they
+// can be loaded early. The callback runs only on some nodes and at some times, so it must change nothing.
 func (o *Operation[T]) Prefetches(name func(Prefetch, T)) *Operation[T] {
 	o.prefetch = func(p Prefetch, body []byte) {
 		if message, err := o.decode(body); err == nil { // apply reports decoding errors
@@ -62,7 +62,7 @@ func (c *State) prefetchOp(o op) {
 	}
 }
 
-// streamOfAppend returns nil for a malformed append.
+// streamOfAppend returns the name of the stream to which an encoded append writes, or nil if the append is malformed.
 func streamOfAppend(body []byte) []byte {
 	a, err := decodeAppend(body)
 	if err != nil {

@@ -10,12 +10,13 @@ import (
 )
 
 // maxPurges limits the number of purged streams, because purges are kept in memory. A stream stops counting when
-// retention has passed its purged events.
+// retention has also deleted its purged events.
 const maxPurges = 100_000
 
-// CheckPurge returns an *event.Error if a state machine still needs an event of the stream below the revision before.
-// That revision is at most one above the stream's last revision. The check runs on the node that receives the purge,
-// not in apply. So once a machine has allowed the purge of an event, it must never need that event again.
+// CheckPurge returns an *event.Error if a state machine still needs an event of the stream below the given
+// revision. That revision is at most one above the stream's last revision. The check runs on the node that
+// receives the purge, not when the purge is applied. So once a machine has allowed the purge of an event,
+// it must never need that event again.
 func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 	if m == nil {
 		return nil
@@ -31,8 +32,8 @@ func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 	return nil
 }
 
-// PurgeCommit returns the commit that purges a stream's events before a revision. through is the position of the last
-// purged event.
+// PurgeCommit returns the commit that purges a stream's events before a revision. The argument through is the position
+// of the last purged event.
 func PurgeCommit(stream string, before event.Revision, through event.Position, waiter uint64) []byte {
 	return InternalCommit(ops.Purge, purgeBody(stream, before, through), waiter)
 }
@@ -43,10 +44,10 @@ func purgeBody(stream string, before event.Revision, through event.Position) []b
 	return wire.AppendUint(body, 3, uint64(through))
 }
 
-// purge hides the events of a stream up to a position from all reads. The position is part of the commit, since apply
-// does not read the journal; it was looked up by the node where the purge entered. The stream's revision, the window
-// and the sessions stay as they are. The stream row stores the position permanently, because purged events may be
-// appended again (duplicate.go).
+// purge hides the events of a stream from all reads, up to the position in the argument through. The node that received
+// the purge has looked up that position, because Apply does not read the journal. The stream's revision, the hashes for
+// duplicate detection and the client sessions do not change. The stream's row stores the position permanently, because
+// purged events may be appended again (duplicate.go).
 func (c *State) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
 	head, err := c.heads.get(c.tx, c.tables.streams, stream)
 	if err != nil {
@@ -79,8 +80,8 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 	return c.tellLosses(Deletion{By: ByPurge, Stream: name, From: known + 1, To: through}, losses)
 }
 
-// PurgeWhole purges all events of a machine's own stream, if it has any. It may exceed maxPurges, and tells no reader.
-// It cannot be rolled back, so call it only from StateMachine.Lose.
+// PurgeWhole purges all events of a stream that belongs to a state machine. It ignores the limit maxPurges, and does
+// not notify readers that still need the events. It cannot be rolled back, so call it only from StateMachine.Lose.
 func (t *Tx) PurgeWhole(stream string) error {
 	c := t.core
 	head, err := c.heads.get(c.tx, c.tables.streams, []byte(stream))
@@ -104,8 +105,8 @@ func (v *View) WasPurged(stream string) (bool, error) {
 	return purged > 0, err
 }
 
-// PurgeOf returns the deletion that purges a stream before a revision, or the *event.Error that refuses
-// it. Its To is 0 if these events are gone already.
+// PurgeOf returns the events that a purge of a stream before the given revision would delete. d.To is 0 if these events
+// are already gone. It returns an *event.Error if the purge is not allowed.
 func (v *View) PurgeOf(stream string, before event.Revision) (d Deletion, err error) {
 	d = Deletion{By: ByPurge, Stream: stream}
 	head, err := v.purgeable(stream, before)
@@ -115,7 +116,7 @@ func (v *View) PurgeOf(stream string, before event.Revision) (d Deletion, err er
 	return d, err
 }
 
-// CheckPurge returns the *event.Error that refuses the purge of a stream before a revision.
+// CheckPurge returns an *event.Error if the stream's events before the given revision may not be purged.
 func (v *View) CheckPurge(stream string, before event.Revision) error {
 	_, err := v.purgeable(stream, before)
 	return err

@@ -13,7 +13,7 @@ func purgedEventKey(p event.Position) []byte { return append([]byte{0xff}, be8(u
 func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff }
 
 // PurgeEvent hides one event from all reads, and lets an erasure remove it. It cannot be rolled back, so call it only
-// from a timer, or from an operation that stands alone and cannot fail.
+// from a timer, or from an operation that is alone in its commit and cannot fail.
 func (t *Tx) PurgeEvent(p event.Position) {
 	if c := t.core; p >= t.First() && !c.purges.HasEvent(p) {
 		c.purges.SetEvent(p)
@@ -22,10 +22,12 @@ func (t *Tx) PurgeEvent(p event.Position) {
 	}
 }
 
-// IsPurgedEvent reports whether PurgeEvent has hidden an event that retention has not passed.
+// IsPurgedEvent reports whether PurgeEvent has hidden the event at p. It returns false once retention has
+// deleted that position.
 func (t *Tx) IsPurgedEvent(p event.Position) bool { return t.core.purges.HasEvent(p) }
 
-// Dependents returns the operations to execute, in order, before a stream is purged up to a position.
+// Dependents returns the operations to execute, in order, before a stream is purged up to a position. They purge
+// related events, which must be deleted together with the stream's events.
 func (v *View) Dependents(stream string, through event.Position) (all []Leftover, err error) {
 	if v.core.mux == nil {
 		return nil, nil
@@ -43,8 +45,9 @@ func (v *View) Dependents(stream string, through event.Position) (all []Leftover
 	return all, nil
 }
 
-// PurgeReach returns the position up to which a purge looks for Dependents, or 0 if no search is needed. Unlike
-// PurgeOf, it counts the events that a rule or an earlier purge hides.
+// PurgeReach returns the position of the stream's last event before the given revision. A purge passes it to
+// Dependents, to find related events. The result is 0 if no search is needed. Unlike PurgeOf, PurgeReach includes
+// events that a retention rule or an earlier purge hides.
 func (v *View) PurgeReach(stream string, before event.Revision) (event.Position, error) {
 	head, err := v.purgeable(stream, before)
 	if err != nil || before == 1 {

@@ -11,9 +11,9 @@ import (
 // A StateMachine with the functions Reacts and Appended reacts to each appended event, in the
 // transaction that appends it.
 //
-// Reacts reports whether the machine is waiting for any event. It is called at an entry's first event, with the
-// machine's own table. If it returns false, the machine is skipped for the entry's other events. An error stops the
-// node.
+// Reacts reports whether the machine is waiting for any event. It is called at a Raft entry's first event,
+// with the machine's own table. If it returns false, the machine is skipped for the entry's other events.
+// An error stops the node.
 //
 // Appended is called in apply, with the machine's own table, for each event that is not a duplicate. It must not append
 // events. Its errors stop the node. It must not keep its arguments.
@@ -27,14 +27,15 @@ type Appended struct {
 	Stamp    int64 // nanoseconds since 1970
 }
 
-// reactor tracks, during one entry, whether a machine's Appended function must be called.
+// reactor tracks, during one Raft entry, whether a machine's Appended function must be called.
 type reactor struct {
 	machine *StateMachine
-	asked   bool // reacts is valid for the current entry
+	asked   bool // the field reacts is up to date for the current Raft entry
 	reacts  bool
 }
 
-// React enables the machine's Appended function from now on, even if Reacts returned false earlier in this entry.
+// React makes sure that the state machine's Appended callback receives the following events. It overrides a false
+// result that the machine's Reacts callback gave earlier in this Raft entry.
 func (t *Tx) React() {
 	for i := range t.core.reactors {
 		if r := &t.core.reactors[i]; r.machine.Name == t.machine {
@@ -55,8 +56,8 @@ func reactorsOf(mux *Mux) []reactor {
 	return list
 }
 
-// react calls the machines' Appended functions for a new event. layer holds the changes that the appending operation
-// has made so far. It is nil for a plain append.
+// react calls the machines' Appended functions for a new event. The argument layer is the transaction with the changes
+// that the appending operation has made so far. It is nil for a plain append.
 //
 // A false result of Reacts is cached until the entry ends, or until changes are rolled back (see rollback).
 func (c *State) react(layer *store.Tx, e Appended) error {
@@ -99,8 +100,8 @@ type fatalError struct{ error }
 
 func (u fatalError) Is(target error) bool { return errors.Is(u.error, target) }
 
-// recheckReactors clears the cached false results of Reacts after a rollback. The rollback may have undone the change
-// that ended a machine's wait.
+// recheckReactors runs after a rollback. State machines that reported that they wait for no event (StateMachine.Reacts)
+// will be asked again. The rollback may have undone the change that ended a machine's wait.
 func (c *State) recheckReactors() {
 	for i := range c.reactors {
 		if r := &c.reactors[i]; !r.reacts {
@@ -109,7 +110,8 @@ func (c *State) recheckReactors() {
 	}
 }
 
-// beginReactions is called when an entry begins.
+// beginReactions runs at the start of each Raft entry. It makes sure that each state machine is asked again whether it
+// waits for events.
 func (c *State) beginReactions() {
 	for i := range c.reactors {
 		c.reactors[i].asked = false

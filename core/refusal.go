@@ -10,12 +10,12 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Event types define which events are valid. The node that receives a commit validates its events, because apply must
-// not depend on the validation library. That node adds the refusals and the edition of the types to the commit's seal
-// (seal.go). Apply enforces a refusal only for a new event. A duplicate of an accepted event gets its original result,
-// even if the types have changed.
+// Event types define which events are valid. The node that receives a commit validates its events, because Apply must
+// not depend on the validation library. That node adds the validation errors (refusals) and the version number of the
+// event types to the commit (seal.go). Apply enforces a refusal only for a new event. A duplicate of an accepted event
+// gets its original result, even if the types have changed.
 
-// EventRules is one edition of the validation rules for events.
+// EventRules is one version of the validation rules for events.
 type EventRules struct {
 	// Edition is the version number of these rules, see seal.go.
 	Edition uint64
@@ -32,8 +32,8 @@ func (m *Mux) EventRules() (rules EventRules, ok bool) {
 	return m.rules(), true
 }
 
-// Events calls each with every encoded event that a commit carries, and the index of its operation. The commit must
-// have passed CheckCommit.
+// Events passes every encoded event of a commit to the callback, together with the index of the event's operation. The
+// commit must have passed CheckCommit.
 func (m *Mux) Events(v *View, b []byte, each func(op int, encoded []byte)) error {
 	var few [4]op
 	c := commit{ops: few[:0]}
@@ -59,17 +59,19 @@ func (m *Mux) Events(v *View, b []byte, each func(op int, encoded []byte)) error
 	return nil
 }
 
-// Refusal is an event that does not fit its type, with the operation that carries it.
+// Refusal records that an event has failed validation against its event type, and which operation carries the event.
 type Refusal struct {
 	op  int
 	id  eventID
 	why string
 }
 
-// maxReasonBytes limits the length of a refusal's reason, because a commit may have a thousand refusals.
+// maxReasonBytes limits the length of one event's validation error, because a commit may have a thousand
+// invalid events.
 const maxReasonBytes = 500
 
-// Refuse returns the Refusal for an encoded event. op is the index of the event's operation in the commit.
+// Refuse returns the record that an encoded event has failed validation. The argument op is the index of the event's
+// operation in the commit.
 func Refuse(op int, encoded []byte, why *event.Error) Refusal {
 	r := Refusal{op: op, why: why.Message}
 	if len(r.why) > maxReasonBytes {
@@ -82,8 +84,8 @@ func Refuse(op int, encoded []byte, why *event.Error) Refusal {
 	return r
 }
 
-// appendRefusals encodes each refusal as the operation's index (uvarint), then the event's identity and the reason,
-// both with length prefixes.
+// appendRefusals encodes the validation errors of a commit's events. The stored layout of each is: the operation's
+// index (uvarint), then the event's identity hash and the reason, both with length prefixes.
 func appendRefusals(dst []byte, list []Refusal) []byte {
 	for _, r := range list {
 		dst = binary.AppendUvarint(dst, uint64(r.op))
@@ -93,7 +95,7 @@ func appendRefusals(dst []byte, list []Refusal) []byte {
 	return dst
 }
 
-// parseRefusals is the inverse of appendRefusals. The refusals are in the order of their operations.
+// parseRefusals decodes the validation errors that appendRefusals encoded. They are in the order of their operations.
 func parseRefusals(sealed []byte) (list []Refusal, err error) {
 	r := wire.ReadRow(sealed)
 	for r.More() {
@@ -105,7 +107,8 @@ func parseRefusals(sealed []byte) (list []Refusal, err error) {
 	return list, r.Done(ErrUndecodable, "refusals")
 }
 
-// refusalsOf splits list into the leading refusals that belong to operation op, and the rest.
+// refusalsOf splits a list of validation errors into the leading errors that belong to the operation with
+// index op, and the rest.
 func refusalsOf(op int, list []Refusal) (of, rest []Refusal) {
 	n := 0
 	for n < len(list) && list[n].op == op {
@@ -114,7 +117,7 @@ func refusalsOf(op int, list []Refusal) (of, rest []Refusal) {
 	return list[:n:n], list[n:]
 }
 
-// refused returns the error of a new event that does not fit its type.
+// refused returns the validation error that the receiving node recorded for a new event, or nil if the event is valid.
 func (c *State) refused(id eventID) error {
 	for i := range c.refusals {
 		if r := &c.refusals[i]; r.id == id {
@@ -124,7 +127,8 @@ func (c *State) refused(id eventID) error {
 	return nil
 }
 
-// dropRefusal removes an event's refusal. It is called for duplicates, which need not fit their current type.
+// dropRefusal discards an event's validation error. It is called for a duplicate, which succeeds even if its event type
+// has changed since the first append.
 func (c *State) dropRefusal(id eventID) {
 	for i := range c.refusals {
 		if c.refusals[i].id == id {
@@ -134,11 +138,12 @@ func (c *State) dropRefusal(id eventID) {
 	}
 }
 
-// Excuse says that the operation was executed before, so that its events need not fit their types now.
+// Excuse discards the validation errors of the current operation's events. Call it if the operation repeats an earlier
+// one, because a repeat must succeed even if the event types have changed.
 func (t *Tx) Excuse() { t.core.refusals = nil }
 
-// remainingRefusal returns err if it is not nil, or else the operation's first remaining refusal. Such a refusal
-// belongs to an event that the operation has stored for later instead of appending it.
+// remainingRefusal returns err if it is not nil, or else the operation's first remaining validation error. Such an
+// error belongs to an event that the operation has stored for later instead of appending it.
 func (c *State) remainingRefusal(err error) error {
 	if err != nil || len(c.refusals) == 0 {
 		return err

@@ -7,26 +7,27 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Outcome is the result of one commit of an entry.
+// Outcome is the result of one commit of a Raft entry.
 type Outcome struct {
-	Waiter   uint64 // Seal.Waiter of the commit; 0 if nobody waits
+	Waiter   uint64 // id of the call that waits for the result (Seal.Waiter); 0 if nobody waits
 	Session  uint64
 	Sequence uint64
 	Result   []byte // bytes of edri.v1.CommitResult; must not be modified
-	// Outdated is true if the commit was not executed because it must be checked again, see seal.go.
+	// Outdated is true if the commit was not executed because it was checked against old information, such as old
+	// permissions. The commit must be checked again; see seal.go.
 	Outdated bool
 }
 
-// opResult is the result of one operation. Exactly one of its parts is encoded.
+// opResult is the result of one operation. The field kind says which of the other fields are encoded.
 type opResult struct {
 	kind      resultKind
 	position  event.Position // for resultAppended
 	revision  event.Revision // for resultAppended
 	duplicate bool           // for resultAppended
 	session   uint64         // for resultSessionOpened and resultProducerOpened
-	last      uint64         // for resultProducerOpened: the last executed sequence
+	last      uint64         // for resultProducerOpened: the last executed sequence number
 	raw       []byte         // for resultRaw: the OpResult that a state machine encoded
-	err       *event.Error   // for resultError, which occurs only in a commit with `each`
+	err       *event.Error   // for resultError; only in a commit whose operations fail separately
 }
 
 type resultKind uint8
@@ -103,8 +104,8 @@ func (c *State) appendOpResult(dst []byte, r *opResult) []byte {
 	panic("core: unknown kind of result")
 }
 
-// appendNestedHeader begins a message whose only field n < 16 is a message of
-// the given size: the outer length, the tag and the inner length.
+// appendNestedHeader begins a protobuf message whose only field is a nested message of the given size. It appends the
+// outer length, the field's tag and the inner length. The field number n must be below 16.
 func appendNestedHeader(dst []byte, n protowire.Number, size int) []byte {
 	dst = protowire.AppendVarint(dst, uint64(1+protowire.SizeVarint(uint64(size))+size))
 	dst = protowire.AppendTag(dst, n, protowire.BytesType)

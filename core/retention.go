@@ -11,15 +11,16 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// RetainCommit returns the commit that deletes the history before a position. Apply stops at the lowest pin.
+// RetainCommit returns the commit that deletes all events before a position. The deletion stops early at the first
+// position that a state machine protects with Tx.Pin.
 func RetainCommit(first event.Position, waiter uint64) []byte {
 	return InternalCommit(ops.Retain, retainBody(first), waiter)
 }
 
 func retainBody(first event.Position) []byte { return wire.AppendUint(nil, 2, uint64(first)) }
 
-// retain moves the journal's first position, which never goes back. Files are
-// deleted later: see RemoveRetained.
+// retain deletes old events by raising the journal's first readable position. It never lowers that position.
+// RemoveRetained deletes the files later.
 func (c *State) retain(first event.Position, losses []byte) error {
 	mark := &c.meta.Mark
 	if first > mark.Last+1 {
@@ -46,10 +47,10 @@ func (c *State) retain(first event.Position, losses []byte) error {
 	return c.tellLosses(deleted, losses)
 }
 
-// Retention is how much of the history stays. A field of 0 sets no bound.
+// Retention has the limits beyond which old events are deleted. A field of 0 means no limit.
 type Retention struct {
 	Age    time.Duration // maximum age of an event, measured from its commit
-	Bytes  uint64        // maximum total size of the records, counted in whole segments
+	Bytes  uint64        // maximum total size of the records, counted in whole journal files
 	Events uint64
 }
 
@@ -69,9 +70,9 @@ func (v *View) Retention() (Retention, error) {
 // retentionSettings names the fields of Retention in their order.
 var retentionSettings = [3]string{SettingRetentionAge, SettingRetentionBytes, SettingRetentionEvents}
 
-// Wanted returns the first position that retention would keep if nothing were pinned. The result is never below the
-// current first position. now is in nanoseconds since 1970. The error has the code compacted if a segment was deleted
-// during the search.
+// Wanted returns the first position that retention would keep if no state machine protected events with Tx.Pin. The
+// result is never below the current first position. The argument now is in nanoseconds since 1970. The error has the
+// code compacted if a journal file was deleted during the search.
 func (v *View) Wanted(now int64) (event.Position, error) {
 	r, err := v.Retention()
 	if err != nil {
@@ -80,7 +81,8 @@ func (v *View) Wanted(now int64) (event.Position, error) {
 	return v.WantedBy(r, now)
 }
 
-// WantedBy is like Wanted, but uses r instead of the cluster's settings.
+// WantedBy returns the first position that retention would keep with the limits r, instead of the cluster's settings.
+// Otherwise it is like Wanted.
 func (v *View) WantedBy(r Retention, now int64) (event.Position, error) {
 	if r == (Retention{}) || v.Mark.Last == 0 {
 		return v.Mark.First, nil
@@ -93,7 +95,7 @@ func (v *View) WantedBy(r Retention, now int64) (event.Position, error) {
 }
 
 // Bound returns the first position that is within both an age limit and a size limit. The size is counted in whole
-// segments from the journal's end. A limit of 0 means no limit.
+// files from the journal's end. A limit of 0 means no limit.
 func (v *View) Bound(now int64, age time.Duration, bytes uint64) (event.Position, error) {
 	first, journal := v.Mark.First, v.Journal()
 	if bytes > 0 {
@@ -109,7 +111,8 @@ func (v *View) Bound(now int64, age time.Duration, bytes uint64) (event.Position
 	return first, nil
 }
 
-// FirstRetained is like Wanted, but stops at the lowest pin.
+// FirstRetained returns the first position that retention must keep now. Unlike Wanted, it respects the positions that
+// state machines protect with Tx.Pin.
 func (v *View) FirstRetained(now int64) (event.Position, error) {
 	first, err := v.Wanted(now)
 	if err != nil || first == v.Mark.First {
@@ -119,8 +122,8 @@ func (v *View) FirstRetained(now int64) (event.Position, error) {
 	return max(min(first, pin), v.Mark.First), err
 }
 
-// lowestPin returns the position of the iterator's first pin, or math.MaxUint64 if there is none. It closes the
-// iterator.
+// lowestPin returns the lowest position that is protected from retention, or math.MaxUint64 if there is none. The
+// iterator must scan the table "pins". lowestPin closes it.
 func lowestPin(it *store.Iterator) (event.Position, error) {
 	defer it.Close()
 	if it.Next() {

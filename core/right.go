@@ -11,38 +11,39 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// Right is something that a caller must be allowed to do: a verb, and the object that it is
-// done to.
+// Right is a permission that a caller needs: an action (the verb), and the object of that action.
 type Right struct {
 	Verb   Verb
 	Object Object
 	Name   string // the object's name; for a key it is BUCKET/KEY
-	// Of describes the item from which the node looked up Name, such as "run o-1". Errors show it instead of Name to
-	// callers who may not read the object. It is empty if the request itself contains Name.
+	// The field Of describes the item from which the node looked up Name, such as "run o-1". Errors show it instead of
+	// Name to callers who may not read the object. It is empty if the request itself contains Name.
 	Of string
 	// Missing is the error for callers who may not read the object. It is set if the request uses an identifier that
 	// can be guessed, such as a run's id. These callers must not learn that the object exists, unless they may read the
-	// cluster's status. If Missing is nil, they are told that they lack a right.
+	// cluster's status. If Missing is nil, they are told that they lack a permission.
 	Missing *event.Error
 	// Event is the encoded event that the caller wants to append, or nil.
 	Event []byte
-	// Deferred means that apply enforces the right, instead of the node that receives the commit. See Granted.
+	// Deferred means that the permission is enforced when the commit is applied, instead of by the node that receives
+	// the commit. See Granted.
 	Deferred bool
-	// Unseen means that the node has not found the target, so Name is "*". If the caller lacks that right, the node
-	// catches up with the leader and checks once more.
+	// Unseen means that the node has not found the object that the operation refers to, so Name is "*". If the caller
+	// lacks the permission for all names, the node catches up with the leader and checks once more.
 	Unseen bool
-	// Delivered is the position of a delivered event. If Verb is Consume, the operation settles that event. With any
-	// other verb, the right is not required if an earlier operation of the same transaction settles that event.
+	// Delivered is the position of an event that was delivered to the caller. If Verb is Consume, the operation ends
+	// that delivery, for example by acknowledging it. With any other verb, the permission is not required if an earlier
+	// operation of the same transaction ends that delivery.
 	Delivered event.Position
 }
 
-// String formats the right as the grant that a role would need.
+// String formats the permission as it would be written in the definition of a role.
 func (r Right) String() string {
 	return fmt.Sprintf("{may: [%s], %s: [%q]}", r.Verb, r.Object, r.Name)
 }
 
-// LackedBy returns the error for a principal that lacks the right. allows reports which rights the principal has, which
-// decides how much the error reveals.
+// LackedBy returns the error for a principal that lacks the permission r. The allows callback reports which permissions
+// the principal has. They decide how much the error reveals.
 func (r Right) LackedBy(principal string, allows func(Right) bool) *event.Error {
 	switch hidden := !allows(Right{Verb: Read, Object: r.Object, Name: r.Name}); {
 	case hidden && r.Missing != nil && !allows(Right{Verb: Read, Object: Cluster, Name: PartStatus}):
@@ -53,10 +54,10 @@ func (r Right) LackedBy(principal string, allows func(Right) bool) *event.Error 
 	return event.Errorf(event.CodeDenied, "%s lacks the right %s", principal, r)
 }
 
-// Verb is the part of a right that names an action.
+// Verb is the part of a permission that names an action.
 type Verb string
 
-// The verbs.
+// The actions that a permission can allow.
 const (
 	Append  Verb = "append"  // append events to a stream, or with a source
 	Read    Verb = "read"    // read a key, or the events of a stream
@@ -65,7 +66,7 @@ const (
 	Control Verb = "control" // pause, move, stop or restart the object
 	Consume Verb = "consume" // be a member of a subscription
 	Respond Verb = "respond" // respond to requests without having received them
-	Produce Verb = "produce" // commit under a producer's name
+	Produce Verb = "produce" // commit in a named session (a producer), as imports do
 	Start   Verb = "start"   // start runs of a workflow
 	Signal  Verb = "signal"  // send signals to runs of a workflow
 	Connect Verb = "connect" // be the other side of a link
@@ -74,7 +75,7 @@ const (
 	Use     Verb = "use"     // use a secret in a link or a push, or use a queue in code
 )
 
-// Object is a kind of thing that rights are about.
+// Object is a kind of resource to which permissions apply, such as streams.
 type Object string
 
 // The kinds of objects.
@@ -91,10 +92,11 @@ const (
 	EventTypes    Object = "types"
 	URLs          Object = "urls"    // URLs that receive events
 	Secrets       Object = "secrets" // files in the secrets directories of the nodes
-	Cluster       Object = "cluster" // the right's name is one of the Part constants below
+	Cluster       Object = "cluster" // Right.Name is one of the Part constants below
 )
 
-// The parts of the cluster, used as Right.Name with the object Cluster. Reports need Read, and changes need Control.
+// The parts of the cluster, used as Right.Name with the object Cluster. Viewing a part needs the verb Read, and
+// changing it needs Control.
 const (
 	PartStatus    = "status"    // view members, alarms and statistics; resume after a restore
 	PartMembers   = "members"   // replace and remove members
@@ -105,22 +107,23 @@ const (
 	PartAccess    = "access"   // roles, tokens and revoked keys
 )
 
-// Needs declares the rights that the caller of an operation must have, including the rights for nested operations.
-// rights is called after check.
+// Needs declares the permissions that the caller of an operation must have, including the permissions for nested
+// operations. The rights callback gets only validated messages.
 func (o *Operation[T]) Needs(rights func(T) []Right) *Operation[T] {
 	return o.NeedsIn(func(_ *View, message T) ([]Right, error) { return rights(message), nil })
 }
 
-// NeedsIn is like Needs, for rights that must be looked up in the state. For example, access to a run requires a right
-// to the run's workflow. The view comes from the node that receives the commit.
+// NeedsIn is like Needs, for permissions that must be looked up in the state. For example, access to a run requires a
+// permission for the run's workflow. The view comes from the node that receives the commit.
 func (o *Operation[T]) NeedsIn(rights func(*View, T) ([]Right, error)) *Operation[T] {
 	o.rights = rights
 	return o
 }
 
-// NeedsAfter declares the rights of an operation whose target NeedsIn cannot find, because an earlier operation of the
-// same commit creates it. rights is called with the number and body of each earlier operation, in reverse order, until
-// its result is not nil. The result must include deferred rights, because apply may find a different target.
+// NeedsAfter declares the permissions for an operation on an object that an earlier operation of the same commit
+// creates. NeedsIn cannot find such an object in the state. The rights callback gets the number and body of each
+// earlier operation, in reverse order, until it returns a non-nil result. That result must include permissions with
+// Right.Deferred set, because the operation may find a different object when it is applied.
 func (o *Operation[T]) NeedsAfter(rights func(v *View, message T, earlier uint32, body []byte) []Right) *Operation[T] {
 	o.after = rights
 	return o
@@ -150,7 +153,8 @@ func (o *Operation[T]) rightsOf(v *View, body []byte) ([]Right, error) {
 	return o.rights(v, message)
 }
 
-// Appends returns the rights needed to append an event to a stream. An empty stream means the event's default stream.
+// Appends returns the permissions needed to append an event to a stream. An empty stream means the event's
+// default stream.
 func Appends(stream, encoded []byte) []Right {
 	h, err := event.ScanHeader(encoded)
 	if err != nil {
@@ -162,15 +166,17 @@ func Appends(stream, encoded []byte) []Right {
 	return []Right{{Verb: Append, Object: Streams, Name: string(stream), Event: encoded}, {Verb: Append, Object: Sources, Name: string(h.Source)}}
 }
 
-// Found returns r and a deferred copy of r, for a target that apply looks up again. The receiving node checks r, and
-// apply can check the copy.
+// Found returns the permission r twice, for an object that may change before the commit is applied. The
+// receiving node checks the first copy. The second copy has Deferred set, so that the operation can check
+// it when it looks the object up again.
 func Found(r Right) []Right {
 	deferred := r
 	deferred.Deferred = true
 	return []Right{r, deferred}
 }
 
-// DefersRights reports whether apply learns the deferred rights of callers.
+// DefersRights reports whether the feature level lets commits carry their callers' permissions, to be checked when the
+// commits are applied.
 func (v *View) DefersRights() bool { return v.Feature >= feature.DeferredRights }
 
 // allOwnStreams stands for the streams that only administrators read.
@@ -179,8 +185,8 @@ const allOwnStreams = "edri/*"
 // ownStreams are the prefixes of the streams that edri itself writes.
 var ownStreams = [...]string{event.KeyStreamPrefix, event.RunStreamPrefix, "edri/"}
 
-// Selects returns the right needed to have events delivered from a stream, or from all streams with a prefix. own says
-// that the selection includes edri's own events, which can also be in users' streams.
+// Selects returns the permission needed to have events delivered from a stream, or from all streams with a prefix. The
+// argument own says that the selection includes edri's own events, which can also be in users' streams.
 func Selects(stream, prefix string, own bool) Right {
 	switch {
 	case stream != "":
@@ -191,12 +197,13 @@ func Selects(stream, prefix string, own bool) Right {
 	return Right{Verb: Read, Object: Streams, Name: prefix + "*"}
 }
 
-// Rights calls ask for each right that the caller of a commit must have. The commit must have passed CheckCommit. The
-// session of a named producer needs the right Produce. Other sessions need no right, because apply checks that the
-// caller opened them.
+// Rights calls the ask callback for each permission that the caller of a commit must have. The commit must have passed
+// CheckCommit. A commit in a named session (a producer) needs the permission Produce. Other sessions need no
+// permission, because Apply checks that the caller opened them.
 //
-// unseen is true if this node does not know the session yet, so it may belong to a producer (see Seal). An error means
-// that the rights of some operation are unknown. ask was still called for the other operations.
+// The result unseen is true if this node does not know the session yet, so it may belong to a producer (see
+// Seal). An error means that the permissions of some operation are unknown. The callback was still called
+// for the other operations.
 func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err error) {
 	var few [4]op
 	c := commit{ops: few[:0]}

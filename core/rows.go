@@ -3,8 +3,8 @@ package core
 // Configuration is Raft's configuration of the cluster, in Raft's own bytes.
 type Configuration []byte
 
-// DecodeRow reads a row of a state that is not open, for its inspection. It returns a Member,
-// Meta or Configuration, and nil for rows of all other kinds.
+// DecodeRow decodes a raw row of the state file, for tools that inspect the file without opening a State. It returns a
+// Member, Meta or Configuration, or nil for any other kind of row.
 func DecodeRow(table string, key, value []byte) (any, error) {
 	switch {
 	case table == tableMembers:

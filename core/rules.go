@@ -12,10 +12,11 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// A retention rule deletes the events of some streams or types when they reach an age. The leader decides how far each
-// rule advances (rules_due.go). The events stay deleted if the rule is unset. For that purpose the rule's row remains,
-// with an age of 0, until retention has passed these events. Rules are stored in the table settings, because a new
-// table would change the table numbers, which are part of the state hash:
+// A retention rule deletes the events of some streams or types when they reach an age. The leader decides up to which
+// position each rule deletes (rules_due.go). The events stay deleted if the rule is unset. For that purpose the rule's
+// row remains, with an age of 0, until the retention of the whole journal has reached these events. Rules are stored in
+// the table "settings", because a new table would change the table numbers, which are part of the hash by which nodes
+// compare their states. The stored layout is (BE8 means 8 bytes, big-endian):
 //
 //	"rule" | 0 | prefix of streams | 0 | prefix of types -> BE8 age | BE8 through
 
@@ -40,12 +41,12 @@ func (r *Rule) key() []byte {
 
 func (r *Rule) row() []byte { return append(be8(uint64(r.Age)), be8(uint64(r.Through))...) }
 
-// ended converts the rule to the journal's type.
+// ended converts the retention rule to a log.Rule, which tells the journal which events the rule has deleted.
 func (r *Rule) ended() log.Rule {
 	return log.Rule{StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, Through: r.Through}
 }
 
-// deletion selects the rule's events from a position up to r.Through.
+// deletion describes the events that the retention rule deletes, from the given position up to r.Through.
 func (r *Rule) deletion(from event.Position) Deletion {
 	return Deletion{By: ByRule, StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, From: from, To: r.Through}
 }
@@ -63,7 +64,7 @@ func decodeRule(key, row []byte) (Rule, error) {
 	return Rule{}, fmt.Errorf("%w: rule %q: %x", errRow, key, row)
 }
 
-// rulesOf reads the rules of a scan and closes it.
+// rulesOf decodes the retention rules that an iterator yields, and closes the iterator.
 func rulesOf(it *store.Iterator) (rules []Rule, err error) {
 	defer it.Close()
 	for it.Next() {
@@ -89,7 +90,7 @@ func (v *View) Rules() ([]Rule, error) {
 	return rulesOf(v.state.Scan(v.core.tables.settings, ruleKeys, prefixEnd(string(ruleKeys)), false))
 }
 
-// SetRuleCommit returns the commit that sets a rule, or unsets it with the age 0. r.Through is ignored.
+// SetRuleCommit returns the commit that sets a retention rule, or unsets the rule if r.Age is 0. r.Through is ignored.
 func SetRuleCommit(r Rule, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, r.StreamPrefix)
 	body = wire.AppendUint(body, 2, uint64(r.Age))
@@ -125,8 +126,8 @@ func (c *State) setRule(in internalOp) error {
 	return c.auditRule(rule)
 }
 
-// PassRulesCommit returns the commit that advances each rule to its Through position. Apply skips a rule whose age has
-// changed in the meantime.
+// PassRulesCommit returns the commit that makes each retention rule delete its events up to the position Rule.Through.
+// Apply skips a rule whose maximum age has changed in the meantime.
 func PassRulesCommit(rules []Rule, waiter uint64) []byte {
 	return InternalCommit(ops.PassRules, passRulesBody(rules), waiter)
 }
@@ -142,9 +143,10 @@ func passRulesBody(rules []Rule) []byte {
 	return wire.AppendBytes(nil, 1, list)
 }
 
-// passRules advances retention rules. A rule never moves backward. Apply trusts the leader's check of the events' ages,
-// and of the events that the owners of pins need (holders.go). If a machine cannot report the events that it needs,
-// apply also stops at that machine's pins.
+// passRules makes each listed retention rule delete its events up to a new position. That position never
+// decreases. passRules trusts the leader's check that the events are old enough and no longer needed
+// (holders.go). Some state machines cannot report which events they need. So passRules also stops at the
+// positions that these machines protect with Tx.Pin.
 func (c *State) passRules(list, losses []byte) error {
 	var steps []Deletion
 	r := wire.ReadRow(list)
@@ -185,7 +187,8 @@ func (c *State) passRules(list, losses []byte) error {
 	return r.Done(ErrUndecodable, "pass_rules")
 }
 
-// forgetRules deletes the rows of rules that were unset and whose events lie below first.
+// forgetRules deletes the rows of unset retention rules that no longer hide any event. The argument first is the
+// journal's new first position.
 func (c *State) forgetRules(first event.Position) error {
 	rules, err := c.rules()
 	for _, r := range rules {

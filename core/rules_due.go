@@ -9,9 +9,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// DueRules returns the rules that can advance, with Through set to the furthest position that ages and pins allow. It
-// skips a rule if look returns false. now is in nanoseconds since 1970. The error has the code compacted if a segment
-// was deleted during the search.
+// DueRules returns the retention rules that can delete more events. It sets each rule's Through to the
+// position up to which the events are old enough and no longer needed. It skips a rule if the look callback
+// returns false. The argument now is in nanoseconds since 1970. The error has the code compacted if a
+// journal file was deleted during the search.
 func (v *View) DueRules(now int64, look func(*Rule) bool) (due []Rule, err error) {
 	steps, err := v.ruleSteps(now, look)
 	if err != nil {
@@ -26,7 +27,8 @@ func (v *View) DueRules(now int64, look func(*Rule) bool) (due []Rule, err error
 	return due, nil
 }
 
-// RulesWant returns the first position that is too young for every retention rule at the time now. It ignores pins.
+// RulesWant returns the position of the first event that is too young for every retention rule at the given time. It
+// ignores whether older events are still needed.
 func (v *View) RulesWant(now int64) (event.Position, error) {
 	rules, err := v.Rules()
 	if err != nil {
@@ -44,7 +46,8 @@ func (v *View) RulesWant(now int64) (event.Position, error) {
 	return v.Bound(now, least, 0)
 }
 
-// pinOf decodes the key of a pin, and finds the pin's machine. The pin's name aliases key.
+// pinOf decodes the stored key of a pin, which protects events from retention. It also returns the state machine that
+// set the pin. The pin's name points into the key, and is not a copy.
 func (m *Mux) pinOf(key []byte) (*StateMachine, Pin, error) {
 	name, rest, ok := bytes.Cut(key[min(len(key), 8):], []byte{0})
 	if !ok {

@@ -9,11 +9,10 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The node where a commit enters checks whether its caller may execute it. The
-// rights may change before the commit is applied. So they have an edition: a number that
-// rises with each change that forbids something. The node seals into the commit the edition that
-// it knew. Apply executes nothing that was checked under an earlier one, and consumes no sequence
-// for it: the commit is checked again.
+// The node that receives a commit checks the caller's permissions. They may change before the commit is applied. So the
+// permissions have an edition: a version number that rises with each change that forbids something. The node writes the
+// edition that it knew into the commit (it "seals" the commit). Apply does not execute a commit with an older edition,
+// and uses up no sequence number for it. The commit is then checked again.
 //
 //	node that checks         log                              apply
 //	edition 4: allowed  ──▶  role loses a right (edition 5)
@@ -23,13 +22,14 @@ import (
 // This needs no clock and no agreement of the nodes. A node that lags, that crashes between check
 // and answer, or whose entry a later leader commits, can only seal an edition that is too low.
 //
-// The cluster's internal commits are exempt. No rights are checked for them, and their proposers could not resend them
-// in the original order.
+// The cluster's internal commits are exempt. No permissions are checked for them, and their proposers could not resend
+// them in the original order.
 //
 // Below feature level 3, seals have no editions and apply does not check them. A commit that was sealed below level 3
 // and is applied at level 3 or higher has edition 0.
 
-// Checked is a kind of rules that commits are checked against. Each kind has its own edition.
+// Checked names something that commits are checked against: permissions or event types. Each has its own version
+// number, called an edition.
 type Checked int
 
 // The kinds of Checked.
@@ -39,10 +39,10 @@ const (
 	checkedKinds
 )
 
-// Editions has an edition for each Checked.
+// Editions has the version numbers of the permissions and of the event types, indexed by Checked.
 type Editions [checkedKinds]uint64
 
-// before reports whether any edition in e is lower than the same edition in other.
+// before reports whether any version number in e is lower than the corresponding number in the argument.
 func (e *Editions) before(other *Editions) bool {
 	for i := range e {
 		if e[i] < other[i] {
@@ -52,21 +52,23 @@ func (e *Editions) before(other *Editions) bool {
 	return false
 }
 
-// Seal is the information that the receiving node adds to a commit for apply.
+// Seal is the information that the receiving node adds to a commit before replication, such as the sender. Every node
+// uses it to apply the commit.
 type Seal struct {
 	Waiter    uint64 // id of the call that waits for the result, or 0
 	Principal string // the commit's sender; empty if anonymous
 	Editions  Editions
-	// Unseen means that the node did not know the commit's session, and so could not check the right Produce. If the
-	// session belongs to a named producer, the commit must be checked again.
+	// Unseen means that the receiving node did not know the commit's client session yet. A named session (a producer)
+	// needs the permission Produce, which the node therefore could not check. If the session turns out to be named, the
+	// commit must be checked again.
 	Unseen bool
-	// Refused are events of the commit that do not fit their types.
+	// Refused lists the commit's events that have failed validation against their event types.
 	Refused []Refusal
-	// Granted are the deferred rights that the caller has.
+	// Granted has the caller's permissions that can be checked only when the commit is applied.
 	Granted Granted
 }
 
-// Within returns the part of the seal that every node of a feature level understands.
+// Within returns a copy of s without the fields that nodes at the given feature level may not understand.
 func (s Seal) Within(level uint32) Seal {
 	if level < feature.PrincipalsInSeals {
 		return Seal{Waiter: s.Waiter}
@@ -77,7 +79,8 @@ func (s Seal) Within(level uint32) Seal {
 	return s
 }
 
-// Append appends to dst the commit b, which CheckCommit accepted with info, and its seal.
+// Append appends the encoded commit b to dst, followed by the fields of s. The argument info must be the result of
+// CheckCommit for b.
 func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {
 	dst = append(dst, b...)
 	dst = wire.AppendBytes(dst, fieldFingerprints, info.fingerprints)
@@ -94,7 +97,7 @@ func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {
 	return wire.AppendBytes(dst, fieldGranted, s.Granted)
 }
 
-// append appends the editions as uvarints.
+// append appends each version number to dst as a uvarint.
 func (e *Editions) append(dst []byte) []byte {
 	for _, v := range e {
 		dst = binary.AppendUvarint(dst, v)
@@ -102,7 +105,8 @@ func (e *Editions) append(dst []byte) []byte {
 	return dst
 }
 
-// parseEditions is the inverse of append. It also accepts the shorter lists that older versions write.
+// parseEditions decodes the version numbers that Editions.append wrote. It also accepts the shorter lists that older
+// versions write.
 func parseEditions(b []byte) (e Editions, err error) {
 	r := wire.ReadRow(b)
 	for i := 0; r.More(); i++ {
@@ -114,8 +118,9 @@ func parseEditions(b []byte) (e Editions, err error) {
 	return e, r.Done(wire.ErrMalformed, "editions")
 }
 
-// outdated returns an error if a commit must be checked again, or nil if it may be executed. s is the commit's session,
-// or nil.
+// outdated returns an error if the receiving node checked a commit against old permissions or event types,
+// or without knowing its named session. The commit must then be checked again. The argument s is the
+// commit's client session, or nil.
 func (c *State) outdated(m *commit, s *session) *event.Error {
 	switch {
 	case m.own || c.meta.Feature < feature.PrincipalsInSeals:
@@ -128,12 +133,12 @@ func (c *State) outdated(m *commit, s *session) *event.Error {
 	return nil
 }
 
-// editionsKey is the key in the table meta under which the editions are stored, encoded by Editions.append. The row is
-// absent until an edition first rises.
+// editionsKey is the key, in the table "meta", of the version numbers of the permissions and event types.
+// Editions.append encodes them. The row is absent until a number first rises.
 var editionsKey = []byte("editions")
 
-// Forbid increments an edition. Call it if the operation forbids something that was allowed, such as by revoking a
-// right.
+// Forbid increments the version number of the permissions or of the event types, so that commits in flight are checked
+// again. Call it if the operation forbids something that was allowed, such as by revoking a permission.
 func (t *Tx) Forbid(kind Checked) {
 	e := &t.core.meta.Editions
 	e[kind]++
@@ -142,7 +147,8 @@ func (t *Tx) Forbid(kind Checked) {
 	t.tx.Put(t.core.tables.meta, editionsKey, row)
 }
 
-// Edition returns the current edition of a kind, including the changes of this operation.
+// Edition returns the current version number of the permissions or of the event types, including the
+// changes of this operation.
 func (t *Tx) Edition(kind Checked) uint64 { return t.core.meta.Editions[kind] }
 
 func (c *State) loadEditions() error {

@@ -56,7 +56,7 @@ func (c *State) openProducer(body []byte) (opResult, error) {
 	return opResult{kind: resultProducerOpened, session: s.id, last: s.last}, nil
 }
 
-// producer returns the session of a named producer, or nil.
+// producer returns the client session with the given name, or nil. A named session is called a producer.
 func (c *State) producer(name []byte) (*session, error) {
 	row, err := c.tx.Get(c.tables.producers, name)
 	if err != nil {
@@ -71,8 +71,8 @@ func (c *State) producer(name []byte) (*session, error) {
 	return c.sessions.byID[be64(row)], nil
 }
 
-// deleteProducer ends the session of a named producer. A client that still uses the session gets session_expired.
-// Opening the name again creates a new session, whose sequences start at 1.
+// deleteProducer ends a named client session (a producer). A client that still uses the session gets session_expired.
+// Opening the name again creates a new session, whose sequence numbers start at 1.
 func (c *State) deleteProducer(body []byte) error {
 	name, err := decodeProducer(body)
 	if err != nil {

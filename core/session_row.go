@@ -17,7 +17,7 @@ const (
 // errRow says that a row has a valid checksum but cannot be decoded. A bug or another program wrote it.
 var errRow = fmt.Errorf("%w: row cannot be decoded", store.ErrCorrupt)
 
-// appendRow appends the row of a session.
+// appendRow appends the encoded client session to dst. The stored layout is:
 //
 //	offset  bytes
 //	     0      1  version, 1; with an owner 2
@@ -25,7 +25,7 @@ var errRow = fmt.Errorf("%w: row cannot be decoded", store.ErrCorrupt)
 //	     9      8  stamp of its last use
 //	    17      n  uvarint length, name of the producer; length 0: it expires
 //	                in version 2 uvarint length, owner
-//	                then the kept results, see session
+//	                then the results that are kept for retries, see the type session
 func (s *session) appendRow(dst []byte) []byte {
 	version := byte(sessionRowVersion)
 	if s.owner != "" {
@@ -42,7 +42,7 @@ func (s *session) appendRow(dst []byte) []byte {
 	return append(dst, s.kept[s.head:]...)
 }
 
-// decodeSession decodes the row of a session. The result does not alias row.
+// decodeSession decodes the row of a session. The result shares no memory with the input.
 func decodeSession(id uint64, row []byte) (*session, error) {
 	s, kept, err := decodeSessionHead(id, row)
 	if err != nil {
@@ -64,7 +64,8 @@ func decodeSession(id uint64, row []byte) (*session, error) {
 	return &s, nil
 }
 
-// decodeSessionHead decodes a session's row, except for the kept results, which it returns as bytes.
+// decodeSessionHead decodes the row of a client session. The row ends with the commit results that are kept for
+// retries. decodeSessionHead returns that part undecoded.
 func decodeSessionHead(id uint64, row []byte) (session, []byte, error) {
 	if len(row) <= sessionRowFixed || row[0] != sessionRowVersion && row[0] != ownedRowVersion {
 		return session{}, nil, fmt.Errorf("%w: session %d: version or length", errRow, id)

@@ -5,24 +5,26 @@ import (
 )
 
 const (
-	// A session keeps its last results, so that a repeat gets the same answer.
+	// A client session keeps the results of its last commits up to these limits, so that a retry gets the same answer.
 	maxKeptResults = 256
 	maxKeptBytes   = 64 << 10
-	// MaxSessions limits the sessions that expire. MaxProducers limits the named producers, which stay until a person
-	// deletes them. Each session takes about 200 bytes of memory, plus up to 64 KiB of results.
+	// MaxSessions limits the ordinary client sessions, which expire when idle. MaxProducers limits the named sessions
+	// (producers), which stay until a person deletes them. Each session takes about 200 bytes of memory, plus up to 64
+	// KiB of results.
 	MaxSessions  = 100_000
 	MaxProducers = 100_000
 )
 
-// session is the replicated state of one client: its last executed sequence, and the results that it may still ask for.
+// session is the replicated state of one client: the sequence number of its last executed commit, and the results that
+// it may need for retries.
 //
-// kept[head:] holds the results, oldest first, each as uvarint first sequence,
-// uvarint sequence, uvarint length, bytes. The same bytes end the session's row.
+// kept[head:] holds the results, oldest first. The stored layout of each is: the first sequence number, the last
+// sequence number and the length as uvarints, then the result's bytes. The session's row ends with the same bytes.
 type session struct {
 	id       uint64
-	producer string // name; empty for a session that expires
+	producer string // the name of a named session; empty for an ordinary session, which expires
 	owner    string // principal that opened the session; if empty, everyone may use it
-	last     uint64 // last sequence that was executed
+	last     uint64 // sequence number of the last executed commit
 	used     int64  // stamp of the last entry with a commit of this session
 	kept     []byte
 	head     int
@@ -32,9 +34,10 @@ type session struct {
 	closed bool
 }
 
-// serves reports whether a principal may use the session. Session ids can be guessed. Without this check, another
-// caller could consume sequences, and the owner would believe that its own commits were executed. A named producer has
-// no owner. Instead, the receiving node checks the caller's right to produce under that name.
+// serves reports whether a principal may use the session. Session ids can be guessed. Without this check,
+// another caller could use up the session's sequence numbers, and the owner would believe that its own
+// commits were executed. A named session (a producer) has no owner. Instead, the receiving node checks the
+// caller's permission to produce under that name.
 //
 // Everyone may use an anonymous caller's session, because everyone can call without a credential. The same applies to
 // sessions from before feature level 3.
@@ -42,13 +45,13 @@ func (s *session) serves(principal []byte) bool {
 	return s.owner == "" || s.owner == string(principal)
 }
 
-// keptResult is one result that a session still knows.
+// keptResult is the result of one commit, which a client session keeps to answer a retry.
 type keptResult struct {
 	first, sequence uint64
 	bytes           []byte
 }
 
-// nextKept decodes the result at the head of b.
+// nextKept decodes the first stored commit result in b, and returns the remaining bytes.
 func nextKept(b []byte) (r keptResult, rest []byte, ok bool) {
 	var n int
 	var size uint64
@@ -65,8 +68,9 @@ func nextKept(b []byte) (r keptResult, rest []byte, ok bool) {
 	return r, b[size:], true
 }
 
-// keep stores the result of the sequences first..sequence, and drops the oldest results that exceed the limits. It
-// keeps the newest result whatever its size, so that a client that sends one commit at a time can always retry.
+// keep stores the result of the commit with the given range of sequence numbers. It drops the oldest results beyond
+// maxKeptResults and maxKeptBytes. It keeps the newest result whatever its size, so that a client that sends one commit
+// at a time can always retry.
 func (s *session) keep(first, sequence uint64, result []byte) {
 	if s.head > 4096 && s.head > len(s.kept)/2 {
 		s.kept = s.kept[:copy(s.kept, s.kept[s.head:])]
@@ -97,7 +101,8 @@ func (s *session) dropOldest() {
 	}
 }
 
-// dropIf removes the results for which drop is true, and reports whether there were any.
+// dropIf removes the stored commit results for which the drop callback returns true, and reports whether
+// there were any.
 func (s *session) dropIf(drop func(result []byte) bool) bool {
 	kept, before := s.kept[:0], s.results
 	for b := s.kept[s.head:]; len(b) > 0; {
@@ -113,7 +118,7 @@ func (s *session) dropIf(drop func(result []byte) bool) bool {
 	return s.results < before
 }
 
-// acknowledge removes the results up to and including a sequence.
+// acknowledge removes the stored results that the client has received, up to and including the given sequence number.
 func (s *session) acknowledge(through uint64) {
 	for s.results > 0 {
 		r, _, _ := nextKept(s.kept[s.head:])
@@ -124,7 +129,7 @@ func (s *session) acknowledge(through uint64) {
 	}
 }
 
-// covering returns the kept result whose range holds the sequence.
+// covering returns the stored result of the commit that used the given sequence number.
 func (s *session) covering(sequence uint64) (keptResult, bool) {
 	for b := s.kept[s.head:]; len(b) > 0; {
 		r, rest, ok := nextKept(b)
@@ -139,10 +144,11 @@ func (s *session) covering(sequence uint64) (keptResult, bool) {
 	return keptResult{}, false
 }
 
-// sessions holds all open sessions. Their rows are written once for each Publish.
+// sessions holds all open client sessions in memory. State.Publish writes their changed rows once for each
+// batch of Raft entries.
 type sessions struct {
 	byID  map[uint64]*session
-	count int        // number of sessions, excluding named producers
+	count int        // number of sessions that have no name
 	dirty []*session // changed since the last Publish
 }
 

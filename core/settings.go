@@ -15,11 +15,10 @@ import (
 // The replicated settings, which are changed by commits. Their initial values come from the configuration of the
 // cluster's first leader.
 const (
-	// SettingWindow is W, the number of events within which (source, id) is
-	// unique.
+	// SettingWindow is the number of recent events among which duplicates are detected by their source and id.
 	SettingWindow = "dedup_window"
-	// SettingSegmentBytes is how many bytes of records fill a segment of the journal. A change takes effect with the
-	// next event.
+	// SettingSegmentBytes is how many bytes of records fill one file (segment) of the journal. A change takes effect
+	// with the next event.
 	SettingSegmentBytes = "segment_bytes"
 	// SettingRetentionAge is the maximum age of an event, in nanoseconds. 0 means no limit.
 	SettingRetentionAge = "retention_age"
@@ -33,10 +32,12 @@ const (
 	// SettingArchiveKeep is how far back a restore from the archive can go, in nanoseconds.
 	SettingArchiveKeep = "archive_keep"
 
-	// settingErased and settingErasedLog are the fields of the last Erasure. Only erase sets them.
+	// settingErased and settingErasedLog store the journal position and the Raft index of the last erasure. Only
+	// State.erase sets them.
 	settingErased    = "erased"
 	settingErasedLog = "erased_log"
-	// settingErasedIncarnation is the last incarnation before the last erasure. SettingCommit cannot set it.
+	// settingErasedIncarnation is the highest unique number that Tx.Incarnation had issued at the last erasure.
+	// SettingCommit cannot set it.
 	settingErasedIncarnation = "erased_incarnation"
 )
 
@@ -54,11 +55,11 @@ var settings = map[string]struct{ least, most uint64 }{
 	settingErasedLog:         {0, math.MaxInt64},
 }
 
-// MostOf returns the highest value of a setting, 0 for an unknown one.
+// MostOf returns the highest allowed value of a setting, or 0 if the setting is unknown.
 func MostOf(setting string) uint64 { return settings[setting].most }
 
-// SettingCommit returns the commit of a replicated setting. An unknown name or a
-// value out of range fails with invalid.
+// SettingCommit returns the commit that changes a replicated setting. An unknown name or a value out of range fails
+// with the error code invalid.
 func SettingCommit(name string, value uint64, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, name)
 	body = wire.AppendUint(body, 2, value)
@@ -86,7 +87,7 @@ func (c *State) set(name string, value uint64) error {
 	return c.auditSetting(name, value)
 }
 
-// loadSetting reads a setting from the state. It returns other if the setting is not set.
+// loadSetting reads a setting from the state. The argument other is the default for a setting that is not set.
 func (c *State) loadSetting(name string, other uint64) (uint64, error) {
 	row, err := c.tx.Get(c.tables.settings, []byte(name))
 	if err != nil {

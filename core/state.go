@@ -20,17 +20,17 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Names within the directory of a state.
+// The names of the state file and of the journal's folder, within the directory that is passed to Open.
 const (
 	StateFile  = "state.db"
 	JournalDir = "journal"
 )
 
-// DefaultSegmentBytes is the size at which a segment of the journal is full.
+// DefaultSegmentBytes is the default size at which a file (segment) of the journal is full.
 const DefaultSegmentBytes = 256 << 20
 
-// decodeAhead is how many commits of an entry are decoded before the first of
-// them is executed, see window.prefetch.
+// decodeAhead is how many commits of a Raft entry are decoded before the first is executed. This lets window.prefetch
+// load their data into the CPU cache together.
 const decodeAhead = 32
 
 // maxBatchRecords is the largest capacity at which the slice of records is kept for reuse.
@@ -57,20 +57,20 @@ var coreTables = []string{
 
 // Config configures a State. The zero value is usable.
 type Config struct {
-	// SegmentBytes is how many bytes of records fill a segment of the journal, by default DefaultSegmentBytes.
+	// SegmentBytes is how many bytes of records fill one file (segment) of the journal, by default DefaultSegmentBytes.
 	// SettingSegmentBytes overrides it, if it is set.
 	SegmentBytes int64
-	// MaxOpen is how many sealed segments are kept open, see log.Config.
+	// MaxOpen is how many finished journal files are kept open, see log.Config.
 	MaxOpen int
 	// InitialMmap is the initial size of the state file's memory map, see store.Config.
 	InitialMmap int64
-	// Machines execute the operations 16-99 and 128-255; nil for none.
+	// Machines has the state machines that execute the operations with the numbers 16-99 and 128-255. It may be nil.
 	Machines *Mux
 	// FeatureLevel is the highest feature level that can be applied. The default is this binary's level. Only tests set
 	// it.
 	FeatureLevel uint32
-	// HashInterval is the number of entries between checkpoints of the state hash, which nodes compare. The default is
-	// 10,000. It must be the same on every node.
+	// HashInterval is the number of Raft entries between the points at which nodes compare the hashes of their states.
+	// The default is 10,000. It must be the same on every node.
 	HashInterval uint64
 	// InMemory keeps the state and the journal in memory, for tests. No directory is used, Freeze returns nil, and the
 	// State need not be closed.
@@ -81,8 +81,9 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// State is the deterministic state that the committed entries make: see the package's documentation. One goroutine at a
-// time may call Apply, ApplyConfiguration, Publish, Freeze and Close. All other methods are safe for concurrent use.
+// State is the replicated state, which every node builds identically from the committed Raft entries; see the package's
+// documentation. One goroutine at a time may call Apply, ApplyConfiguration, Publish, Freeze and Close. All other
+// methods are safe for concurrent use.
 type State struct {
 	db           *store.DB
 	journal      *log.Journal
@@ -94,7 +95,7 @@ type State struct {
 
 	// Applying an entry changes the rows in tx and the following fields.
 	tx               *store.Tx
-	meta             Meta // meta.Floor is updated from window.floor only by writeRows
+	meta             Meta // its field Floor may be stale until writeRows copies window.floor
 	window           window
 	sessions         sessions
 	heads            heads
@@ -102,16 +103,16 @@ type State struct {
 	retentionChanged bool         // retention or a purge took effect since the last Publish
 	batch            []log.Record // records appended since the last Publish
 	changed          bool         // the state has changed since the last Publish
-	notes            []note       // notes made since the last Notify
+	notes            []note       // change notifications (Tx.Note) that are not delivered yet
 	observed         []any        // buffer that notify reuses
 	err              error        // set after a fatal error or Close
-	paused           atomic.Bool  // see SettingPaused
+	paused           atomic.Bool  // the cluster was restored, and is not resumed yet
 
-	// These fields describe the entry that is being applied.
+	// These fields describe the Raft entry that is being applied.
 	now          int64
 	principal    string         // sender of the current commit
-	together     []op           // see Tx.Beside
-	cause        event.Position // see Tx.Settles
+	together     []op           // the commit's operations, if it is all-or-nothing; see Tx.Beside
+	cause        event.Position // the event whose delivery the commit ends; see Tx.Settles
 	first        event.Position // position of the commit's first event, see guard.go
 	refusals     []Refusal      // invalid events of the current operation
 	entryEpoch   event.Epoch
@@ -125,21 +126,22 @@ type State struct {
 
 	// These fields describe the current commit. Their memory is reused for the next commit.
 	staged    staged
-	overlay   *store.Tx // nil until a state machine's operation needs it
+	overlay   *store.Tx // the commit's transaction; nil until a state machine needs it
 	operation Tx
 	opResults []opResult
-	origin    string // see Tx.Arrives
+	origin    string // where the next event was copied from; see Tx.Arrives
 	copies    copies
 	scratch   []byte
 
 	publishing sync.Mutex // held during Publish and View, so that a view's parts are consistent
 	published  atomic.Pointer[Meta]
-	// durable is the Meta of the state on disk. Positions below its Mark.First will never be read again.
+	// durable is the metadata of the state on disk. Events below the first position that it records (Mark.First) will
+	// never be read again.
 	durable atomic.Pointer[Meta]
 
-	erased atomic.Uint64 // see Erased
+	erased atomic.Uint64 // position of the last erasure that this node has finished
 
-	checkpoints atomic.Pointer[[]Checkpoint] // oldest first; replaced, never changed
+	checkpoints atomic.Pointer[[]Checkpoint] // recent state hashes, oldest first; copy-on-write
 }
 
 type tables struct {
@@ -149,9 +151,8 @@ type tables struct {
 	machines map[string]store.Table
 }
 
-// Open opens or creates the state in a directory, which must exist. It cuts off
-// the journal above the state's position; the caller must apply the entries after
-// AppliedIndex again.
+// Open opens or creates the state in a directory, which must exist. It removes any events that the journal has beyond
+// the last position in the state file. The caller must apply the Raft entries after AppliedIndex again.
 //
 // Errors wrap store.ErrCorrupt if the state or the journal are damaged or do not fit together.
 func Open(dir string, cfg Config) (*State, error) {
@@ -244,8 +245,7 @@ func (t *tables) of(machine string) store.Table {
 	return table
 }
 
-// Publish makes all that was applied since the last Publish visible to views, at
-// once. It is called after each batch of the Raft log.
+// Publish atomically makes the newly applied changes visible to readers. Call it after each batch of Raft entries.
 func (c *State) Publish() {
 	if c.err != nil || !c.changed {
 		return
@@ -272,7 +272,7 @@ func (c *State) Publish() {
 	}
 }
 
-// writeRows writes the rows that entries changed in memory.
+// writeRows writes the changed streams, sessions and metadata to their tables. Apply changes them only in memory.
 func (c *State) writeRows() {
 	c.scratch = c.heads.write(c.tx, c.tables.streams, c.scratch)
 	for _, s := range c.sessions.dirty {
@@ -291,8 +291,8 @@ func (c *State) writeRows() {
 	c.tx.Put(c.tables.meta, metaKey, c.scratch)
 }
 
-// Close waits for views and closes the files. It does not flush: entries that are
-// not durable are applied again from the log.
+// Close waits until all views are closed, and then closes the files. It does not write pending changes to disk. After a
+// restart, the node applies them again from the Raft log.
 func (c *State) Close() error {
 	c.err = errors.New("the state is closed")
 	c.window.close()

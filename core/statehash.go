@@ -7,27 +7,29 @@ import (
 )
 
 const (
-	// defaultHashInterval is the default number of entries between checkpoints of the state hash.
+	// defaultHashInterval is the default number of Raft entries between the points at which nodes compare
+	// the hashes of their states.
 	defaultHashInterval = 10_000
 	keptCheckpoints     = 16
 )
 
-// Checkpoint is the state's hash as of the first applied entry at or above an
-// index that is a multiple of the interval. Nodes that have the same index must
-// have the same hash.
+// Checkpoint is a hash of the state, which nodes compare to detect that their states differ. Index is a multiple of
+// Config.HashInterval. Hash was taken after the first applied Raft entry at or above Index. For the same Index, all
+// nodes must have the same Hash.
 type Checkpoint struct {
 	Index, Hash uint64
 }
 
-// The state hash is a chain. The hash after an entry covers the previous hash and all effects of the entry:
+// Nodes compare a running hash to detect that their states differ. The hash after a Raft entry covers the previous hash
+// and all effects of the entry:
 //
-//	hash before ┊ rows written ┊ counters and the journal's mark ┊ results ┊ fingerprints
+//	hash before ┊ rows written ┊ counters and the journal's extent ┊ results ┊ fingerprints
 //
 // So if a node applies one entry differently, its hash differs from then on. The rows that Publish writes (streams and
 // sessions) are not hashed. They follow from the hashed values, and nodes write them in different batches. See
 // docs/adr/0016.
 
-// beginHash begins the hash of one entry.
+// beginHash starts to hash the effects of one Raft entry. The previous entry's hash is the first input.
 func (c *State) beginHash() {
 	c.digest.Reset()
 	c.hashNumbers(c.meta.Hash)
@@ -41,8 +43,8 @@ func (c *State) hashNumbers(numbers ...uint64) {
 	_, _ = c.digest.Write(c.scratch) // never fails
 }
 
-// hashRow adds a written or deleted row to the entry's hash. A rollback does not undo this. The hash covers the failure
-// through the commit's result.
+// hashRow adds a written or deleted row to the hash by which nodes compare their states. A rollback does not undo this.
+// The hash still reflects that the commit failed, because it also covers the commit's result.
 func (c *State) hashRow(table store.Table, key, value []byte, deleted bool) {
 	kind := uint64(table) << 1
 	if deleted {
@@ -53,19 +55,20 @@ func (c *State) hashRow(table store.Table, key, value []byte, deleted bool) {
 	_, _ = c.digest.Write(value)
 }
 
-// put writes a row of the core's own tables.
+// put writes a row to one of this package's tables, and adds the change to the hash that nodes compare.
 func (c *State) put(table store.Table, key, value []byte) {
 	c.hashRow(table, key, value, false)
 	c.tx.Put(table, key, value)
 }
 
-// delete deletes a row of the core's own tables.
+// delete deletes a row from one of this package's tables, and adds the change to the hash that nodes compare.
 func (c *State) delete(table store.Table, key []byte) {
 	c.hashRow(table, key, nil, true)
 	c.tx.Delete(table, key)
 }
 
-// endHash finishes the hash of the entry at index. It is called before the applied index advances.
+// endHash finishes hashing the effects of the Raft entry with the given index. Call it before the entry is
+// recorded as applied.
 func (c *State) endHash(index, term uint64) {
 	m := &c.meta
 	c.hashNumbers(index, term, uint64(m.Stamp), m.Incarnation, c.window.floor, m.Trimmed, uint64(m.Feature))
@@ -80,14 +83,14 @@ func (c *State) endHash(index, term uint64) {
 	}
 }
 
-// keepCheckpoint adds the newest checkpoint to the list that Checkpoints returns.
+// keepCheckpoint adds the newest saved hash of the state to the list that Checkpoints returns.
 func (c *State) keepCheckpoint() {
 	kept := AddCheckpoint(*c.checkpoints.Load(), c.meta.Checkpoint)
 	c.checkpoints.Store(&kept)
 }
 
-// AddCheckpoint returns kept with newest appended, and drops the oldest checkpoint if the list is full. It does not
-// modify kept.
+// AddCheckpoint returns the given list of state hashes with one more appended. It drops the oldest hash if the list is
+// full. It does not modify the given list.
 func AddCheckpoint(kept []Checkpoint, newest Checkpoint) []Checkpoint {
 	if newest.Index == 0 || len(kept) > 0 && kept[len(kept)-1] == newest {
 		return kept
@@ -96,10 +99,11 @@ func AddCheckpoint(kept []Checkpoint, newest Checkpoint) []Checkpoint {
 	return append(append([]Checkpoint(nil), kept[drop:]...), newest)
 }
 
-// Checkpoints returns the newest hashes, oldest first. Any goroutine may call it.
+// Checkpoints returns the recently saved hashes of the state, oldest first, for comparison with other nodes. Any
+// goroutine may call it.
 func (c *State) Checkpoints() []Checkpoint { return *c.checkpoints.Load() }
 
-// hashConfiguration makes a configuration part of the chain.
+// hashConfiguration adds a Raft configuration entry to the hash by which nodes compare their states.
 func (c *State) hashConfiguration(configuration []byte) {
 	c.beginHash()
 	c.results, c.fingerprints = nil, c.fingerprints[:0] // drop the values of the previous entry

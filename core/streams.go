@@ -8,10 +8,10 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// maxCachedHeads bounds the stream heads that stay in memory between batches.
+// maxCachedHeads limits how many streams keep their last revision and position cached between batches of Raft entries.
 const maxCachedHeads = 1 << 14
 
-// head is the end of a stream.
+// head has the revision and the position of a stream's last event.
 type head struct {
 	name     string
 	revision event.Revision // 0 means the stream does not exist
@@ -20,8 +20,9 @@ type head struct {
 	dirty    bool           // listed in heads.dirty
 }
 
-// heads caches the table streams. It has every stream that the current batch used, and some streams from earlier
-// batches. Changed rows are written once for each Publish. The changes of a failed commit are rolled back.
+// heads caches the last revision and position of streams. It has every stream that the current batch of Raft entries
+// used, and some streams from earlier batches. Changed rows are written once for each Publish. The changes of a failed
+// commit are rolled back.
 type heads struct {
 	byName map[string]*head
 	dirty  []*head
@@ -34,7 +35,7 @@ type headChange struct {
 	position event.Position
 }
 
-// get returns the head of a stream.
+// get returns a stream's last revision and position, from the cache or else from the table.
 func (t *heads) get(tx *store.Tx, table store.Table, name []byte) (*head, error) {
 	if h := t.byName[string(name)]; h != nil {
 		return h, nil
@@ -92,7 +93,8 @@ func (t *heads) rollback(n int) {
 	t.undo = t.undo[:n]
 }
 
-// write writes the changed rows. It encodes them in scratch, and returns that buffer for reuse.
+// write writes the rows of the changed streams. It encodes them in the buffer scratch, and returns that
+// buffer for reuse.
 func (t *heads) write(tx *store.Tx, table store.Table, scratch []byte) []byte {
 	for _, h := range t.dirty {
 		h.dirty = false
@@ -110,8 +112,8 @@ func (t *heads) write(tx *store.Tx, table store.Table, scratch []byte) []byte {
 	return scratch
 }
 
-// appendHead appends a stream's row: the revision and position of its last event. If the stream was purged, the last
-// purged position follows.
+// appendHead appends a stream's row to dst. The stored layout is: the revision and position of the stream's last event.
+// If the stream was purged, the last purged position follows.
 func appendHead(dst []byte, h *head) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, uint64(h.revision))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(h.position))

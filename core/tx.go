@@ -6,21 +6,21 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Tx is the transaction of a state machine's operation. It has the machine's own
-// table, with the changes of the operations before it in the same commit, and the
-// journal.
+// Tx is the transaction in which a state machine executes an operation. It gives access to the machine's own table, and
+// appends events to the journal. It sees the changes of earlier operations in the same commit.
 type Tx struct {
 	core    *State
 	tx      *store.Tx
 	machine string
 	table   store.Table
-	granted *Granted // the caller's deferred rights; nil if none were sealed
+	granted *Granted // the caller's permissions that the commit carries, or nil
 }
 
-// Now returns the proposer's time for the entry, in nanoseconds since 1970. Timers are set relative to this time.
+// Now returns the time that the leader wrote into the current Raft entry, in nanoseconds since 1970. Timers are set
+// relative to this time.
 func (t *Tx) Now() int64 { return t.core.now }
 
-// Stamp returns the entry's commit time. Unlike Now, it never decreases from one entry to the next.
+// Stamp returns the current Raft entry's commit time. Unlike Now, it never decreases from one entry to the next.
 func (t *Tx) Stamp() int64 { return t.core.meta.Stamp }
 
 // Feature returns the cluster's feature level. If an operation's behaviour has changed since a release, it must keep
@@ -33,12 +33,12 @@ func (t *Tx) Epoch() event.Epoch { return t.core.meta.Epoch }
 // Principal returns the sender of the commit. It is empty for an anonymous caller, or for the cluster itself.
 func (t *Tx) Principal() string { return t.core.principal }
 
-// Settles records that the commit settles the delivery of the event at p. Events that the commit appends afterwards
-// have p as their cause.
+// Settles records that the commit ends the delivery of the event at position p, for example by acknowledging it. Events
+// that the commit appends afterwards record p as the event that caused them.
 func (t *Tx) Settles(p event.Position) { t.core.cause = p }
 
 // Beside returns the message of the commit's first operation with the given operation number. It returns nil if there
-// is none, or if the commit uses `each`, which makes its operations independent.
+// is none, or if the commit sets the flag `each`, which makes its operations independent.
 func (t *Tx) Beside(number uint32) []byte {
 	for _, o := range t.core.together {
 		if o.number == number {
@@ -55,12 +55,11 @@ func (t *Tx) Position() event.Position { return t.core.lastPosition() }
 // same for all operations of a commit, and differs between commits that append.
 func (t *Tx) Begin() event.Position { return t.core.meta.Mark.Last + 1 }
 
-// Incarnation returns a number that no session, subscription, schedule or run
-// had before.
+// Incarnation issues the next number of a cluster-wide counter, for use as a unique id. No session, subscription,
+// schedule or run has had that number before.
 func (t *Tx) Incarnation() uint64 { return t.core.nextIncarnation() }
 
-// Get returns the value of a key, nil if it is absent. It is valid until the
-// next change.
+// Get returns the value of a key, nil if it is absent. The returned slice is valid until the next change.
 func (t *Tx) Get(key []byte) ([]byte, error) { return t.tx.Get(t.table, key) }
 
 // Put sets the value of a key.
@@ -80,15 +79,15 @@ func (t *Tx) Scan(lo, hi []byte, reverse bool) *store.Iterator {
 	return t.tx.Scan(t.table, lo, hi, reverse)
 }
 
-// In returns the same transaction with the table of another machine, for that machine's
-// methods. It panics if there is no such machine.
+// In returns the same transaction, but with access to the table of the named state machine. Use it to call that
+// machine's methods. It panics if there is no such machine.
 func (t *Tx) In(machine string) *Tx {
 	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.of(machine), granted: t.granted}
 }
 
 // Attempt calls f, which must use only the transaction that it is given. If f returns an error, Attempt rolls back all
-// its changes (rows, events, notes, incarnations) and returns the error. The operation may go on if the error is an
-// *event.Error.
+// its changes (rows, events, change notifications, issued unique numbers) and returns the error. The operation may go
+// on if the error is an *event.Error.
 func (t *Tx) Attempt(f func(*Tx) error) error {
 	began := t.core.savepoint()
 	attempt := *t

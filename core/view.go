@@ -9,14 +9,13 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// AppliedIndex returns index and term of the last entry whose effects are
-// published.
+// AppliedIndex returns the index and term of the last Raft entry whose effects readers can see.
 func (c *State) AppliedIndex() (index, term uint64) {
 	m := c.published.Load()
 	return m.Index, m.Term
 }
 
-// Meta returns the state's Meta, as published.
+// Meta returns the metadata of the state that readers currently see.
 func (c *State) Meta() Meta { return *c.published.Load() }
 
 // Epoch returns the cluster's epoch, zero until its first leader began.
@@ -28,8 +27,8 @@ func (c *State) Journal() *log.Journal { return c.journal }
 // Store returns the state's file, for snapshots and checks.
 func (c *State) Store() *store.DB { return c.db }
 
-// View is the state and the journal as of one Publish. An open view prevents the release of memory and disk space, so
-// close it soon.
+// View is a consistent, read-only snapshot of the state and the journal. An open view prevents the release of memory
+// and disk space, so close it soon.
 type View struct {
 	Meta
 	core    *State
@@ -37,7 +36,7 @@ type View struct {
 	journal *log.View
 }
 
-// View pins the published state. Any goroutine may call it.
+// View opens a read-only snapshot of the state, as of the last call of Publish. Any goroutine may call it.
 func (c *State) View() *View {
 	c.publishing.Lock()
 	defer c.publishing.Unlock()
@@ -80,8 +79,8 @@ type StreamHead struct {
 	Position event.Position
 }
 
-// Streams returns up to limit streams whose names begin with prefix, in byte order. Only names greater than after are
-// included. more reports whether further streams match.
+// Streams returns one page of the streams whose names have a prefix, in byte order. The argument after is the name
+// after which the page starts, and limit is the page size. The result more reports whether further streams match.
 func (v *View) Streams(prefix, after string, limit int) (list []StreamHead, more bool, err error) {
 	it := v.state.Scan(v.core.tables.streams, firstAfter(prefix, after), prefixEnd(prefix), false)
 	defer it.Close()
@@ -117,7 +116,8 @@ func (v *View) Stream(name string) (StreamHead, error) {
 	return h, nil
 }
 
-// firstAfter returns the first key that begins with prefix and comes after a name.
+// firstAfter returns the key at which to start a scan for names with a prefix. The scan then skips all names up to and
+// including the argument after.
 func firstAfter(prefix, after string) []byte {
 	if after >= prefix && after != "" {
 		return append([]byte(after), 0)
@@ -138,8 +138,8 @@ func prefixEnd(prefix string) []byte {
 	return end
 }
 
-// IdleSessions returns up to limit sessions that were last used before the stamp, for ExpireSessionsCommit. It skips
-// named producers, which never expire.
+// IdleSessions returns client sessions that were last used before the given time, for ExpireSessionsCommit. The
+// argument limit caps their number. It skips named sessions (producers), which never expire.
 func (v *View) IdleSessions(before int64, limit int) ([]IdleSession, error) {
 	it := v.state.Scan(v.core.tables.sessions, nil, nil, false)
 	defer it.Close()
@@ -159,16 +159,17 @@ func (v *View) IdleSessions(before int64, limit int) ([]IdleSession, error) {
 	return list, nil
 }
 
-// Producer describes a named producer, which stores the progress of an import.
+// Producer describes a named client session, which stores the progress of an import.
 type Producer struct {
 	Name string
-	Last uint64 // the last sequence that was executed, or 0 if there is none
+	Last uint64 // sequence number of the last executed commit, or 0 if there is none
 	// Used is the stamp of the producer's last commit, or else of its creation, in nanoseconds since 1970.
 	Used int64
 }
 
-// Producers returns up to limit producers whose names begin with prefix, in byte order. Only names greater than after
-// are included. more reports whether further producers match.
+// Producers returns one page of the named client sessions whose names have a prefix, in byte order. The
+// argument after is the name after which the page starts, and limit is the page size. The result more
+// reports whether further sessions match.
 func (v *View) Producers(prefix, after string, limit int) (list []Producer, more bool, err error) {
 	it := v.state.Scan(v.core.tables.producers, firstAfter(prefix, after), prefixEnd(prefix), false)
 	defer it.Close()
@@ -188,7 +189,7 @@ func (v *View) Producers(prefix, after string, limit int) (list []Producer, more
 	return list, false, nil
 }
 
-// producer reads a named producer's details from its session. id is the encoded session id.
+// producer reads the details of a named client session. The argument id is the encoded session id.
 func (v *View) producer(name string, id []byte) (Producer, error) {
 	row, err := v.state.Get(v.core.tables.sessions, id)
 	if err != nil {
@@ -201,8 +202,8 @@ func (v *View) producer(name string, id []byte) (Producer, error) {
 	return Producer{Name: name, Last: s.last, Used: s.used}, err
 }
 
-// producerOf returns the name of the producer that owns a session, or "" for an ordinary session. found reports whether
-// the session exists in the view.
+// producerOf returns the name of a client session, or "" if it has no name. The result found reports whether the
+// session exists in the view.
 func (v *View) producerOf(session uint64) (name string, found bool, err error) {
 	row, err := v.state.Get(v.core.tables.sessions, be8(session))
 	if row == nil || err != nil {

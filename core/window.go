@@ -8,23 +8,26 @@ import (
 )
 
 const (
-	// DefaultWindow is the default number of recent events among which (source, id) is unique.
+	// DefaultWindow is the default number of recent events among which duplicates are detected by their source and id.
 	DefaultWindow = 1_000_000
-	// MaxWindow is the maximum of SettingWindow. The window takes 18 bytes of memory per event.
+	// MaxWindow is the largest number of recent events that duplicate detection can cover (SettingWindow). Each event
+	// takes 18 bytes of memory.
 	MaxWindow = 10_000_000
 
-	// Tags are stored in chunks of chunkEvents tags, so that the window can grow and shrink without copying.
+	// The window keeps a 4-byte hash of each recent event. These hashes are stored in chunks of chunkEvents, so that
+	// the window can grow and shrink without copying.
 	chunkEvents = 1 << 14
 	minIndex    = 1024
 )
 
 type chunk [chunkEvents]uint32
 
-// window is the deduplication window. It finds an event by its (source, id) among the positions [floor, last], and
-// holds at most size events.
+// window is an in-memory index of the recent events, for duplicate detection. It finds an event by its source and id
+// among the positions [floor, last]. The field size limits the number of events.
 //
-// The full fingerprints are stored in the state's rows. For each event, the window keeps only a tag: 4 bytes of the
-// identity (tagOf). It reads the full fingerprint only if the tag matches, which almost always means a duplicate.
+// An event's full hashes (its fingerprint) are stored in the state's rows. For each event, the window keeps only a tag:
+// 4 bytes of the hash of its source and id (tagOf). It reads the full fingerprint only if the tag matches, which almost
+// always means a duplicate.
 //
 // Tags are stored in order of position, in a queue of chunks. The index is a hash table with open addressing and linear
 // probing. It doubles until it has the size that a full window needs. So an event takes 4 bytes for its tag, and 13 to
@@ -47,18 +50,19 @@ type window struct {
 	base   uint64
 	spare  *chunk
 	index  []slot
-	// If inHeap is true, the tags are allocated on the Go heap, so that they are freed without a call of close.
+	// If inHeap is true, the chunks are allocated on the Go heap, so that they are freed without a call of close.
 	inHeap bool
-	// read returns the fingerprint at a position of the window.
+	// The read callback loads the full stored hashes of the event at a position.
 	read func(position uint64) (event.Fingerprint, error)
 
 	prefetched uint32 // never read; keeps the compiler from removing the loads in prefetch
 }
 
-// slot is an entry of the hash table. place is the event's position as encoded by placeOf, or 0 if the slot is free.
+// slot is an entry of the hash table. The field tag is a 4-byte hash of an event's source and id. The field place is
+// the event's position as encoded by placeOf, or 0 if the slot is free.
 type slot struct{ tag, place uint32 }
 
-// reset empties the window for events from floor on.
+// reset empties the index of recent events. The argument floor is the position of the next event to be added.
 func (w *window) reset(size, floor uint64) {
 	w.close()
 	*w = window{size: size, floor: floor, last: floor - 1, base: floor / chunkEvents, inHeap: w.inHeap, read: w.read}
@@ -80,7 +84,7 @@ func (w *window) newChunk() *chunk {
 	return (*chunk)(offheap.Make[uint32](chunkEvents))
 }
 
-// free gives back a chunk, which may be nil.
+// free releases the memory of a chunk. The chunk may be nil.
 func (w *window) free(c *chunk) {
 	if c != nil && !w.inHeap {
 		offheap.Free(c[:])
@@ -89,12 +93,13 @@ func (w *window) free(c *chunk) {
 
 func (w *window) len() uint64 { return w.last + 1 - w.floor }
 
-// tag returns the tag at a position of the window.
+// tag returns a pointer to the 4-byte hash of the event at a position. The position must be in the window.
 func (w *window) tag(position uint64) *uint32 {
 	return &w.chunks[position/chunkEvents-w.base][position%chunkEvents]
 }
 
-// find returns the position and the fingerprint of the event with this identity. The position is 0 if there is none.
+// find looks up a recent event by the hash of its source and id. It returns the event's position and its stored hashes.
+// The position is 0 if there is no such event.
 func (w *window) find(id eventID) (uint64, event.Fingerprint, error) {
 	if w.index == nil {
 		return 0, event.Fingerprint{}, nil
@@ -138,8 +143,8 @@ func (w *window) prefetch(commits []commit) {
 	w.prefetched = x
 }
 
-// add adds the event at position w.last+1. If the window is full, it evicts the oldest event. earlier is the position
-// that find returned for the same identity, or 0.
+// add adds the event at position w.last+1. If the window is full, it evicts the oldest event. The argument earlier is
+// the position of an older event with the same source and id, as returned by find, or 0.
 func (w *window) add(f *event.Fingerprint, earlier uint64) {
 	w.keep(w.size - 1)
 	w.last++
@@ -186,11 +191,12 @@ func (w *window) setSize(size uint64) {
 	}
 }
 
-// tagOf returns the first 4 bytes of an identity, which serve as its hash in the index. An identity is a part of a
-// SHA-256, so its bits need no further mixing.
+// tagOf returns an event's key in the hash table: the first 4 bytes of the hash of its source and id. That hash is part
+// of a SHA-256, so its bits need no further mixing.
 func tagOf(identity *[16]byte) uint32 { return binary.LittleEndian.Uint32(identity[:]) }
 
-// home returns the slot at which the search for a tag begins. It scales the 32-bit tag to the size of the index.
+// home returns the slot of the hash table at which the search for a 32-bit hash (the tag) begins. It scales the tag to
+// the size of the table.
 func (w *window) home(tag uint32) uint64 { return uint64(tag) * uint64(len(w.index)) >> 32 }
 
 // next returns the slot after i, wrapping around at the end of the index.
@@ -219,7 +225,7 @@ func (w *window) position(place uint32) uint64 {
 	return w.last - (w.last%ring+ring-low)%ring
 }
 
-// insert fills a free slot.
+// insert adds s to the hash table, in the first free slot that linear probing finds.
 func (w *window) insert(s slot) {
 	i := w.home(s.tag)
 	for w.index[i].place != 0 {
@@ -228,8 +234,8 @@ func (w *window) insert(s slot) {
 	w.index[i] = s
 }
 
-// remove deletes a position from the index, if it is still there. It then shifts later slots back, so that the free
-// slot does not end the search for them.
+// remove deletes a position from the hash table, if it is still there. It then shifts later slots back, because a
+// lookup stops at the first free slot and would miss them.
 func (w *window) remove(position uint64) {
 	place := placeOf(position)
 	i := w.home(*w.tag(position))
@@ -251,8 +257,8 @@ func (w *window) remove(position uint64) {
 // make searches longer.
 func slotsFor(n uint64) uint64 { return n + n*2/3 + 1 }
 
-// indexFor returns the size of an index for n events, with room for more of them up to
-// a full window.
+// indexFor returns the number of hash table slots to allocate for n events. It leaves room to grow, up to the slots
+// that w.size events need.
 func (w *window) indexFor(n uint64) uint64 {
 	slots := uint64(minIndex)
 	for slots < slotsFor(n) {
@@ -261,7 +267,7 @@ func (w *window) indexFor(n uint64) uint64 {
 	return min(slots, max(minIndex, slotsFor(w.size)))
 }
 
-// reindex moves the slots to an index of a new size.
+// reindex rebuilds the hash table with the given number of slots.
 func (w *window) reindex(slots uint64) {
 	old := w.index
 	w.index = make([]slot, slots)

@@ -7,8 +7,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Toy is a state machine for tests. The messages of its operations are arbitrary bytes. It may also have the methods of
-// core.StateMachine's function fields, and Level.
+// Toy is a state machine for tests. The messages of its operations are arbitrary bytes. A Toy may also have the methods
+// Observe, Reacts, Appended, Admits and Admit, as in core.StateMachine. An optional method Level returns the feature
+// level that an operation needs.
 type Toy interface {
 	Name() string
 	Ops() (first, last uint32)

@@ -21,8 +21,8 @@ import (
 
 const (
 	tick = 100 * time.Millisecond
-	// maxWait limits how long the leader's loop sleeps. Cluster time is a median of clocks, so it may jump when
-	// another clock is added.
+	// maxWait limits how long the leader's loop sleeps. Deadlines use the median of the nodes' clocks, which may jump
+	// when another node's clock is added.
 	maxWait = time.Second
 )
 
@@ -32,7 +32,8 @@ type dispatcher struct {
 	node   Node
 	logger *slog.Logger
 	inbox  *inbox.Inbox
-	// looks wakes lookBack when a run may be waiting for an event that is already in the journal.
+	// The channel looks wakes the lookBack goroutine when a run may be waiting for an event that is already
+	// in the journal.
 	looks chan struct{}
 
 	mu     sync.Mutex
@@ -40,23 +41,25 @@ type dispatcher struct {
 	closed bool
 
 	overflows overflows
-	// tasks has the runs that need a worker or have one, by run number. Runs in a queue's overflow have no task.
+	// tasks has the runs that need a worker or have one, by run number. If too many runs wait, the excess stays on disk
+	// and is not in this map (lead_overflow.go).
 	tasks    map[uint64]*task
 	queues   map[pool]*queue
 	sessions map[*Session]bool
-	// toFeed has the tasks with new inbox entries that must be sent to their workers.
+	// toFeed has the runs with new inputs, such as signals, that must be sent to their workers.
 	toFeed []*task
 	asks   []ask
-	// orphans has the tasks whose worker has disconnected, or that may have had a worker under an earlier leader.
+	// orphans has the runs whose worker has disconnected, or that may have had a worker under an earlier leader.
 	orphans []*task
-	// ticks schedules the tick method, which handles timeouts and batches of changes.
+	// ticks says when to call the tick method next. That method handles timeouts and accumulated changes.
 	ticks       dueTime
 	queries     map[uint64]*query
 	asked       uint64 // the number of queries sent, used as the query id
 	troubles    troubles
 	versions    versions
 	signalHolds signalHolds
-	// decided maps a version of the replay rules to the runs for which that version must still be committed.
+	// decided has the runs for which the leader has chosen a version of the replay rules, but has not committed the
+	// choice yet. The key is that version. It determines how workers make a run's effect ids.
 	decided map[uint32][]uint64
 }
 
@@ -64,31 +67,31 @@ type dispatcher struct {
 type task struct {
 	number  uint64
 	of      workflows.Workflow
-	rules   uint32 // the replay rules that its worker must support; 0 means any
+	rules   uint32 // the version of the replay behavior that the run's worker must support; 0 means any
 	advance uint64
-	last    uint64 // the number of the newest entry in the run's inbox
-	ready   bool   // it needs a worker
+	last    uint64 // the number of the newest input, such as a signal, that has arrived for the run
+	ready   bool   // the run needs a worker
 	paused  bool
-	unbegun bool // its code has recorded nothing
+	unbegun bool // the run's code has recorded no progress yet
 	free    bool // the leader may move the run to another workflow version
-	// undecided means that the run's first worker chooses between counted and hashed effect ids. deciding means
-	// that this choice is being committed.
+	// The field undecided means that the run's first worker determines whether effect ids are made from a counter or
+	// from a hash. The field deciding means that the leader is committing this choice.
 	undecided, deciding bool
 
 	holder *Session
-	sent   uint64 // the number of the last inbox entry sent to holder
+	sent   uint64 // the number of the last input that was sent to the run's worker
 	queued *queue // the queue in which the task waits for a worker, or nil
-	// until is the deadline for the task's previous worker to reconnect, or 0 if no worker is awaited. After it,
-	// another worker gets the task. orphaned means that the task is in dispatcher.orphans.
+	// The field until is the deadline for the run's previous worker to reconnect, or 0 if no worker is awaited. After
+	// the deadline, another worker gets the run. The field orphaned means that the task is in dispatcher.orphans.
 	until    int64
 	orphaned bool
-	// instance is the workflows.Worker.Instance that held the task when it became an orphan.
+	// instance identifies the worker that held the run and then disconnected (workflows.Worker.Instance).
 	instance string
-	since    int64 // when it was queued
-	given    int64 // when it was assigned; 0 if the worker already held the run when it joined
+	since    int64 // when the run began to wait for a worker
+	given    int64 // when the run was assigned; 0 if the worker already held it on connecting
 }
 
-// run is the leader's goroutine.
+// run is the leader's loop. It calls Step whenever work is due, until ctx ends.
 func (l *Leader) run(ctx context.Context) error {
 	timer := time.NewTimer(maxWait)
 	defer timer.Stop()
@@ -191,13 +194,14 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if busy, err = d.serve(); err != nil {
 		return false, err
 	}
-	// Refill last, so that the next step handles the notes up to refill's view before it assigns the new tasks.
+	// Load more waiting runs from disk only at the end. The next call then handles the change notifications up to that
+	// read before it assigns these runs.
 	read, err := d.refill()
 	return busy || read, err
 }
 
-// serve sends inbox entries and runs to workers. If no more runs can be assigned, it continues the search for
-// paused and failed runs. It reports whether work remains.
+// serve assigns runs to workers, and sends them the runs' new inputs, such as signals. If no more runs can be assigned,
+// it continues a new leader's initial scan for paused and failed runs. It reports whether work remains.
 func (d *dispatcher) serve() (busy bool, err error) {
 	if len(d.toFeed)+len(d.asks) == 0 && !d.canAssign() && d.troubles.survey == nil {
 		return false, nil
@@ -234,7 +238,7 @@ func (d *dispatcher) tick(now int64) error {
 	return nil
 }
 
-// changed creates, updates or removes a run's task after the run has changed.
+// changed creates, updates or removes the leader's in-memory record of a run (its task), after the run has changed.
 func (d *dispatcher) changed(n note.Run) {
 	t := d.tasks[n.Number]
 	if d.spills(t, &n) {
@@ -283,7 +287,7 @@ func (t *task) revoke(reason string) {
 	}
 }
 
-// drop removes a task from the dispatcher and from its worker's session.
+// drop makes the dispatcher forget a run, and removes the run from the list of runs that its worker holds.
 func (d *dispatcher) drop(t *task) {
 	if t.holder != nil {
 		delete(t.holder.held, t.number)
@@ -292,13 +296,14 @@ func (d *dispatcher) drop(t *task) {
 	delete(d.tasks, t.number)
 }
 
-// ask is a worker's request for all inbox entries of a run.
+// ask is a worker's request for all pending inputs of a run, such as signals.
 type ask struct {
 	session *Session
 	number  uint64
 }
 
-// answer sends workers the entries that they asked for.
+// answer serves the requests in d.asks. It sends each worker the pending inputs, such as signals, of the
+// run that it asked about.
 func (d *dispatcher) answer(v *core.View) error {
 	for _, a := range d.asks {
 		if t := d.tasks[a.number]; t != nil && t.holder == a.session && !t.paused {
@@ -313,13 +318,14 @@ func (d *dispatcher) answer(v *core.View) error {
 	return nil
 }
 
-// send sends a run's unsent inbox entries to its worker: one batch, or every batch if all is set.
+// send sends a run's new inputs, such as signals, to its worker. It sends one batch, or every batch if the
+// argument all is true.
 func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	for more := true; more; more = all {
 		entries, err := rows.EntriesOf(v, t.number, t.sent+1)
 		entries = t.holder.known(entries)
 		if err != nil || len(entries) == 0 {
-			// If there are no entries, another worker has consumed them or the run has ended.
+			// If there are no inputs to send, another worker has consumed them or the run has ended.
 			return err
 		}
 		t.sent = entries[len(entries)-1].Number
@@ -328,7 +334,7 @@ func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	return nil
 }
 
-// feed sends new inbox entries to the workers that hold the runs.
+// feed sends new inputs, such as signals, to the workers that hold the runs.
 func (d *dispatcher) feed(v *core.View) error {
 	for _, t := range d.toFeed {
 		if t.holder == nil || t.last <= t.sent || t.paused || d.tasks[t.number] != t {
@@ -343,7 +349,7 @@ func (d *dispatcher) feed(v *core.View) error {
 	return nil
 }
 
-// close ends all sessions.
+// close disconnects all workers and fails the pending queries, because this node is no longer the leader.
 func (d *dispatcher) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -18,9 +18,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The leader keeps no alarm state for a run that only waits. Apply's notes tell it which runs are paused or
-// failing. It keeps these runs in memory and checks them periodically. A new leader also scans the rows once, to
-// find runs that were already paused or failing.
+// The leader keeps no alarm state for a run that only waits. The state machine's change notifications tell the leader
+// which runs are paused or failing. The leader keeps these runs in memory and checks them periodically. A new leader
+// also scans the rows once, to find runs that were already paused or failing.
 const (
 	alarmInterval = 5 * time.Second
 	// A step raises an alarm after failedOften failed attempts, or after it has been failing for failedLong.
@@ -33,28 +33,31 @@ const (
 	maxAlarms = 20
 	// maxSurveyed is how many runs the leader scans before it returns to its other work.
 	maxSurveyed = 1000
-	// failureWeight is how much a failed run adds to the count for maxSurveyed, because its error must be read too.
+	// failureWeight is the extra cost of scanning a failed run, whose error must be read too. It counts toward the
+	// limit maxSurveyed.
 	failureWeight = 10
 	troubleAlarm  = "workflow " // prefix of the subjects of workflow alarms
 )
 
-// troubles are the runs and steps that a person may have to look at.
+// troubles tracks the paused runs, failed runs and failing steps, from which the leader raises alarms.
 type troubles struct {
 	paused  map[uint64]pausedRun
-	failing map[uint64]map[uint64]failingStep // keyed by run number, then by the step's seq
+	failing map[uint64]map[uint64]failingStep // keyed by run number, then by the step's sequence number
 	index   failureIndex
-	// survey has the ranges of the status index that this leader must still scan. It is nil when the scan is done.
+	// survey has the key ranges that a new leader must still scan to find paused and failed runs. It is nil
+	// when the scan is done.
 	survey     []rows.Span
 	alarmCheck dueTime
-	// grants records when each queue with waiting work last granted a permit.
+	// grants records when each queue with waiting work last let a run or a step start. It is used to detect
+	// stuck queues.
 	grants map[string]lastGrant
 }
 
 type pausedRun struct {
 	of workflows.Workflow
-	// failed means that a failure of the code or of a step paused the run, rather than a person.
+	// The field failed means that a failure of the code or of a step paused the run, rather than a person.
 	failed bool
-	// told means that the pause has been logged.
+	// The field told means that the leader has logged the pause.
 	told bool
 	held heldBy
 }
@@ -62,7 +65,8 @@ type pausedRun struct {
 type failingStep struct {
 	attempts uint64
 	since    int64 // when this leader first saw the step fail
-	// name and error are used in the alarm if the failing step has no row (see ungroupedTroubles).
+	// The alarm uses this name and error of the step if the failure is not stored, as at old feature levels (see
+	// ungroupedTroubles).
 	name, error string
 }
 
@@ -170,7 +174,8 @@ type trouble struct {
 	tell    func(run string) core.PrivateAlarm
 }
 
-// checkAlarms raises and clears alarms, if a check is due. Troubles that affect the most runs come first.
+// checkAlarms raises and clears alarms, if a check is due. If there are too many alarms, it prefers the alarms that
+// affect the most runs.
 func (d *dispatcher) checkAlarms(now int64) error {
 	if !d.troubles.alarmCheck.begin(now) {
 		return nil
@@ -204,7 +209,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 	for _, t := range list[:min(len(list), maxAlarms)] {
 		r, err := rows.ViewRun(v, t.first)
 		if event.CodeOf(err) == event.CodeNotFound {
-			continue // the run was deleted, and the note about that has not arrived yet
+			continue // the run was deleted, and the dispatcher has not been notified yet
 		}
 		if err != nil {
 			return err
@@ -213,7 +218,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 		t.tell(r.Name()).Raise(d.node, t.subject)
 	}
 	if others := len(list) - maxAlarms; others > 0 {
-		told = append(told, troubleAlarm) // no workflow has an empty name
+		told = append(told, troubleAlarm) // the bare prefix is a free subject, because no workflow name is empty
 		d.node.Alarm(troubleAlarm, event.FormatCount(others, "more workflow alarm is", "more workflow alarms are")+" about runs that are paused, fail or wait for a worker")
 	}
 	d.node.ClearAlarms(troubleAlarm, told)
@@ -257,7 +262,7 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 // maxPausesLogged is how many paused runs get a log line of their own in one check.
 const maxPausesLogged = 100
 
-// logPauses logs the runs that a failure has paused since the last time.
+// logPauses logs the runs that a failure has paused. It reports each pause only once.
 func (d *dispatcher) logPauses(v *core.View) error {
 	logged, others := 0, 0
 	for number, p := range d.troubles.paused {
@@ -290,7 +295,7 @@ func (d *dispatcher) logPauses(v *core.View) error {
 	return nil
 }
 
-// count returns how many runs are paused, by a failure and by request, and how many steps fail.
+// count returns the numbers of runs paused by a failure, of runs paused by a person, and of failing steps.
 func (t *troubles) count() (failed, requested, steps int) {
 	for _, p := range t.paused {
 		if p.failed {

@@ -17,17 +17,19 @@ import (
 const (
 	// failedMany is how many runs must fail with the same cause to raise an alarm. A few failures are normal.
 	failedMany = 5
-	// maxCausesOfType limits the distinct causes of one error type. With more causes, the messages probably differ
-	// only in the names that they quote, so the causes are merged. Causes with at least failedMany runs are counted
-	// separately from rarer causes.
+	// maxCausesOfType limits how many distinct causes of failure with the same error type get separate alarms. Beyond
+	// the limit, the error messages probably differ only in the names that they quote, so the causes are merged. The
+	// limit applies separately to frequent causes (at least failedMany runs) and to rare causes.
 	maxCausesOfType   = 3
 	maxWorkflowsNamed = 3
 )
 
-// incident has the failure groups of one cause, in all workflows and states. It makes one alarm.
+// incident has all groups of runs that fail for the same cause, whatever their workflow and state. The leader raises at
+// most one alarm for it.
 type incident []*failureGroup
 
-// incidents returns the incidents by their causes.
+// incidents combines the groups of failed and failing runs by the cause of their failure. The map's key is
+// a hash of the cause.
 func (x *failureIndex) incidents() map[failures.Digest]incident {
 	byCause := map[failures.Digest]incident{}
 	for _, g := range x.groups {
@@ -35,7 +37,8 @@ func (x *failureIndex) incidents() map[failures.Digest]incident {
 	}
 	type class struct {
 		errorType failures.Digest
-		// large keeps frequent causes apart from rare causes, so that a few rare errors do not hide an outage.
+		// The field large keeps frequent causes apart from rare causes, so that a few rare errors do not
+		// hide an outage.
 		large bool
 	}
 	classes := map[class][]failures.Digest{}
@@ -55,7 +58,7 @@ func (x *failureIndex) incidents() map[failures.Digest]incident {
 	return byCause
 }
 
-// runs counts the incident's runs in the given states, or all its runs if no state is given.
+// runs counts the affected runs that are in one of the given states, or all affected runs if no state is given.
 func (in incident) runs(states ...workflows.FailureState) (n int) {
 	for _, g := range in {
 		if len(states) == 0 || slices.Contains(states, g.state) {
@@ -65,7 +68,7 @@ func (in incident) runs(states ...workflows.FailureState) (n int) {
 	return n
 }
 
-// failureTroubles adds the incidents that need a person.
+// failureTroubles calls the add callback with one alarm for each cause of failures that needs a person's attention.
 func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	lasting := d.lastingFailures(now)
 	for cause, in := range d.troubles.index.incidents() {
@@ -87,7 +90,8 @@ func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	return nil
 }
 
-// lastingFailures returns the failure groups in which a step has failed often or for a long time.
+// lastingFailures returns the groups of runs in which a step has failed often or for a long time. The runs of a group
+// fail for the same cause.
 func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
 	lasting := map[*failureGroup]bool{}
 	for number, steps := range d.troubles.failing {

@@ -14,19 +14,20 @@ import (
 
 const (
 	queueAlarm = "queue " // the alarm's subject is this prefix and the queue's name
-	// stuckAfter is how long a queue with waiting work may grant no permit before it counts as stuck. The period of
-	// the queue's rate limit is added to it.
+	// stuckAfter is how long a queue with waiting work may let no run or step start, before it counts as stuck. The
+	// period of the queue's rate limit is added to it.
 	stuckAfter = 5 * time.Minute
 )
 
-// lastGrant has the number of permits that a queue has granted, and the time since which work has waited without a
-// change of that number.
+// lastGrant is used to detect a stuck queue. It has the number of runs and steps that the queue has let start, and the
+// time since which work has waited without a change of that number.
 type lastGrant struct {
 	granted uint64
 	since   int64
 }
 
-// noteGrants updates t.grants for the queues that have waiting work and are not paused.
+// noteGrants records when each queue last let a run or a step start, so that stuck queues can be detected. It covers
+// only the queues that have waiting work and are not paused.
 func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
 	before := t.grants
 	t.grants = map[string]lastGrant{}
@@ -42,7 +43,7 @@ func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
 	}
 }
 
-// stuckAt returns the time at which a queue counts as stuck if it grants no further permit. A queue whose
+// stuckAt returns the time at which a queue counts as stuck if it lets no further work start. A queue whose setting
 // alarm_after is above the default is expected to be slow, and never counts as stuck.
 func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
 	last, ok := t.grants[q.Name]

@@ -14,13 +14,15 @@ import (
 )
 
 const (
-	// maxHeld limits how many paused runs that schedules started are examined in one alarm check.
+	// maxHeld limits how many paused runs one alarm check examines to see whether they block their schedules.
 	maxHeld = 1000
-	// heldCheckInterval is the delay before a paused run is checked again, unless its schedule is due sooner.
+	// heldCheckInterval is how long the leader waits before it checks again whether a paused run blocks its schedule.
+	// It checks earlier if the schedule is due sooner.
 	heldCheckInterval = time.Minute
 )
 
-// heldBy has the fields of a paused run that identify the schedule which the run blocks.
+// heldBy caches the facts needed to find the schedule that started a paused run. That schedule may be unable to fire
+// until the run ends.
 type heldBy struct {
 	known     bool
 	chain     uint64
@@ -89,7 +91,7 @@ func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) 
 func heldByRun(v *core.View, number uint64) (heldBy, error) {
 	r, err := rows.ViewRun(v, number)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return heldBy{known: true}, nil // the run was deleted, and the note about that has not arrived yet
+		return heldBy{known: true}, nil // the run was deleted, and the dispatcher has not been notified yet
 	}
 	if err != nil {
 		return heldBy{}, err

@@ -14,15 +14,17 @@ import (
 // maxAssigned is how many runs the leader assigns before it returns to its other work.
 const maxAssigned = 256
 
-// pool identifies the workers that can execute a run. They have its workflow version and support its replay rules.
+// pool identifies the workers that can execute a run. They have the code of the run's workflow version. They also
+// support the run's replay rules, which say how the code is matched with its history.
 type pool struct {
 	workflows.Workflow
-	rules uint32 // 0 stands for the replay rules that every worker supports
+	rules uint32 // the required version of the replay behavior; 0 means that any worker will do
 }
 
 func (t *task) pool() pool { return pool{t.of, t.rules} }
 
-// pools returns the pools to which the worker belongs.
+// pools returns the kinds of runs that the worker can execute: each of its workflow versions, combined with each
+// version of the replay behavior that it supports.
 func (s *Session) pools() []pool {
 	var list []pool
 	for _, of := range s.workflows {
@@ -34,7 +36,8 @@ func (s *Session) pools() []pool {
 	return list
 }
 
-// queue has the waiting tasks and the workers of one pool. The least recently used worker comes first.
+// queue has the runs that wait for the same kind of worker, and the connected workers of that kind. The least recently
+// used worker comes first.
 type queue struct {
 	tasks   []*task
 	workers []*Session
@@ -42,7 +45,7 @@ type queue struct {
 	overflow overflow
 }
 
-// enqueue lets a task wait for a worker.
+// enqueue adds a run to the queue in which it waits for a worker, unless the run cannot be assigned now.
 func (d *dispatcher) enqueue(t *task) {
 	if t.paused || t.holder != nil || !t.ready || t.deciding {
 		return
@@ -55,7 +58,7 @@ func (d *dispatcher) enqueue(t *task) {
 	q.tasks = append(q.tasks, t)
 }
 
-// waits reports whether a task that was queued still waits for a worker.
+// waits reports whether a run that was queued still waits for a worker.
 func (d *dispatcher) waits(t *task) bool {
 	return d.tasks[t.number] == t && t.holder == nil && t.ready && !t.paused && !t.deciding
 }
@@ -69,14 +72,15 @@ func (d *dispatcher) queue(of pool) *queue {
 	return q
 }
 
-// first returns the first task of a queue that still waits for a worker, nil if none does.
+// first returns the first run in a queue that still waits for a worker, or nil. It drops the runs before it
+// from the queue.
 func (d *dispatcher) first(q *queue) *task {
 	for len(q.tasks) > 0 {
 		t := q.tasks[0]
 		if t.queued == q && d.waits(t) {
 			return t
 		}
-		if t.queued == q { // otherwise the task has moved to another pool's queue
+		if t.queued == q { // otherwise the run has moved to another queue
 			t.queued = nil
 		}
 		q.tasks = q.tasks[1:]
@@ -84,7 +88,7 @@ func (d *dispatcher) first(q *queue) *task {
 	return nil
 }
 
-// canAssign reports whether any worker can take a waiting task.
+// canAssign reports whether any worker can take a waiting run.
 func (d *dispatcher) canAssign() bool {
 	for _, q := range d.queues {
 		t := d.first(q)
@@ -95,7 +99,8 @@ func (d *dispatcher) canAssign() bool {
 	return false
 }
 
-// giveOut gives tasks to workers, and reports whether there are more.
+// giveOut assigns up to maxAssigned waiting runs to workers. It reports whether it stopped at that limit
+// with runs still waiting.
 func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 	defer d.commitRules()
 	given := 0
@@ -124,17 +129,17 @@ func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 	return false, nil
 }
 
-// assign gives a task to a worker.
+// assign gives a run to a worker, and sends the worker the run's state and pending inputs.
 func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	r, err := rows.ViewRun(v, t.number)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return nil // the run has ended and was deleted; the note about that has not arrived yet
+		return nil // the run has ended and was deleted; the dispatcher has not been notified yet
 	}
 	if err != nil {
 		return err
 	}
 	if !r.Is(rows.FlagReady) || r.Is(rows.FlagPaused) || r.Version != t.of.Version || !s.replays(r) {
-		return nil // the run has changed; the note about that has not arrived yet
+		return nil // the run has changed; the dispatcher has not been notified yet
 	}
 	entries, err := rows.EntriesOf(v, t.number, r.Read+1)
 	if err != nil {
@@ -150,8 +155,9 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 		a.Run.Rules = s.firstRules()
 	}
 	if a.Run.Rules == 0 && s.rules < replayrules.AllInputs {
-		// The worker may support newer rules, if the header that says so was lost in transit. If it began the run
-		// with newer rules, the leader would never assign the run to it again.
+		// Tell the worker to use the oldest version of the replay behavior. The worker may support a newer version, if
+		// the header that says so was lost in transit. If it began the run with that version, the leader would consider
+		// it too old for the run, and never assign the run to it again.
 		a.Run.Rules = replayrules.EachInput
 	}
 	if r.Events == 1 {

@@ -41,7 +41,7 @@ func (w *waiting) wake(notes []any) {
 }
 
 // replaced wakes every caller that waits for a run's end or an update's answer, after a snapshot has replaced the
-// state. A snapshot produces no notes, so the callers must read the state again.
+// state. A snapshot produces no change notifications, so the callers must read the state again.
 func (w *waiting) replaced(*core.View) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -58,8 +58,8 @@ func (w watchers) close(number uint64) {
 	delete(w, number)
 }
 
-// watch returns a channel that is closed when a run ends or answers an update, and a function
-// that ends the wait for it.
+// watch returns a channel that is closed when a run ends or answers an update. Call the returned function
+// to stop watching.
 func (w *waiting) watch(number uint64) (changed <-chan struct{}, stop func()) {
 	return w.add(&w.ends, number)
 }
@@ -121,8 +121,8 @@ func (e *Engine) AwaitStart(ctx context.Context, node Viewer, number uint64) boo
 	}
 }
 
-// Await waits for a run to end, and returns its outcome. If other runs continue it, Await waits for the last of
-// them. If ctx ends first, the outcome has the status workflows.Running.
+// Await waits for a run to end, and returns its outcome. If a new run takes over, as with continue-as-new, Await waits
+// for the last successor. If ctx ends first, the outcome has the status workflows.Running.
 func (e *Engine) Await(ctx context.Context, node Viewer, id string, number uint64) (Outcome, error) {
 	for {
 		o, next, changed, stop, err := e.look(node, id, number)
@@ -156,8 +156,8 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	if err != nil {
 		return o, 0, changed, stop, err
 	}
-	// Without the number, no watch was set before the view was taken. The caller must call again with the number,
-	// or it could miss the run's end.
+	// The run was found by its id alone, so no watch was registered before the state was read. The caller must call
+	// again with the run's number, or it could miss the run's end.
 	if number == 0 {
 		return Outcome{Number: r.Number, Status: workflows.Running}, r.Number, changed, stop, nil
 	}
@@ -170,8 +170,8 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	return o, r.Next, changed, stop, err
 }
 
-// AwaitUpdate returns the answer to an update as soon as there is one, or the error of
-// ctx. A run that continues as new takes its open updates along.
+// AwaitUpdate returns the answer to an update as soon as there is one, or the error of ctx. If the run hands over to a
+// new run (continue-as-new) before it answers, AwaitUpdate waits for the new run's answer.
 func (e *Engine) AwaitUpdate(ctx context.Context, node Viewer, number uint64, id string) (result, failure []byte, err error) {
 	for {
 		changed, stop := e.waiting.watch(number)

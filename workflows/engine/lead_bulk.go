@@ -17,31 +17,34 @@ import (
 )
 
 const (
-	// bulkTurn is how many runs a bulk repair changes in one turn. It then commits its progress, and the next bulk
-	// repair gets a turn.
+	// A bulk repair retries or dismisses many failed runs. bulkTurn is how many runs it handles in one turn. It then
+	// commits its progress, and the next bulk repair gets a turn.
 	bulkTurn   = 128
 	bulkAtOnce = 16
 	// bulkRetryDelay is the delay after a temporary error.
 	bulkRetryDelay = 250 * time.Millisecond
-	// openRunTimeout is how long a retry waits for an open run with the same id to end.
+	// openRunTimeout is how long a retry waits for an unfinished run with the same id to end.
 	openRunTimeout = 5 * time.Second
 )
 
-// Repairer changes runs with the rights of one principal.
+// Repairer retries runs or dismisses their failures, with the permissions of one principal.
 type Repairer interface {
 	Repair(ctx context.Context, u Unresolved, dismiss bool, note string) error
 	Close() error
 }
 
-// StrictRepairer is a Repairer that can refuse risks. A bulk repair uses it for failed and paused runs.
+// StrictRepairer is a Repairer that can refuse a retry that might do harm, such as repeating work. The leader uses it
+// when it retries failed and paused runs in bulk.
 type StrictRepairer interface {
 	Repairer
-	// RetryStrictly retries a run. It returns check_failed if the retry has a risk that is not in accept.
+	// RetryStrictly retries a run. It returns check_failed if the retry could do a kind of harm that the argument
+	// accept does not list.
 	RetryStrictly(ctx context.Context, u Unresolved, accept workflows.Risks, note string) error
 }
 
-// bulkRunner executes bulk repairs. It retries or dismisses each run in the ordinary way, as the person who started
-// the repair. It changes only runs that failed before the repair started, so a new leader can safely repeat a turn.
+// bulkRunner executes bulk repairs, which retry or dismiss many failed runs. It handles each run in the ordinary way,
+// as the person who started the repair. It changes only runs that failed before the repair started, so a new leader can
+// safely repeat a batch.
 type bulkRunner struct {
 	engine *Engine
 	node   Node
@@ -49,7 +52,8 @@ type bulkRunner struct {
 	runs   map[uint64][]uint64 // the sorted run numbers of each active repair
 }
 
-// RepairInBulk executes bulk repairs until ctx ends. The leader runs it concurrently with Lead.
+// RepairInBulk executes the requests to retry or dismiss many failed runs, until ctx ends. The leader runs it
+// concurrently with Lead.
 func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal string) (Repairer, error)) {
 	r := bulkRunner{engine: e, node: node, as: as, runs: map[uint64][]uint64{}}
 	for ctx.Err() == nil {
@@ -69,7 +73,8 @@ func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal 
 	}
 }
 
-// round gives each active bulk repair one turn, and reports whether any repair was active.
+// round handles one batch of runs for each active bulk repair, which is a request to retry or dismiss many failed runs.
+// It reports whether any repair was active.
 func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
 	v := r.node.View()
 	list, err := bulk.All(v)
@@ -96,7 +101,7 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	next, _ := slices.BinarySearch(runs, b.Cursor+1)
 	runs = runs[next:]
 	a := bulk.Advance{Workflow: b.Workflow, Number: b.Number, From: b.Cursor, To: b.Cursor, Left: uint64(len(runs))}
-	if b.Total > 0 && len(runs) > 0 { // the first turn only counts the runs
+	if b.Total > 0 && len(runs) > 0 { // a repair's first call only counts its runs
 		if err := r.repair(ctx, b, runs[:min(len(runs), bulkTurn)], &a); err != nil {
 			return err
 		}
@@ -114,7 +119,8 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	}
 }
 
-// repair retries or dismisses the runs, and records the outcomes in a. After an error, the turn is repeated.
+// repair retries or dismisses one batch of runs, and records the outcomes in the progress report a. If it returns an
+// error, the leader repeats the batch later.
 func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, a *bulk.Advance) error {
 	by, err := r.as(b.StartedBy)
 	if err != nil {
@@ -154,8 +160,8 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, 
 	return ctx.Err()
 }
 
-// repairRun repairs one run. It returns no error if the run no longer needs the repair. If the repair is refused,
-// it also returns the risks that the person would have to accept.
+// repairRun retries one run or dismisses its failure. It returns no error if the run no longer needs that. If a retry
+// is refused, repairRun also returns the kinds of possible harm that the person would have to accept.
 func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair, number uint64) (workflows.Risks, error) {
 	u, wanted, err := r.failure(b, number)
 	if !wanted || err != nil {
@@ -181,7 +187,8 @@ func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair,
 	return 0, refusal
 }
 
-// retry retries a run. Only one run of an id can be open, so the failed runs of one id take turns.
+// retry retries a run. Only one run with a given id can be running. So if several failed runs share an id, a retry may
+// first wait for the previous run to end.
 func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repair, u Unresolved) error {
 	for last := u.Number; ; {
 		refusal := by.RetryStrictly(ctx, u, b.Accept, b.Note)
@@ -198,8 +205,8 @@ func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repai
 	}
 }
 
-// risksOf returns the unaccepted risks that prevent a run's retry. It returns none if accepting them would not
-// help.
+// risksOf returns the kinds of possible harm, such as repeated work, that a person must still accept before a run can
+// be retried. It returns none if accepting them would not help.
 func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflows.Risks) workflows.Risks {
 	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: workflows.AllRisks})
 	v := r.node.View()
@@ -219,7 +226,7 @@ func (r *bulkRunner) failure(b *bulk.Repair, number uint64) (u Unresolved, wante
 	return u, b.Selects(u.State, u.Group()) && u.Time <= b.Started.UnixNano(), err
 }
 
-// runsOfBulk returns the runs that a repair is to change, in ascending order.
+// runsOfBulk returns the numbers of the runs that b must retry or dismiss, in ascending order.
 func (e *Engine) runsOfBulk(ctx context.Context, b *bulk.Repair) (runs []uint64, _ error) {
 	complete, err := e.eachFailureGroup(ctx, func(g *failureGroup) {
 		if g.workflow != b.Workflow || !b.Selects(g.state, g.id) {

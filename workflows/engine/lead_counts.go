@@ -17,15 +17,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Each node keeps counts of the runs in memory. It scans the rows once, and then updates the counts from apply's
-// notes.
+// Each node keeps counts of the runs in memory. It scans the rows once, and then updates the counts from the state
+// machine's change notifications (notes).
 //
-// Apply continues during the scan. The scan reads one piece (a range of run numbers) at a time, each in its own
-// short-lived view. A note changes the counts only if its run's piece was read in a view older than the note. The
-// scan itself sees every other change, because views show a change before its note is delivered.
+// Runs keep changing during the scan. The scan reads one piece (a range of run numbers) at a time, each from a new
+// snapshot of the state. A note changes the counts only if the scan read the note's run from a snapshot older than the
+// note. The scan itself sees every other change, because a change is visible before its note is delivered.
 const (
 	pieceRuns = 2000
-	// piecePause is the sleep between two pieces of the scan. It leaves CPU time for the node's other work.
+	// piecePause is the sleep between two batches of the scan that counts the runs. It leaves CPU time for
+	// the node's other work.
 	piecePause = 2 * time.Millisecond
 )
 
@@ -36,28 +37,30 @@ type byStanding [rows.StandingPaused + 1]atomic.Int64
 // counts has the run counters of a node.
 type counts struct {
 	tally atomic.Pointer[tally] // the counts for the node's current state
-	begun chan struct{}         // wakes Count when there is a new tally
-	// Runs that have started, completed and failed in the entries that this node has applied.
+	begun chan struct{}         // wakes Engine.Count when the runs must be counted from scratch
+	// These fields count the runs that started, completed and failed in the Raft entries that this node has applied.
 	started, completed, failed atomic.Uint64
 }
 
 // tally counts the runs in the node's replicated state. A new tally starts whenever a state is opened.
 type tally struct {
-	opened uint64 // the applied index at which the state was opened
-	// exact is 0 until the scan is complete, and then 1 + the index of the last piece's view. Notes from that index
-	// on are counted without the lock.
+	opened uint64 // the last applied Raft index when the state was opened
+	// The field exact is 0 until the initial scan of the runs is complete. It is then 1 + the Raft index at which the
+	// scan read its last batch. Changes from that index on are counted without locking mu.
 	exact  atomic.Uint64
 	byType atomic.Pointer[map[string]*byStanding] // copy-on-write: the map is replaced, never modified
 
-	// mu guards pieces and the replacement of byType. Lock it before opening a view.
+	// mu guards the field pieces and the replacement of byType. Lock mu before opening the snapshot in
+	// which a piece is counted.
 	mu     sync.Mutex
 	pieces []piece
 }
 
-// piece is a range of run numbers. It starts where the previous piece ends, and ends before below.
+// piece is a range of run numbers that the scan counts in one batch. It starts where the previous piece ends. The field
+// below is its exclusive upper bound.
 type piece struct {
 	below uint64
-	index uint64 // the applied index of the view in which the piece was counted
+	index uint64 // the Raft index of the snapshot in which this range was counted
 }
 
 func (c *counts) opened(v *core.View) error {
@@ -112,7 +115,8 @@ func (t *tally) move(index, number uint64, typ string, was, is rows.Standing) {
 	of[is].Add(1)
 }
 
-// missed reports whether the scan reads the run's row in a view older than the log entry at index.
+// missed reports whether the initial scan misses the change that the Raft entry with the given index made to a run.
+// That happens if the scan reads the run from an older snapshot. The caller must then count the change.
 func (t *tally) missed(index, number uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -134,10 +138,11 @@ func (t *tally) of(typ string) *byStanding {
 	return next[typ]
 }
 
-// countPiece counts about size runs, starting at run number from. It returns the start of the next piece.
+// countPiece counts one batch of runs. The argument from is the first run number, and size is the approximate number of
+// runs. It returns the run number at which the next batch starts.
 func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below uint64, err error) {
 	v := view()
-	if v.Index < t.opened { // the view still shows the previous state
+	if v.Index < t.opened { // readers still see the state that is being replaced
 		v.Close()
 		return from, nil
 	}
@@ -158,8 +163,8 @@ func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below
 	return below, err
 }
 
-// eachRun calls f, which may be nil, for the runs in [from, below), and stops after most runs. It returns the
-// number of the next run, or below if no run is left.
+// eachRun calls f, which may be nil, for the runs with numbers in the range [from, below). The argument most limits how
+// many runs it visits. It returns the number of the next run, or the end of the range if no run is left.
 func eachRun(v *core.View, from, below uint64, most int, f func(*rows.Run)) (uint64, error) {
 	it := v.Scan(rows.Table, rows.NumberKey(rows.KindRun, from), rows.NumberKey(rows.KindRun, below), false)
 	defer it.Close()
@@ -206,8 +211,8 @@ type RunCount struct {
 	Runs   uint64
 }
 
-// Counts returns the nonzero run counts, sorted by workflow and status. If complete is false, the node is still
-// counting and the counts may be too low.
+// Counts returns the nonzero run counts, sorted by workflow and status. If the result complete is false, the node is
+// still counting and the counts may be too low.
 func (e *Engine) Counts() (list []RunCount, complete bool) {
 	t := e.counts.tally.Load()
 	if t == nil {
@@ -230,8 +235,8 @@ func (e *Engine) Counts() (list []RunCount, complete bool) {
 	return list, complete
 }
 
-// Totals counts the runs that started, completed, and failed or timed out in the entries that this
-// node has applied since its start.
+// Totals returns how many runs have started, completed and failed. A timeout counts as a failure. The numbers cover the
+// Raft entries that this node has applied since it started.
 func (e *Engine) Totals() (started, completed, failed uint64) {
 	return e.counts.started.Load(), e.counts.completed.Load(), e.counts.failed.Load()
 }

@@ -6,14 +6,14 @@ import (
 )
 
 // dueTime schedules a recurring job of the leader, with a minimum interval between executions. The job becomes due
-// after a change (see changed) or at a requested time (see at). Otherwise it does not run, and the leader's loop
-// can sleep. The zero value is due immediately.
+// after a change (dueTime.changed) or at a requested time (dueTime.at). Otherwise it does not run, and the leader's
+// loop can sleep. The zero value is due immediately.
 type dueTime struct {
-	last, next int64 // in cluster time
+	last, next int64 // the times of the job's last and next execution, by the cluster's clock
 }
 
-// at schedules the job for the time due, unless it is scheduled earlier. every is the minimum interval since the
-// last execution.
+// at schedules the job for the given time, unless it is already scheduled earlier. The argument every is the minimum
+// interval between two executions.
 func (r *dueTime) at(due int64, every time.Duration) {
 	r.next = min(r.next, max(due, r.last+int64(every)))
 }

@@ -22,10 +22,11 @@ type Node interface {
 	Now() int64
 	View() *core.View
 	Enqueue(op uint32, body []byte, done func(*event.Error))
-	// WhenApplied calls do once View includes every commit that was acknowledged before the call.
+	// WhenApplied calls the callback as soon as View includes every commit that was acknowledged before
+	// WhenApplied was called.
 	WhenApplied(do func())
-	// Alarm raises an alarm for operators. ClearAlarms clears the alarms whose subjects begin with kind and are not
-	// in keep.
+	// Alarm raises an alarm for operators. ClearAlarms clears the alarms whose subjects have the prefix in the argument
+	// kind, except for the subjects listed in keep.
 	Alarm(subject, what string)
 	ClearAlarms(kind string, keep []string)
 }
@@ -50,7 +51,8 @@ func New(t *timers.Table, r Requests, logger *slog.Logger) *Engine {
 	return &Engine{Machine: NewMachine(t, r), logger: logger, counts: counts{begun: make(chan struct{}, 1)}, bulkBegun: make(chan struct{}, 1)}
 }
 
-// StateMachine returns the state machine, with the hooks that update the engine's memory and admit operations.
+// StateMachine returns the state machine, with the hooks that update the engine's memory and let the leader check
+// operations before they enter the Raft log.
 func (e *Engine) StateMachine() core.StateMachine {
 	s := e.Machine.StateMachine()
 	s.Observe, s.Admits, s.Admit = e.observe, e.admits, e.admit
@@ -87,11 +89,13 @@ func (e *Engine) Lead(ctx context.Context, node Node) error {
 	return errors.Join(err, <-looked)
 }
 
-// Leader is the leader's loop, which its caller drives step by step. The caller is Lead or a test cluster.
+// Leader assigns runs to workers on the leader node. It works only when its methods are called, by
+// Engine.Lead or by a test cluster.
 type Leader struct {
 	*dispatcher
 	engine *Engine
-	// behind means that LookBack may have more waits to examine. lookFrom is the key at which it continues.
+	// LookBack searches the journal for past events that runs wait for. The field behind means that more searches may
+	// be pending. lookFrom is the key of the next wait to examine.
 	behind   bool
 	lookFrom []byte
 }
@@ -112,7 +116,7 @@ func (e *Engine) Leads() bool {
 	return d != nil && d.loaded.Load()
 }
 
-// End ends all sessions.
+// End stops the leader's work. It disconnects all workers, and clears the alarms about workflows and queues.
 func (l *Leader) End() {
 	l.engine.leading.Store(nil)
 	l.engine.applier.Meter.StepTimer.Store(nil)
@@ -121,7 +125,8 @@ func (l *Leader) End() {
 	l.node.ClearAlarms(queueAlarm, nil)
 }
 
-// lead makes a dispatcher, which from now on is told of applied commands.
+// lead creates the dispatcher, which assigns runs to workers. From now on, the engine notifies it of every
+// applied change.
 func (e *Engine) lead(node Node) *dispatcher {
 	d := &dispatcher{
 		node: node, logger: e.logger, inbox: inbox.New(), looks: make(chan struct{}, 1),

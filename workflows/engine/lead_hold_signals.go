@@ -16,9 +16,9 @@ import (
 // holdTime limits how long the leader refuses new signals to a run that is trying to end.
 const holdTime = time.Second
 
-// signalHolds has the runs whose end was refused because their code had not seen all inbox entries. While the
-// worker calls the code again, the leader refuses new signals and updates, so that the run can end. The key of runs
-// is the run's history stream.
+// signalHolds has the runs that were not allowed to end, because their code had not seen all pending inputs, such as
+// signals. While the worker calls the code again, the leader refuses new signals and updates, so that the run can end.
+// The map's key is the name of the run's history stream.
 type signalHolds struct {
 	some atomic.Bool
 	mu   sync.Mutex
@@ -30,7 +30,8 @@ type signalHold struct {
 	until  int64
 }
 
-// advanced starts a hold if an advance was refused with check_failed, and otherwise ends the run's hold. It also
+// advanced handles the result of a commit of a run's progress. If the commit was refused with check_failed, it starts a
+// hold: the leader briefly refuses new signals, so that the run can end. Any other result ends the run's hold. It also
 // removes expired holds.
 func (h *signalHolds) advanced(a *workflows.Advanced, now int64) {
 	refused := a.Err != nil && a.Err.Code == event.CodeCheckFailed
@@ -60,8 +61,8 @@ func (h *signalHolds) has(stream string, now int64) bool {
 	return ok && now < r.until
 }
 
-// admits reports whether admit must check an operation. That is needed only while some run has a hold, and only for
-// operations that can carry a signal or an update.
+// admits reports whether the leader must check an operation with Engine.admit. That is needed only while it refuses new
+// signals to some run that is trying to end. It applies only to operations that can carry a signal or an update.
 func (e *Engine) admits(op uint32) bool {
 	if op != ops.SignalRun && op != ops.UpdateRun && op != ops.StartRun {
 		return false

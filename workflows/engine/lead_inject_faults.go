@@ -11,7 +11,8 @@ import (
 
 // Test clusters use the methods in this file to simulate worker faults.
 
-// Lose ends a session as if the worker's process were known to be dead. Its runs count as lost immediately.
+// Lose disconnects a worker as if its process were known to be dead. The leader reassigns the worker's runs without
+// waiting for it to reconnect.
 func (l *Leader) Lose(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -46,7 +47,7 @@ func (l *Leader) Steal(number uint64) error {
 	return err
 }
 
-// Drain asks the worker of a run to give it back.
+// Drain asks the worker that holds a run to return the run to the leader.
 func (l *Leader) Drain(number uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 // lookBack searches the journal for past events that runs wait for, until ctx ends. It sleeps at least half of the
 // time, because the journal may be long and the leader has other work.
 func (d *dispatcher) lookBack(ctx context.Context) error {
-	var next []byte // the key of the next wait to examine
+	var next []byte // the row key of the next wait for an event that must be examined
 	for ctx.Err() == nil {
 		began := time.Now()
 		found, last, err := d.look(next)
@@ -38,8 +38,8 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 	return nil
 }
 
-// LookBack searches the journal for past events that match one batch of waits, and reports whether more waits may
-// remain. The operations that it enqueues must be applied before the next call.
+// LookBack searches the journal for past events that runs wait for. It handles one batch of these waits, and reports
+// whether more may remain. The operations that it enqueues must be applied before the next call.
 func (l *Leader) LookBack() (more bool, err error) {
 	select {
 	case <-l.looks:
@@ -57,7 +57,8 @@ func (l *Leader) LookBack() (more bool, err error) {
 	return l.behind, err
 }
 
-// propose commits the search results, and reports whether all commits succeeded.
+// propose commits the results of a search for past events that runs wait for, and reports whether all
+// commits succeeded.
 func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {
 	answers := make(chan *event.Error, len(found))
 	for i := range found {
@@ -75,8 +76,9 @@ func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {
 	return all
 }
 
-// look searches the journal for one batch of waits, starting at the key from. last is the key at which to continue,
-// or nil after the last wait. found is empty only if no wait needs a search.
+// look searches the journal for past events that runs wait for. It handles one batch of these waits, starting at the
+// given row key. The result last is the key at which to continue, or nil after the last wait. The result found is empty
+// only if no wait needs a search.
 func (d *dispatcher) look(from []byte) (found []waits.Finding, last []byte, err error) {
 	v := d.node.View()
 	defer v.Close()

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// adoptionTime is how long the leader waits for a worker to reconnect and report the runs that it holds. It
-	// applies after a leader change and after a broken session.
+	// adoptionTime is how long the leader waits for a worker to reconnect and report the runs that it holds. It applies
+	// after a leader change and after a broken connection.
 	adoptionTime = 2 * time.Second
-	// silence is how long a worker may send nothing before it counts as lost.
+	// silence is how long a worker may send nothing before the leader disconnects it.
 	silence = 10 * time.Second
-	// maxLost is how many runs are noted as lost in one operation.
+	// maxLost limits the number of runs in one operation that records that their workers are gone.
 	maxLost = 1000
 )
 
-// markOrphan detaches a task from its worker. The worker can reconnect and reclaim the task before the deadline
-// until.
+// markOrphan detaches a run from its worker. The argument until is a deadline, before which the worker can reconnect
+// and reclaim the run.
 func (d *dispatcher) markOrphan(t *task, until int64) {
 	t.holder, t.until = nil, until
 	if !t.orphaned {
@@ -44,13 +44,14 @@ func (d *dispatcher) endSilent(now int64) {
 	}
 }
 
-// loseOrphans reports orphaned tasks as lost if their workers have not reconnected by the deadline.
+// loseOrphans finds the runs whose workers have not reconnected by the deadline. It commits that these workers are
+// gone, so that other workers can get the runs.
 func (d *dispatcher) loseOrphans(now int64) {
 	orphans := d.orphans[:0]
 	var gone []*task
 	for _, t := range d.orphans {
 		switch {
-		case d.tasks[t.number] != t || t.holder != nil || t.until == 0: // the task is gone, or is no longer an orphan
+		case d.tasks[t.number] != t || t.holder != nil || t.until == 0: // the run no longer awaits its old worker
 			t.orphaned = false
 		case now < t.until || len(gone) == maxLost:
 			orphans = append(orphans, t)
@@ -67,7 +68,7 @@ func (d *dispatcher) loseOrphans(now int64) {
 	}
 }
 
-// lose commits that the tasks have lost their workers. After the commit, it queues the tasks for other workers.
+// lose commits that the workers of the given runs are gone. After the commit, it queues the runs for other workers.
 func (d *dispatcher) lose(gone []*task) {
 	list, until := make([]runop.Lost, len(gone)), make([]int64, len(gone))
 	for i, t := range gone {

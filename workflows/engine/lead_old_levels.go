@@ -9,8 +9,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// ungroupedTroubles adds alarms for steps whose last failure happened at a feature level below feature.RetryNow.
-// These failures have no rows, so they are in no failure group. There is one alarm for each workflow and step name.
+// ungroupedTroubles adds alarms for steps whose last failure happened at a feature level below
+// feature.RetryNow. These failures are not stored in rows, so the leader cannot group them by cause. There
+// is one alarm for each workflow and step name.
 func (d *dispatcher) ungroupedTroubles(v *core.View, now int64, add adder) error {
 	affected := map[string]int{} // the number of failing steps for each alarm subject
 	for number, steps := range d.troubles.failing {

@@ -8,11 +8,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A worker of an earlier release cannot replay a history that a person has repaired. So a retried run is assigned
-// only to newer workers. A person may also resolve a step while an older worker holds the run. The leader then
-// revokes the run, as if that worker had been lost.
+// A worker of an earlier release cannot replay a history that a person has repaired. So a retried run is assigned only
+// to newer workers. A person may also set a step's result by hand while an older worker holds the run. The leader then
+// revokes the run, as if that worker had crashed.
 
-// replays reports whether the worker can replay any repairs in the run's history.
+// replays reports whether the worker is new enough to replay the run's history. An old worker cannot replay a person's
+// repairs, such as a retry of the run.
 func (s *Session) replays(r *rows.Run) bool {
 	return r.Needs() < replayrules.Repaired || s.rules >= r.Needs()
 }
@@ -28,7 +29,7 @@ func (d *dispatcher) takeAway(t *task) {
 	}
 }
 
-// known cuts the entries off before the first entry that the worker is too old to understand.
+// known returns a run's inputs up to, but not including, the first input that the worker is too old to understand.
 func (s *Session) known(entries []workflows.Entry) []workflows.Entry {
 	if s.rules >= replayrules.Repaired {
 		return entries

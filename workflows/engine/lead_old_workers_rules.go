@@ -9,12 +9,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A run's first steps start before its first advance records its replay rules. A worker of an earlier release gives
-// these steps counted effect ids, and a newer worker gives them hashed ids. The run's next worker must produce the
-// same ids. So the leader commits the rules itself in two cases: before an older worker gets the run, and when a
-// newer worker is lost while it holds the run.
+// A run's replay rules say how a worker executes its code, including how it makes effect ids. An older worker makes
+// them from a counter, and a newer worker from a hash. The run's first steps start before the worker's first commit
+// records the rules, but the run's next worker must produce the same ids. So the leader commits the rules itself in two
+// cases: before an older worker gets the run, and when a newer worker disappears while it holds the run.
 
-// firstRules returns the replay rules with which the worker begins a run that has a key for hashed effect ids.
+// firstRules returns the version of the replay behavior with which this worker begins a run whose effect ids can be
+// made from a hash. An older worker gets a version that makes them from a counter instead.
 func (s *Session) firstRules() uint32 {
 	if s.rules >= replayrules.HashedIDs {
 		return replayrules.HashedIDs
@@ -22,8 +23,8 @@ func (s *Session) firstRules() uint32 {
 	return max(replayrules.EachInput, min(s.rules, replayrules.AllInputs))
 }
 
-// decideRules chooses the given worker's replay rules for a task. No worker gets the task until the choice is
-// committed.
+// decideRules fixes a run's replay behavior at the version that the given worker uses, so that later workers make the
+// same effect ids. No worker gets the run until the choice is committed.
 func (d *dispatcher) decideRules(t *task, by *Session) {
 	t.deciding = true
 	if d.decided == nil {
@@ -32,7 +33,8 @@ func (d *dispatcher) decideRules(t *task, by *Session) {
 	d.decided[by.firstRules()] = append(d.decided[by.firstRules()], t.number)
 }
 
-// commitRules commits the choices of decideRules. The tasks are queued again when the commit's notes arrive.
+// commitRules commits the versions of the replay behavior that decideRules has chosen for runs. The dispatcher queues
+// these runs for workers again when it is notified of the commit.
 func (d *dispatcher) commitRules() {
 	for rules, all := range d.decided {
 		for runs := range slices.Chunk(all, maxMoved) {

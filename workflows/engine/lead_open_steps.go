@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// openStepsTimeout is how long a worker may take to say which steps are open.
+	// openStepsTimeout is how long a worker may take to say which steps of a run have no result yet.
 	openStepsTimeout = 5 * time.Second
-	// maxStepsListed is how many steps an error names.
+	// maxStepsListed is the maximum number of steps that an error message lists.
 	maxStepsListed = 20
 )
 
@@ -29,7 +29,7 @@ type StepToComplete struct {
 	Run    string
 	Number uint64 // the run's number; 0 means the latest run with the id
 	Name   string
-	Seq    uint64 // 0 means the only open step with this name
+	Seq    uint64 // the step's sequence number; 0 means the only unfinished step with this name
 	Result []byte // JSON; empty if the step is given an error
 }
 
@@ -40,12 +40,14 @@ type FoundStep struct {
 	Through event.Revision // the last revision of the run's history at the time of the search
 }
 
-// FindStep finds the open step that s describes. It returns check_failed if no step matches, or if several do.
+// FindStep finds the open (unfinished) step that s describes. It returns check_failed if no step matches,
+// or if several do.
 //
 // It asks a worker that has the run's code. If no worker can answer, it reads the history. The history lacks steps
 // that the code has requested but not yet recorded, so FindStep then assumes that an unrecorded step is open.
 //
-// The node must be the leader, and must have applied the commits that the answer must reflect.
+// The node must be the leader. The caller must first wait until the node has applied all commits that the
+// answer should reflect.
 func (e *Engine) FindStep(ctx context.Context, s StepToComplete) (FoundStep, error) {
 	d := e.leading.Load()
 	if d == nil {
@@ -110,7 +112,8 @@ func listSteps(steps []history.OpenStep) string {
 	return strings.Join(list, ", ")
 }
 
-// askOpenSteps asks a worker for the open steps of a run. known is false if no worker can answer.
+// askOpenSteps asks a worker which steps of a run have no result yet. The result known is false if no
+// worker can answer.
 func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplete) (open []history.OpenStep, known bool, err error) {
 	var input jsonwrite.Object
 	input.String("name", s.Name).JSON("result", s.Result)
@@ -134,11 +137,12 @@ func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplet
 		step := list.Value().Raw
 		open = append(open, history.OpenStep{Seq: jsonread.NumberOf(step, "seq"), Name: jsonread.Member(step, "name").Text(), Attempt: jsonread.NumberOf(step, "attempt")})
 	})
-	// An answer without a list of steps comes from the workflow's own query of the same name.
+	// If the answer has no list of steps, the workflow's code has a query with the same name as the built-in query. The
+	// steps then count as unknown.
 	return open, steps.Kind == '[', nil
 }
 
-// stepsBegun returns the steps that appear in a run's history or inbox and have no result yet.
+// stepsBegun returns the steps that appear in a run's history or among its pending inputs, and have no result yet.
 func (d *dispatcher) stepsBegun(r *rows.Run) (open []history.OpenStep, err error) {
 	v := d.node.View()
 	defer v.Close()

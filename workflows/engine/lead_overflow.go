@@ -12,32 +12,33 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The leader keeps only the front of each queue in memory. The other waiting runs are the queue's overflow. Each
-// has a rows.KindReady row, but no task. The queue remembers the range of their run numbers, and reads them as its
-// front shrinks.
+// Runs wait for workers in queues, and the leader keeps only the front of each queue in memory. The other waiting runs
+// are called the queue's overflow. Each has a stored row (rows.KindReady), but no in-memory record (task). The queue
+// remembers the range of their run numbers, and loads them as its front shrinks.
 //
 // If such a row was written before this node became leader, an earlier leader may have assigned the run to a worker
-// (internal/rows/ready.go). So the leader reports the run as lost before it assigns the run again.
+// (internal/rows/ready.go). So the leader commits that the run's worker is gone, before it assigns the run again.
 
-// maxFront is the queue length at which new runs start to go to the overflow. Runs read from the overflow may
-// exceed this length by a fifth, so that new runs cannot starve them.
+// maxFront is how many runs of one queue wait for a worker in memory. Further runs wait only on disk. Runs that are
+// loaded from disk may exceed this limit by a fifth, so that new runs cannot starve them.
 const maxFront = 10_000
 
-// overflows is what the leader knows about the overflows of all queues.
+// overflows tracks, across all queues, the runs that wait for a worker on disk because too many already wait in memory.
 type overflows struct {
-	front int  // equals maxFront, except in tests
-	used  bool // some queue has overflowed under this leader
-	// began is the state's last timestamp before this node became leader. adoptUntil is the deadline for workers to
-	// report the runs that they already hold.
+	front int  // how many waiting runs a queue keeps in memory: maxFront, except in tests
+	used  bool // this leader has left some waiting run on disk
+	// The field began is the state's last timestamp before this node became leader. adoptUntil is the deadline for
+	// workers to report the runs that they already hold.
 	began, adoptUntil int64
-	// counts counts all runs that need a worker, whether or not they have a task.
+	// counts has the numbers of runs that need a worker, whether they are in memory or only on disk.
 	counts map[demandOf]int
-	// moving counts the active MoveRuns calls for each workflow version. refill skips the overflows of these
-	// versions.
+	// moving counts the active MoveRuns calls for each workflow version. Meanwhile, the refill method loads no waiting
+	// runs of these versions from disk.
 	moving map[workflows.Workflow]int
 }
 
-// demandOf is the key by which runs that need a worker are counted: the workflow's name and the run's rows.Demand.
+// demandOf is the key by which runs that need a worker are counted: the workflow's name and the kind of
+// worker that the run needs.
 type demandOf struct {
 	typ string
 	rows.Demand
@@ -49,17 +50,17 @@ func (k demandOf) pool() pool {
 
 // overflow tracks the waiting runs of one queue that are not in memory.
 type overflow struct {
-	// pass is the range of run numbers that is being read, in ascending order. Runs that overflow meanwhile are
-	// added to next, which is read afterwards.
+	// The field pass is the range of run numbers that the leader is loading from disk, in ascending order. Runs that
+	// are left on disk meanwhile are added to the range next, which is loaded afterwards.
 	pass, next rows.RunRange
-	// suspects are tasks that may have had a worker under an earlier leader. They join the queue after they are
-	// reported as lost.
+	// suspects are runs that may have had a worker under an earlier leader. They join the queue after this leader has
+	// committed that their workers are gone.
 	suspects []*task
 }
 
 func (o *overflow) isEmpty() bool { return o.pass.IsEmpty() && o.next.IsEmpty() }
 
-// piece is how many rows are read at a time.
+// piece returns how many waiting runs the leader reads from disk at a time.
 func (o *overflows) piece() int { return max(o.front/10, 1) }
 
 func (o *overflows) count(typ string, of rows.Demand, by int) {
@@ -110,7 +111,9 @@ func (d *dispatcher) spill(q *queue, number uint64) {
 	q.overflow.next.Include(number)
 }
 
-// spills reports whether a changed run belongs to an overflow, and puts it there. t is its task, or nil.
+// spills reports whether a changed run must wait for a worker on disk, because its queue in memory is or
+// was full. If so, it removes the run from memory, and remembers to load it later. The argument t is the
+// run's in-memory record, or nil.
 func (d *dispatcher) spills(t *task, n *note.Run) bool {
 	if !n.Stamped || !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
 		return false
@@ -125,7 +128,8 @@ func (d *dispatcher) spills(t *task, n *note.Run) bool {
 	return true
 }
 
-// refill reads one batch from each overflow whose queue has room. It reports whether it read any batch.
+// refill loads one batch of waiting runs from disk into each in-memory queue that has room. It reports
+// whether it read any batch.
 func (d *dispatcher) refill() (read bool, _ error) {
 	for of, q := range d.queues {
 		o := &q.overflow
@@ -171,8 +175,8 @@ func (d *dispatcher) readOverflow(of pool, o *overflow) error {
 	})
 }
 
-// recall creates the task for a run in an overflow. It is called when a worker reports step attempts of the run
-// that it started under an earlier leader.
+// recall loads a waiting run from disk into memory, ahead of its turn. It is called when a worker reports that it still
+// has steps of the run, which it started under an earlier leader.
 func (d *dispatcher) recall(v *core.View, number uint64) error {
 	if d.tasks[number] != nil {
 		return nil
@@ -185,7 +189,8 @@ func (d *dispatcher) recall(v *core.View, number uint64) error {
 	})
 }
 
-// countOverflows returns how many runs the overflows have. It walks all tasks.
+// countOverflows counts the runs that need a worker but are only on disk. To do so, it iterates over all
+// runs in memory.
 func (d *dispatcher) countOverflows() map[demandOf]int {
 	if !d.overflows.used {
 		return nil
@@ -198,7 +203,8 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 	return counts
 }
 
-// waitingInOverflows is countOverflows by queue, without the paused runs.
+// waitingInOverflows counts, for each queue, the runs that wait for a worker but are only on disk. It
+// leaves out paused runs.
 func (d *dispatcher) waitingInOverflows() map[pool]int {
 	waiting := map[pool]int{}
 	for of, n := range d.countOverflows() {
@@ -209,7 +215,8 @@ func (d *dispatcher) waitingInOverflows() map[pool]int {
 	return waiting
 }
 
-// holdOverflow stops refill from reading the overflows of a workflow version, until release is called.
+// holdOverflow stops the leader from loading the waiting runs of a workflow version from disk, until the returned
+// function is called.
 func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -224,8 +231,9 @@ func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 	}
 }
 
-// unbegunInOverflow is like unbegunOf, but finds the runs that have no task. It reads one batch from the range
-// rest, and removes that batch from the range.
+// unbegunInOverflow returns the runs of a workflow version that wait only on disk, and whose code has recorded no
+// progress. The argument rest is the range of run numbers still to search. Each call reads one batch, and removes it
+// from that range.
 func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *rows.RunRange) (runs []uint64, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

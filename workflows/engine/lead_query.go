@@ -17,7 +17,8 @@ import (
 // query is a workflow query that was sent to a worker and awaits its answer.
 type query struct {
 	id uint64
-	// The run's number, its last advance, and the last entry that the answer has to reflect.
+	// The field run is the run's number, and advance is the number of its last commit of progress. The field through is
+	// the number of the last input, such as a signal, that the answer must reflect.
 	run, advance, through uint64
 	session               *Session
 	done                  chan answer // buffered, with capacity 1
@@ -30,7 +31,8 @@ type answer struct {
 }
 
 // Query sends a query to a run's code. It uses the worker that holds the run, or else another worker with the run's
-// version. The node must be the leader, and must have applied the commits that the answer must reflect.
+// version. The node must be the leader. The caller must first wait until the node has applied all commits that the
+// answer should reflect.
 func (e *Engine) Query(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error) {
 	d := e.leading.Load()
 	if d == nil {
@@ -54,7 +56,8 @@ func (e *Engine) Query(ctx context.Context, id string, number uint64, name strin
 		if a.failure == nil || a.failure.Type != replayrules.TooEarly {
 			return a.result, a.failure, a.err
 		}
-		// Later entries are left out, or a steady flow of signals would keep the query waiting.
+		// Ask again, but leave out the inputs that arrived after the first try. Otherwise a steady flow of signals
+		// would keep the query waiting.
 		t.Number, through = q.run, q.through
 		if err := d.awaitAdvance(ctx, t, q.advance); err != nil {
 			return nil, nil, err
@@ -74,7 +77,7 @@ func (d *dispatcher) awaitAnswer(ctx context.Context, q *query) answer {
 	}
 }
 
-// awaitAdvance waits for a run's next advance, and gives up after about four seconds.
+// awaitAdvance waits until a run's worker commits further progress, and gives up after about four seconds.
 func (d *dispatcher) awaitAdvance(ctx context.Context, t rows.Target, after uint64) error {
 	for wait := time.Millisecond; wait < time.Second; wait += wait / 4 {
 		v := d.node.View()
@@ -90,7 +93,8 @@ func (d *dispatcher) awaitAdvance(ctx context.Context, t rows.Target, after uint
 	return event.Errorf(event.CodeUnavailable, "the answer depends on the time at which run %s goes on, and it has not yet; see 'edri workflow show'", t.ID)
 }
 
-// ask sends a query to a worker. It includes the run's unread inbox entries up to the entry number through.
+// ask sends a query to a worker. It includes the run's unread inputs, such as signals. The argument through is the
+// number of the last input to include.
 func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint64) (*query, error) {
 	v := d.node.View()
 	defer v.Close()
@@ -121,10 +125,12 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	return q, nil
 }
 
-// maxQueryEntryBytes limits the inbox entries sent with a query. Workers do not accept much larger messages.
+// maxQueryEntryBytes limits the size of a run's unread inputs, such as signals, that are sent with a query. Workers do
+// not accept much larger messages.
 const maxQueryEntryBytes = 512 << 10
 
-// firstEntries returns the leading entries that fit in maxQueryEntryBytes. The first entry is always included.
+// firstEntries returns as many of a run's first inputs as fit in maxQueryEntryBytes, but always at least
+// one if there is any.
 func firstEntries(entries []workflows.Entry) []workflows.Entry {
 	bytes := 0
 	for i := range entries {
@@ -166,8 +172,8 @@ func (e *Engine) Holder(number uint64) string {
 	return ""
 }
 
-// Workers returns how many workers have a workflow's code. known is false unless this node is the leader and has
-// loaded the runs.
+// Workers returns how many workers have a workflow's code. The result known is false unless this node is the leader and
+// has loaded the runs.
 func (e *Engine) Workers(of workflows.Workflow) (n int, known bool) {
 	d := e.leading.Load()
 	if d == nil {

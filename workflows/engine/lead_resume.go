@@ -9,12 +9,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A worker in a language other than Go relies on a host, which keeps the replay state of its runs. If the worker
-// loses its host, its steps keep running and it connects to another host. The new host must replay the runs, so the
-// leader assigns them again instead of letting the session adopt them. The worker is not reported as lost, so no
-// step uses up an attempt.
+// A worker in a language other than Go relies on a host: an edri process that keeps the replay state of the
+// worker's runs. If the worker loses its host, its steps keep running and it connects to another host. The
+// new host must replay the runs, so the leader sends them as new assignments. The leader does not record
+// the worker as gone, so no step uses up an attempt.
 
-// replace ends the session that the same worker had through its previous host. That host may be frozen.
+// replace ends the previous session of a worker that has reconnected through another host. A host is the edri process
+// that serves a non-Go worker. The previous host may be frozen, and unable to end the session itself.
 func (d *dispatcher) replace(s *Session) {
 	for old := range d.sessions {
 		if old != s && s.instance != "" && old.instance == s.instance && slices.Equal(old.workflows, s.workflows) {
@@ -24,8 +25,8 @@ func (d *dispatcher) replace(s *Session) {
 	}
 }
 
-// resume gives a reconnected worker the attached runs, for which it still has step attempts. If all is set, the
-// worker also gets the other runs that its instance held.
+// resume gives runs back to a reconnected worker. The argument attached lists the runs for which the worker still has
+// step attempts. If the argument all is true, the worker also gets the other runs that it held before.
 func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	numbers := attached
 	for i := 0; all && s.instance != "" && i < len(d.orphans); i++ {
@@ -44,8 +45,9 @@ func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 			d.markOrphan(t, d.node.Now()+int64(adoptionTime))
 		}
 	}
-	// The old host's last advances may not be applied yet. If the new host missed one, its own first advance would
-	// be refused and it would lose the run. So commit an empty LoseRuns as a barrier, and assign the runs after it.
+	// The worker's previous host (the edri process that served it) may have sent progress that is not applied yet. If
+	// the new host missed that progress, its first commit would be refused, and it would lose the run. So commit an
+	// empty LoseRuns operation as a barrier, and assign the runs afterwards.
 	d.node.Enqueue(ops.LoseRuns, runop.EncodeLose(nil), func(*event.Error) {
 		d.inbox.Add(func() { d.assignAgain(s, numbers) })
 	})

@@ -21,7 +21,7 @@ type Session struct {
 	workflows  []workflows.Workflow
 	rules      uint32
 	ready      chan struct{}
-	near       bool // see JoinNear
+	near       bool // the worker is in the leader's own process; see JoinNear
 	instance   string
 	sdk        string
 	joined     int64 // when the worker joined, in cluster time
@@ -56,7 +56,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	// Take the view while holding mu, so that it is not older than the notes that the dispatcher has handled.
+	// Take the snapshot while holding mu, so that it includes every change that the dispatcher has already handled.
 	v := d.node.View()
 	defer v.Close()
 	switch {
@@ -105,7 +105,8 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 
 // adopt lets a worker keep a run from its previous session, unless the run has changed or another worker holds it.
 func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
-	// The worker may not know yet that its last advance was committed.
+	// Advance counts the commits of the run's progress. The worker's count may be one behind, because it may not know
+	// yet that its last commit succeeded.
 	if r.Status != rows.StatusRunning || r.Is(rows.FlagPaused) || h.Advance != r.Advance && h.Advance+1 != r.Advance {
 		return false
 	}
@@ -157,13 +158,14 @@ func (s *Session) Take(spare []workflows.Message) ([]workflows.Message, error) {
 	return out, s.err
 }
 
-// Advanced tells the worker the result of an advance.
+// Advanced tells the worker whether its commit of a run's progress has succeeded.
 func (s *Session) Advanced(a workflows.Advanced) {
 	s.dispatcher.signalHolds.advanced(&a, s.dispatcher.node.Now())
 	s.tell(workflows.Message{Advanced: &a})
 }
 
-// Ask sends the worker all inbox entries of a run that were acknowledged before the call.
+// Ask sends the worker a run's pending inputs, such as signals. They include every input that the cluster had
+// acknowledged when Ask was called.
 func (s *Session) Ask(number uint64) {
 	d := s.dispatcher
 	d.node.WhenApplied(func() {
@@ -195,7 +197,8 @@ func (s *Session) Release(number uint64) {
 	}
 }
 
-// unassign clears a task's worker. It queues the task if the run still needs a worker, and otherwise deletes it.
+// unassign detaches a run from its worker. It queues the run if it still needs a worker, and otherwise
+// drops it from memory.
 func (d *dispatcher) unassign(t *task) {
 	t.holder, t.until = nil, 0
 	if t.ready {
@@ -216,8 +219,8 @@ func (s *Session) Answer(a workflows.Answer) {
 	}
 }
 
-// Leave ends the session. If graceful is set, other workers get its runs immediately. Otherwise the worker has a
-// short time to reconnect and reclaim them.
+// Leave ends the session. If the argument graceful is true, other workers get its runs immediately. Otherwise the
+// worker has a short time to reconnect and reclaim them.
 func (s *Session) Leave(graceful bool) {
 	d := s.dispatcher
 	d.mu.Lock()

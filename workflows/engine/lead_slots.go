@@ -13,10 +13,11 @@ import (
 // on the leader. A run goes to a worker with free slots, or else to the least busy worker. If its steps wait there
 // while another worker has free slots, the leader asks for the run back.
 
-// takes reports whether a worker can be given a task.
+// takes reports whether the worker accepts another run. Each of its credits allows one more run.
 func (s *Session) takes(*task) bool { return s.credits > 0 }
 
-// room returns the number of the worker's free slots. A result of -n means that n steps wait for a slot.
+// room returns how many more steps the worker can execute at once. A result of -n means that n steps already wait for
+// their turn there.
 func (s *Session) room() int {
 	if s.load.Slots == 0 { // the worker has not reported its load yet, or is too old to report it
 		return math.MaxInt
@@ -25,13 +26,13 @@ func (s *Session) room() int {
 	return s.load.Slots - s.load.Steps - int(s.assigned-s.load.Assigned)
 }
 
-// isLessBusy compares two workers without free slots.
+// isLessBusy compares two fully loaded workers. It reports whether s has fewer waiting steps, relative to its capacity.
 func (s *Session) isLessBusy(other *Session) bool {
 	return s.room()*other.load.Slots > other.room()*s.load.Slots
 }
 
-// next returns the worker that gets a task, nil if none can take it. Workers with free slots are
-// served in turn.
+// next chooses the worker for a run, or returns nil if no worker can take it. Workers that can start more steps take
+// turns. If there are none, the least busy worker gets the run.
 func (q *queue) next(t *task) *Session {
 	best := -1
 	for i, s := range q.workers {
@@ -54,7 +55,7 @@ func (q *queue) next(t *task) *Session {
 	return s
 }
 
-// Loaded notes how busy the worker is.
+// Loaded records the worker's report of how busy it is.
 func (s *Session) Loaded(l workflows.Load) {
 	d := s.dispatcher
 	d.mu.Lock()
@@ -69,11 +70,12 @@ func (s *Session) Loaded(l workflows.Load) {
 	}
 }
 
-// balance asks workers whose steps wait for slots to give runs back, if another worker has free slots.
+// balance asks overloaded workers to give runs back to the leader, if another worker has capacity for more steps.
 func (d *dispatcher) balance() {
 	free := map[*Session]int{}
 	var short []*Session
-	// The random order matters, because some workers may have no run to give back.
+	// The map's random order matters. A fixed order could always pick an overloaded worker that has no run
+	// to give back.
 	for s := range d.sessions {
 		switch room := s.room(); {
 		case room < 0:
@@ -82,7 +84,7 @@ func (d *dispatcher) balance() {
 		case s.load.Slots > 0:
 			free[s] = room
 		case len(s.held) == 0 && s.rules >= replayrules.AllInputs: // an older worker never reports its load
-			free[s] = 1 // an idle worker has at least one free slot
+			free[s] = 1 // an idle worker can execute at least one step
 		}
 	}
 	for to, room := range free {
@@ -92,7 +94,8 @@ func (d *dispatcher) balance() {
 		}
 		from := short[i]
 		short = slices.Delete(short, i, i+1)
-		// Ask for at least half of the waiting steps, so that short steps do not move one at a time.
+		// Ask the overloaded worker to give up at least half of its waiting steps, so that short steps do
+		// not move one at a time.
 		most := min(max(room, -from.room()/2), to.credits)
 		from.tell(workflows.Message{GiveBack: &workflows.GiveBack{Most: most, Workflows: to.workflows}})
 		d.ticks.changed(tick) // check again, because this worker may have no run to give back

@@ -14,9 +14,10 @@ const maxCounted = 100_000
 
 // Stats has statistics about runs and workers.
 type Stats struct {
-	Running uint64 // counted up to 100,000
+	Running uint64 // runs that have not ended; counting stops at 100,000
 	Ended   uint64 // ended runs that retention has not deleted
-	// Advances counts the advances that this node has applied since it started, including repeated advances.
+	// Advances counts the commits of runs' progress that this node has applied since it started, including commits that
+	// a worker sent again.
 	Advances uint64
 	// Workers is the number of worker sessions. Ready is the number of runs that wait for a worker. Both are 0 if
 	// this node is not the leader.
@@ -29,7 +30,8 @@ type Stats struct {
 	// Unresolved counts the runs that have failed, timed out or left unfinished work, and that nobody has dealt
 	// with. It is 0 if this node is not the leader.
 	Unresolved int
-	// Forgotten are the unresolved runs that retention has deleted, and that nobody has dismissed.
+	// Forgotten counts the failed runs that retention deleted before anybody dealt with them. Dismissing these failures
+	// removes them from the count.
 	Forgotten uint64
 }
 

@@ -17,30 +17,31 @@ import (
 
 const (
 	maxGroupsListed = 100
-	// notesTimeout is how long eachFailureGroup waits for the dispatcher to handle its pending notes.
+	// notesTimeout is how long eachFailureGroup waits for the dispatcher to handle its pending change notifications.
 	notesTimeout = 5 * time.Second
 )
 
-// failureIndex keeps all unresolved failures in the leader's memory, using about 60 bytes for each run. A note only
-// says which run to read again, so the index cannot drift from the rows. The index stores no error messages.
+// failureIndex keeps all failures that nobody has dealt with in the leader's memory, using about 60 bytes for each run.
+// A change notification only says which run to read again, so the index cannot drift from the rows. The index stores no
+// error messages.
 type failureIndex struct {
 	groups  map[string]*failureGroup
 	groupOf map[uint64]*failureGroup // keyed by run number
-	stale   []uint64                 // runs to read again
+	stale   []uint64                 // runs whose failures may have changed, and must be read again
 }
 
-// failureGroup has the runs of a workflow with the same state and the same cause.
+// failureGroup has the runs of one workflow that fail for the same cause and are in the same state, such as paused.
 type failureGroup struct {
 	id, workflow     string
 	state            workflows.FailureState
 	cause, errorType failures.Digest
 	runs             []failedRun // sorted by run number; never empty
 	alarmed          bool
-	// blamed means that the step probably kills its worker. That harms other runs, so it raises an alarm
-	// immediately.
+	// The field blamed means that the failing step probably kills its worker. That harms other runs, so the leader
+	// raises an alarm immediately.
 	blamed bool
-	// lacksRight means that a permission is missing. Only an administrator can fix that, so it raises an alarm
-	// immediately.
+	// lacksRight means that a permission is missing. Only an administrator can fix that, so the leader
+	// raises an alarm immediately.
 	lacksRight bool
 }
 
@@ -55,7 +56,8 @@ func (g *failureGroup) place(number uint64) int {
 	return i
 }
 
-// observe marks a run as stale if the note may have changed the run's failure.
+// observe handles a change notification about a run. If the change may affect the run's failure, it marks
+// the run to be read again.
 func (x *failureIndex) observe(noted any) {
 	var number uint64
 	var fails bool
@@ -74,7 +76,7 @@ func (x *failureIndex) observe(noted any) {
 	}
 }
 
-// refresh reads the stale runs.
+// refresh updates the index of failures, by reading the runs that have changed since the last refresh.
 func (x *failureIndex) refresh(node Node) error {
 	if len(x.stale) == 0 {
 		return nil
@@ -120,7 +122,8 @@ func (x *failureIndex) remove(number uint64) {
 		return
 	}
 	delete(x.groupOf, number)
-	// Shift the shorter side of the slice. Repairs remove the oldest runs first, which are at the front.
+	// Shift the shorter side of the slice. Bulk retries and dismissals remove the oldest runs first, which
+	// are at the front.
 	if i := g.place(number); i < len(g.runs)/2 {
 		copy(g.runs[1:], g.runs[:i])
 		g.runs = g.runs[1:]
@@ -132,8 +135,9 @@ func (x *failureIndex) remove(number uint64) {
 	}
 }
 
-// eachFailureGroup waits until the dispatcher has handled its pending notes. It then calls f for each failure
-// group, under the dispatcher's lock. It reports whether the leader has finished its initial scan of the runs.
+// eachFailureGroup waits until the dispatcher has handled its pending change notifications. It then calls f for each
+// group of runs that failed in the same way, under the dispatcher's lock. It reports whether the leader has finished
+// its initial scan of the runs.
 func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (complete bool, _ error) {
 	d, err := e.leader()
 	if err != nil {
@@ -156,14 +160,15 @@ func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (c
 	return d.troubles.survey == nil, nil
 }
 
-// FailureList has the unresolved failures, as edri.v1.ListFailuresResponse does.
+// FailureList has the failures of runs that nobody has dealt with. It corresponds to edri.v1.ListFailuresResponse.
 type FailureList struct {
 	Groups    []FailureGroup
 	Counts    []workflows.FailureCount
 	Complete  bool
 	Repairs   []workflows.BulkProgress
 	Forgotten []workflows.ForgottenFailures
-	// OtherErrors maps a group's id to a few error messages that differ from the message of its example.
+	// OtherErrors has a few more error messages for each element of Groups, keyed by the group's id. They differ from
+	// the message of the group's example run.
 	OtherErrors map[string][]string
 }
 
@@ -174,8 +179,8 @@ type FailureGroup struct {
 	Example Unresolved // the newest run
 }
 
-// ListFailures returns the unresolved failures of the workflows for which shows returns true. Only the leader can
-// answer.
+// ListFailures returns the failures that nobody has dealt with. It includes only the workflows for which the shows
+// callback returns true. Only the leader can answer.
 func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
 	counts := map[[2]string]workflows.FailureCount{}
 	others := map[string][]failedRun{}

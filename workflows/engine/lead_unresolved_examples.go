@@ -9,19 +9,20 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
-// maxOtherErrors is how many error messages a failure group shows in addition to its example.
+// maxOtherErrors is how many more error messages are shown for a group of similar failures, besides the
+// message of its newest run.
 const maxOtherErrors = 3
 
-// errorSums has two checksums that distinguish the errors in a group. The first covers the message's gist.Variant,
-// and the second covers the whole message.
+// errorSums has two checksums of an error message, to tell similar failures apart. The first covers only the message's
+// words and possible HTTP status codes (gist.Variant). The second covers the whole message.
 type errorSums [2]uint32
 
 func sumsOf(text string) errorSums {
 	return errorSums{crc32.ChecksumIEEE([]byte(gist.Variant(text))), crc32.ChecksumIEEE([]byte(text))}
 }
 
-// otherExamples returns runs whose errors differ from the newest and from each other. Errors that may have
-// another cause come before those that differ only in ids.
+// otherExamples picks a few runs of the group whose error messages differ from each other and from the newest run's
+// message. It prefers messages that may have another cause to messages that differ only in ids.
 func (g *failureGroup) otherExamples() []failedRun {
 	shown := []failedRun{g.runs[len(g.runs)-1]}
 	for by := range len(errorSums{}) {
@@ -37,7 +38,8 @@ func (g *failureGroup) otherExamples() []failedRun {
 	return shown[1:]
 }
 
-// errorsOf reads the errors of the runs that are still in a group.
+// errorsOf reads the error messages of the given runs. It skips runs that no longer belong to the given
+// group of failures.
 func errorsOf(v *core.View, group string, runs []failedRun) (texts []string, _ error) {
 	for _, r := range runs {
 		u, err := failures.UnresolvedOf(v, r.number)

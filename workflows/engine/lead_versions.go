@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// withdrawnAfter is how long the version for new runs may have no worker while an earlier version has workers.
-	// After that, new runs start with the earlier version. The delay gives workers time to restart.
+	// withdrawnAfter is how long the workflow version for new runs may have no worker while an earlier version has
+	// workers. After that, new runs start with the earlier version. The delay gives workers time to restart.
 	withdrawnAfter = 30 * time.Second
-	// moveEvery is how often the leader looks for runs that can begin with another version, and
-	// maxMoved how many it moves in one operation.
+	// moveEvery is how often the leader looks for waiting runs that can begin with another workflow version. maxMoved
+	// limits how many runs one operation moves to that version.
 	moveEvery = time.Second
 	maxMoved  = 1000
 	// refusalTime is an upper bound on the time that a stopping worker needs to give back a newly assigned run.
@@ -31,8 +31,8 @@ const (
 // have workers.
 type versions struct {
 	of        map[string]*served
-	supported bool     // the cluster's feature level allows the version operations
-	asked     int      // the number of version operations in flight
+	supported bool     // the feature level allows the operations that manage workflow versions
+	asked     int      // the number of operations on workflow versions that await their result
 	kept      []uint64 // runs that must keep their version; this is not committed yet
 	moves     dueTime  // schedules the search for runs to move to another version
 }
@@ -42,10 +42,12 @@ type served struct {
 	rows.NewRuns
 	highest uint32         // the highest defined version
 	workers map[uint32]int // the number of sessions for each version
-	// missing is the time since which the version for new runs has had no worker while an earlier version has had
-	// one. Otherwise it is 0. It is reset by a leader change, and while the workflow has no workers at all.
+	// The field missing is the time since which only earlier versions have had workers, and the version for
+	// new runs has had none. It is 0 in any other situation, including if the workflow has no workers at
+	// all. A leader change resets it.
 	missing int64
-	// expected means that the version for new runs was just defined, and none of its workers has connected yet.
+	// The field expected means that the version for new runs was just defined, and none of its workers has
+	// connected yet.
 	expected bool
 }
 
@@ -104,14 +106,16 @@ func (v *versions) left(worker *Session) {
 	}
 }
 
-// keep pins a run to its version, because its worker has left and may already have executed the run's code.
+// keep prevents a run from moving to another workflow version, because its worker has left and may already have
+// executed the run's code.
 func (v *versions) keep(t *task) {
 	t.free = false
 	v.kept = append(v.kept, t.number)
 }
 
-// next returns the version to commit as the served version, or 0 if no change is needed. due is the time at which a
-// timeout may change the result, or 0 if no timeout is pending.
+// next returns the newest workflow version that has workers, if the leader should now commit it as the
+// version for new runs. Otherwise it returns 0. The result due is the time at which a timeout may change
+// the answer, or 0 if no timeout is pending.
 func (s *served) next(now int64) (version uint32, due int64) {
 	newest := uint32(0)
 	for version := range s.workers {
@@ -141,8 +145,8 @@ func (s *served) next(now int64) (version uint32, due int64) {
 	return newest, 0
 }
 
-// updateVersions commits which versions workers serve now. It also moves runs that wait for a version without
-// workers (see movable).
+// updateVersions commits, for each workflow, the newest version that has workers. It also moves runs that wait for a
+// version without workers to the version for new runs (see movable).
 func (d *dispatcher) updateVersions(now int64) {
 	v := &d.versions
 	if !v.supported {
@@ -151,7 +155,7 @@ func (d *dispatcher) updateVersions(now int64) {
 		view.Close()
 	}
 	if !v.supported {
-		d.ticks.changed(tick) // poll, because no note announces a new feature level
+		d.ticks.changed(tick) // poll, because the dispatcher is not notified of a new feature level
 	}
 	if !v.supported || v.asked > 0 { // an operation in flight causes another tick when it completes
 		return
@@ -164,7 +168,7 @@ func (d *dispatcher) updateVersions(now int64) {
 				v.kept = append(v.kept, kept...)
 			}
 		})
-		return // these runs must be pinned before any run is moved
+		return // first commit that these runs keep their version, before any run is moved
 	}
 	for typ, s := range v.of {
 		next, due := s.next(now)
@@ -185,7 +189,8 @@ func (d *dispatcher) updateVersions(now int64) {
 	}
 }
 
-// proposeVersionOp proposes an operation. The leader's loop then calls done with the result, unless done is nil.
+// proposeVersionOp submits an operation on workflow versions to the Raft log. The leader's loop later passes the result
+// to the done callback, which may be nil.
 func (d *dispatcher) proposeVersionOp(op uint32, body []byte, done func(*event.Error)) {
 	d.versions.asked++
 	d.node.Enqueue(op, body, func(err *event.Error) {
@@ -198,8 +203,8 @@ func (d *dispatcher) proposeVersionOp(op uint32, body []byte, done func(*event.E
 	})
 }
 
-// movable returns the waiting runs that the leader can move to the version for new runs. That version must have
-// workers. A run's own version must have none, and must not have been requested explicitly.
+// movable returns the waiting runs that the leader can move to the workflow version with which new runs start. That
+// version must have workers. A run's own version must have none, and must not have been requested explicitly.
 func (d *dispatcher) movable() []uint64 {
 	var runs []uint64
 	for of, q := range d.queues {

@@ -32,7 +32,7 @@ type Version struct {
 	Workers int
 	Running uint64 // runs that have not ended, including waiting runs
 	Waiting int    // runs that wait for a worker
-	Unbegun int    // runs without a worker whose code has recorded nothing: MoveRuns moves them
+	Unbegun int    // runs that have no worker and no recorded progress; MoveRuns can move them
 }
 
 // leader returns the dispatcher. It returns an error if this node is not the leader or is still loading the runs.
@@ -49,8 +49,8 @@ func (e *Engine) leader() (*dispatcher, error) {
 	return d, nil
 }
 
-// VersionsOf returns the versions of a workflow. If name is empty, it returns all workflows, sorted by name. It
-// counts only the newest 100,000 open runs, and more reports whether there are others. Only the leader knows the
+// VersionsOf returns the versions of a workflow. If name is empty, it returns all workflows, sorted by name. It counts
+// only the newest 100,000 unfinished runs. The result more reports whether there are others. Only the leader knows the
 // workers, so other nodes return not_leader.
 func (e *Engine) VersionsOf(v *core.View, name string) (list []Versions, more bool, err error) {
 	return e.versionsOf(v, name, true)
@@ -117,7 +117,7 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 	return list, more, nil
 }
 
-// countRunning counts the open runs of each version, and stops after maxCounted runs.
+// countRunning counts the unfinished runs of each workflow version, and stops after maxCounted runs.
 func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more bool, err error) {
 	prefix := rows.IndexPrefix(rows.FieldStatus, rows.StatusRunning.String())
 	it := v.Scan(rows.Table, prefix, rows.KeyAfter(prefix), true)
@@ -165,9 +165,9 @@ func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRu
 	}
 }
 
-// MoveRuns moves runs from one workflow version to another. It moves only runs that have no worker and whose code
-// has recorded nothing. If to is 0, the target is the version for new runs. It returns the number of runs moved,
-// even if it also returns an error.
+// MoveRuns moves runs from one workflow version to another. It moves only runs that have no worker and whose code has
+// recorded nothing. If the argument to is 0, the target is the version for new runs. It returns the number of runs
+// moved, even if it also returns an error.
 func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (moved int, err error) {
 	d, err := e.leader()
 	if err != nil {
@@ -204,7 +204,8 @@ func (d *dispatcher) move(ctx context.Context, runs []uint64, to uint32) (moved 
 	return moved, nil
 }
 
-// toMove returns the runs of a version that can be moved, and the target version.
+// toMove returns the runs of a workflow version that can be moved to another version. It also returns that
+// target version.
 func (d *dispatcher) toMove(of workflows.Workflow, to uint32) ([]uint64, uint32, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -13,12 +13,12 @@ type ConnectedWorker struct {
 	Joined    int64 // when the worker joined, in cluster time
 	Workflows []workflows.Workflow
 	Runs      int    // the number of runs in the worker's memory
-	Slots     int    // 0 if the worker has not reported its slots
+	Slots     int    // how many steps the worker can execute at once; 0 if it has not said
 	SDK       string // see workflows.Worker
 }
 
-// ConnectedWorkers returns the workers, sorted by name and then by join time. It omits the workflows for which
-// hides returns true, their runs, and workers that have only hidden workflows. Only the leader can answer.
+// ConnectedWorkers returns the workers, sorted by name and then by join time. It omits the workflows for which the
+// hides callback returns true, their runs, and workers that have only hidden workflows. Only the leader can answer.
 func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []ConnectedWorker, _ error) {
 	d, err := e.leader()
 	if err != nil {

@@ -20,18 +20,20 @@ type Requests interface {
 type Ender interface {
 	// Name returns the name of the state machine.
 	Name() string
-	// RunEnded is called during apply when a run ends and no other run continues it. tx uses the Ender's own table.
-	// number identifies the first run of the chain. An error stops the node.
+	// RunEnded is called in the commit that ends a run, unless a new run takes over, as with continue-as-new. The
+	// transaction tx uses the Ender's own table. If the run had predecessors, the argument number identifies the first
+	// of them. An error stops the node.
 	RunEnded(tx *core.Tx, number uint64) error
 }
 
-// StepTimer receives the duration of a step attempt. Apply calls it, so it must not block.
+// StepTimer receives the duration of a step attempt. The goroutine that applies the Raft log calls it, so
+// it must not block.
 type StepTimer func(failed bool, took time.Duration)
 
 // Machine is the replicated state machine of workflow runs.
 type Machine struct {
-	// Limits are the limits that Check applies to events. The default is event.DefaultLimits. Set them before the
-	// node is opened.
+	// Limits are the limits for events, such as their size, that apply when an operation is validated. The default is
+	// event.DefaultLimits. Set them before the node is opened.
 	Limits event.Limits
 
 	applier *apply.Machine
@@ -56,7 +58,7 @@ func (m *Machine) Name() string { return m.applier.Name() }
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine { return m.applier.StateMachine() }
 
-// Tell registers an Ender. Call it before the node is opened.
+// Tell registers a state machine to be notified when runs end. Call it before the node is opened.
 func (m *Machine) Tell(e Ender) { m.applier.Tell(e) }
 
 // Delay registers the state machine that appends delayed events. Call it before the node is opened.
@@ -67,8 +69,9 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 	return m.applier.Fire(tx, t, payload)
 }
 
-// Fired grants the queue permits that were freed by all timers of one log entry. If each timer granted permits
-// separately, the order of the timers would decide which key gets a permit, instead of priority and fairness.
+// Fired is called after all timers of one Raft entry have fired. It gives the queue capacity that they freed to waiting
+// runs and steps. If each timer did that separately, the order of the timers would decide which work starts, instead of
+// priority and fairness.
 func (m *Machine) Fired(tx *core.Tx) error { return m.applier.Fired(tx) }
 
 // RequestEnded implements router.Ender. It delivers a response to the waiting run, in the same commit that produced
@@ -80,17 +83,18 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 // CheckStart validates an encoded edri.v1.StartRun. The run's id may be missing.
 func (m *Machine) CheckStart(body []byte) error { return m.applier.CheckStart(body) }
 
-// StartIn starts a run in the transaction of another state machine. id is used if body has no run id. scheduled is
-// the time for which the run was scheduled.
+// StartIn starts a run in the transaction of another state machine. The argument id is used if the encoded request has
+// no run id. The argument scheduled is the time for which the run was scheduled.
 //
-// number identifies the run's chain. It is 0 if an open run with the same id is used instead. position is the
-// position of the run's first event. An *event.Error means that nothing was started.
+// The result number identifies the new run, together with any runs that later continue it. It is 0 if an unfinished run
+// with the same id is used instead. The result position is the position of the run's first event. An *event.Error means
+// that nothing was started.
 func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) (number uint64, position event.Position, err error) {
 	return m.applier.StartIn(tx, body, id, scheduled)
 }
 
-// CancelIn requests the cancellation of the last run of a chain, and reports whether that run has ended. It changes
-// nothing unless tx has permission to start runs of the workflow.
+// CancelIn requests the cancellation of a run, or of its latest successor if new runs have continued it. It reports
+// whether that run has ended. It changes nothing unless tx has permission to start runs of the workflow.
 func (m *Machine) CancelIn(tx *core.Tx, number uint64) (ended bool, err error) {
 	return m.applier.CancelIn(tx, number)
 }

@@ -12,32 +12,35 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Plan is a retry or a reset that is ready to be proposed.
+// Plan is a prepared retry or reset of a run, with a description of its consequences.
 type Plan struct {
 	// Repeats has human-readable descriptions of the work that will be done again.
 	Repeats []string
-	// Undecided is the work that may have taken effect. The retry must list it in Retry.Repeat or Retry.Results.
+	// Undecided lists the work that may or may not have taken effect. A person must decide on each item, by listing it
+	// in Retry.Repeat or Retry.Results.
 	Undecided []Undecided
 	// Warnings describes the problems that a retry cannot fix.
 	Warnings []string
-	// Risks lists all risks of the plan. Unaccepted lists the risks that the person has not accepted.
+	// Risks lists all harm that the retry or reset could do, such as repeating work. Unaccepted lists the risks that
+	// the person has not accepted.
 	Risks, Unaccepted []workflows.Risk
 
 	op      *runop.Reset
 	refusal error // the error that Op returns because a risk was not accepted
 }
 
-// Undecided is a step or a child that may have taken effect.
+// Undecided is a step or a child run that may or may not have taken effect. A person must decide whether a
+// retry repeats it.
 type Undecided struct {
-	Name string // RUN#SEQ
+	Name string // the run and the work's sequence number in it, as RUN#SEQ
 	Why  string
 	// RepeatOnly means that the work can be repeated, but cannot be given a result. Name is then a step's name or a
 	// run's id.
 	RepeatOnly bool
 }
 
-// Op returns the encoded edri.v1.ResetRun, or nil if the run is paused and needs no reset. It returns check_failed
-// if work is undecided, or if a risk must be accepted first.
+// Op returns the encoded edri.v1.ResetRun, or nil if the run is paused and needs no reset. It returns check_failed if a
+// person must first decide on the work in p.Undecided, or accept a risk.
 func (p *Plan) Op() ([]byte, error) {
 	done := "or with --result NAME=JSON"
 	switch {
@@ -82,9 +85,11 @@ type Retry struct {
 	Step, Note string
 	Repeat     []string
 	Results    map[string]string
-	// Preview means that the plan will only be shown, so the planner skips the search for awaited events.
+	// Preview means that the plan will only be shown, so the planner skips the search for the events that
+	// the run waits for.
 	Preview bool
-	// Accept has the risks that the person accepts. If Strict is set, a retry with any other risk is refused.
+	// Accept has the kinds of possible harm (risks) that the person accepts, such as repeated work. If Strict is set, a
+	// retry with any other risk is refused.
 	Accept workflows.Risks
 	Strict bool
 }
@@ -109,7 +114,8 @@ type Reset struct {
 	Revision    event.Revision
 	DropSignals bool
 	Reason      string
-	// Accept and Strict are as in Retry. A reset always accepts workflows.RiskRepeat.
+	// Accept has the kinds of possible harm (risks) that the person accepts. If Strict is set, a reset with any other
+	// risk is refused. A reset always accepts that work is repeated (workflows.RiskRepeat).
 	Accept workflows.Risks
 	Strict bool
 }
@@ -139,8 +145,8 @@ type ResetInfo struct {
 	// Signals has the signals in the history after the target revision, including unhandled signals. It is empty if
 	// the reset drops signals.
 	Signals []workflows.Signal
-	// Children has the completion events of children that completed although the run was canceled. It is set only
-	// for a reset to just before the cancellation. These children are not started again.
+	// Children has the completion events of child runs that completed although their parent was canceled. It is set
+	// only for a reset to just before the cancellation. These children are not started again.
 	Children []string
 }
 
@@ -166,8 +172,8 @@ func (i *RetryInfo) Revisions() []uint64 {
 	return info.Revisions()
 }
 
-// RetryInfoOf collects the RetryInfo of a run. Number 0 means the latest run with the id. An empty step selects all
-// steps whose failures ended the run. It returns check_failed if the run has not failed, or if its code did further
+// RetryInfoOf collects the RetryInfo of a run. Number 0 means the latest run with the id. An empty step name selects
+// all steps whose failures ended the run. It returns check_failed if the run has not failed, or if its code did further
 // work after the failure.
 func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo, error) {
 	info, err := repair.RetryInfoOf(v, id, number, step)

@@ -23,7 +23,7 @@ type Run struct {
 	workflows.Run
 	Status         workflows.Status
 	Paused, Busy   bool
-	Queued         bool  // the run waits for a permit from its queue
+	Queued         bool  // the run waits until its queue's limits let it start
 	HashedIDs      bool  // the run's effect ids are hashes, not counters
 	Started, Ended int64 // nanoseconds since 1970; 0: not yet
 	Events         uint64
@@ -62,7 +62,7 @@ func (d *Details) ErrorText() string {
 	return history.CutText(history.ErrorText(d.Failure))
 }
 
-// OpenKind says what a run waits for. Its values match the protobuf schema.
+// OpenKind says what kind of thing a run waits for. Its values match the protobuf schema.
 type OpenKind int
 
 // The values of OpenKind.
@@ -80,7 +80,7 @@ type Open struct {
 	Kind OpenKind
 	Seq  uint64
 	Due  int64  // when the timer fires, if this is a timer
-	What string // a request's position, a child's ID/number, an event's type
+	What string // depending on Kind: a request's position, a child run's ID/number, or an event's type
 }
 
 // stateOf converts a run's row to the form that is sent to workers.
@@ -92,7 +92,8 @@ func stateOf(r *rows.Run) workflows.Run {
 	}
 }
 
-// withSearchStart sets the journal position at which the search for each range of a history starts.
+// withSearchStart tells readers of a run's history where in the journal to start looking for its events. It sets the
+// given position in each range of revisions.
 func withSearchStart(history []workflows.Range, first event.Position) []workflows.Range {
 	for i := range history {
 		history[i].Since = first
@@ -131,7 +132,8 @@ func publicRun(r *rows.Run) Run {
 	}
 }
 
-// DetailsOf returns the details of a run, with Open and UnreadSignals if open is set.
+// DetailsOf returns the details of a run. It fills in the fields Open and UnreadSignals only if the
+// argument open is true.
 func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, number))
 	if err != nil {
@@ -247,13 +249,13 @@ func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 	}
 }
 
-// Lineage tells readers which output of earlier runs belongs to a run. It is zero until the first retry or reset,
-// and passes on to all successors, so it outlives the earlier runs.
+// Lineage links a run to the earlier runs that it replaces, so that readers know which of their output still counts. It
+// is zero until the first retry or reset. Each successor inherits it, so it remains after the earlier runs are deleted.
 type Lineage struct {
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	Original uint64
-	// Undone has the revisions that a reset or retry has discarded, or that belong to unrelated runs with the same
-	// id.
+	// Undone has the revisions of the run's history stream that a reset or retry has discarded, or that belong to
+	// unrelated runs with the same id.
 	Undone []workflows.Range
 }
 
@@ -267,15 +269,15 @@ func LineageOf(v *core.View, number uint64) (Lineage, error) {
 	return Lineage(d.Lineage), err
 }
 
-// RightTo returns the permission needed to apply verb to a run of a workflow. id and number identify the run as the
-// caller named it, so number may be 0.
+// RightTo returns the permission needed for an action (the verb) on a run of a workflow. The arguments id and number
+// identify the run as the caller named it, so number may be 0.
 func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return rights.ToRun(verb, workflow, id, number)
 }
 
-// Working returns a run that can make progress without waiting for time to pass. Such a run needs its code called,
-// has a running step, or waits for the leader's search of past events. Paused runs are ignored. ok is false if all
-// runs are idle.
+// Working returns a run that can make progress without waiting for time to pass. Such a run needs its code called, has
+// a running step, or waits for the leader to search the journal for a past event. Paused runs are ignored. ok is false
+// if all runs are idle.
 func Working(v *core.View) (r Run, ok bool, err error) {
 	for _, kind := range []byte{rows.KindReady, rows.KindLook} {
 		if r, ok, err = firstUnpaused(v, kind); ok || err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
-// FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. Lists
-// show it without reading the history.
+// FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. It is stored separately,
+// so that lists of runs can show it without reading their histories.
 type FailingStep struct {
 	Seq      uint64
 	Name     string
@@ -40,7 +40,8 @@ type Unresolved struct {
 	blamed    bool   // the step probably kills its worker
 }
 
-// Group returns the id of the failures with the same workflow, state, cause and unfinished work.
+// Group returns an id by which similar failures are grouped. Failures share the id if they have the same workflow,
+// state, cause and unfinished work.
 func (u *Unresolved) Group() string {
 	f := failures.Unresolved{Workflow: u.Workflow, State: u.State, Error: u.Error, Unfinished: u.Unfinished, ErrorType: u.errorType, Blamed: u.blamed}
 	return f.Group()
