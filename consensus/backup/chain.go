@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Chain is a backup together with the earlier backups that hold some of its segments.
+// Chain is an incremental or full backup, together with the earlier backups that hold some of its journal segments.
 type Chain struct {
 	*File
 	earlier map[string]*File // the key is the backup's id
@@ -71,7 +71,7 @@ func OpenChainWithKeys(path string, earlier []string, keys *encryption.Keys) (_ 
 	return c, c.complete()
 }
 
-// complete checks that each segment is in one of the files.
+// complete checks that every journal segment in the manifest is stored in one of the opened backup files.
 func (c *Chain) complete() error {
 	missing := &MissingError{Backup: c.Name()}
 	for _, a := range c.Since {
@@ -132,8 +132,8 @@ func (c *Chain) Size() int64 {
 }
 
 // Extract writes the state and the journal into an empty directory, as state.db and journal/*.seg. It checks each
-// file's digest while writing, syncs the file, and then reads it again to verify its content. If wrote is not nil, it
-// is called with the size of each write. After an error, the files written so far remain.
+// file's digest while writing, syncs the file, and then reads it again to verify its content. If the wrote callback is
+// not nil, it is called with the size of each write. After an error, the files written so far remain.
 func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote func(n int)) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
 	return x.all(c.File, dir, func(i int, path string) error {
@@ -146,8 +146,8 @@ func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote 
 	})
 }
 
-// ExtractWith is like Chain.Extract, but gets the segments that the backup lacks from the function copies. That
-// function must return at least one copy of the segment's file. The first copy that can be read is used.
+// ExtractWith is like Chain.Extract, but gets the segments that the backup lacks from the copies callback. The callback
+// must return at least one copy of the segment's file. The first copy that can be read is used.
 func (f *File) ExtractWith(ctx context.Context, seam fault.Seam, dir string, wrote func(n int), copies func(*Segment) []io.Reader) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
 	return x.all(f, dir, func(i int, path string) error {
@@ -171,13 +171,15 @@ type extraction struct {
 	wrote func(n int)
 }
 
-// all extracts a backup into dir. It calls other to write each segment that the backup itself does not hold.
+// all extracts the backup f into dir. For each journal segment that f does not hold, it calls the callback named other,
+// which must write the segment's file.
 func (x *extraction) all(f *File, dir string, other func(i int, path string) error) error {
 	journal := filepath.Join(dir, "journal")
 	if err := x.seam.Do(fault.OpCreate, journal, func() error { return os.MkdirAll(journal, 0o700) }); err != nil {
 		return fmt.Errorf("create journal directory: %w", err)
 	}
-	v := verifier{f: f, ctx: x.ctx, whole: sha256.New()} // only the file's digest covers the manifest
+	// The manifest has no digest of its own, so the digest of the whole backup must be checked too.
+	v := verifier{f: f, ctx: x.ctx, whole: sha256.New()}
 	v.whole.Write([]byte(magic))
 	path := filepath.Join(dir, StatePart)
 	if err := x.file(path, f, StatePart, &f.State, io.TeeReader(f.state(), v.whole)); err != nil {
@@ -215,7 +217,8 @@ func (x *extraction) all(f *File, dir string, other func(i int, path string) err
 	return store.SyncDir(x.seam, dir)
 }
 
-// file writes one part of a backup to a new file at path, and checks the part's digest.
+// file extracts one part of a backup (the state or a journal segment) to a new file at path. It checks the part's
+// SHA-256.
 func (x *extraction) file(path string, from *File, name string, part *Part, r io.Reader) error {
 	digest := sha256.New()
 	if err := x.write(path, name, io.TeeReader(r, digest)); err != nil {
@@ -264,7 +267,7 @@ func (x *extraction) copy(w io.Writer, r io.Reader) error {
 	return err
 }
 
-// check reads an extracted file with one of the checks of Verify.
+// check opens an extracted file, and passes it to the check callback, which verifies the content as Verify does.
 func (x *extraction) check(path string, check func(context.Context, SizedReaderAt) error) error {
 	file, err := os.Open(path)
 	if err != nil {

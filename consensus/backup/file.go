@@ -19,12 +19,14 @@ type File struct {
 	file *os.File // nil if the caller owns the reader (see OpenReader)
 	r    io.ReaderAt
 	size int64
-	// at has the file offset of each segment's part. The state's part begins right after the magic string.
+	// at[i] is the offset of journal segment i in the backup file. The state needs no offset, because it begins right
+	// after the magic string.
 	at []int64
 }
 
 // Open opens the backup at path. It returns ErrNotBackup if the file is truncated or is not a backup, store.ErrFormat
-// for a newer version, and store.ErrCorrupt for a damaged manifest. It does not read the parts: see Verify.
+// for a newer version, and store.ErrCorrupt for a damaged manifest. It does not read the state and the journal
+// segments. Use Verify to check them.
 func Open(path string) (*File, error) { return OpenWithKeys(path, nil) }
 
 // OpenWithKeys is Open for a backup that may be encrypted. keys may be nil.
@@ -126,7 +128,8 @@ func checkMagic(got, want, verb string) error {
 	return nil
 }
 
-// locate computes the offset of each part, and checks that the parts end exactly at the manifest's offset.
+// locate computes the offset of each journal segment in the backup file. It checks that the data ends exactly where the
+// manifest begins. The argument manifest is that offset.
 func (f *File) locate(manifest int64) error {
 	at := int64(len(magic))
 	next := func(p *Part) error {
@@ -154,12 +157,12 @@ func (f *File) locate(manifest int64) error {
 	return nil
 }
 
-// state reads the state's part.
+// state returns a reader for the state file within the backup.
 func (f *File) state() *io.SectionReader {
 	return io.NewSectionReader(f.r, int64(len(magic)), f.State.Size)
 }
 
-// segment reads the part of a segment that is in this file.
+// segment returns a reader for journal segment i, which must be stored in this backup file.
 func (f *File) segment(i int) *io.SectionReader {
 	return io.NewSectionReader(f.r, f.at[i], f.Segments[i].Part.Size)
 }

@@ -65,7 +65,7 @@ type Part struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Segment is one segment of the journal.
+// Segment describes one segment of the journal: a file with consecutive events. A sealed segment gets no more events.
 type Segment struct {
 	First  event.Position `json:"first"`
 	Last   event.Position `json:"last"`  // last valid position; an unsealed file may hold more events
@@ -94,7 +94,7 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", store.ErrCorrupt, fmt.Sprintf(format, args...))
 }
 
-// check reports an impossible value in a head.
+// check returns an error if the first line of the manifest has an impossible value.
 func (h *Head) check() error {
 	if _, err := event.ParseEpoch(h.Epoch); err != nil || !ValidID(h.ID) {
 		return damaged("manifest: id %q, epoch %q", h.ID, h.Epoch)
@@ -119,7 +119,8 @@ func (p *Part) check() error {
 	return nil
 }
 
-// check validates a segment against the head and the previous segment. before is nil for the first segment.
+// check validates a segment's line in the manifest. The argument before is the previous segment, or nil for the first
+// segment.
 func (s *Segment) check(h *Head, before *Segment) error {
 	here := s.In == ""
 	switch {
@@ -143,7 +144,7 @@ func (h *Head) names(id string) bool {
 	return slices.ContainsFunc(h.Since, func(a Ancestor) bool { return a.ID == id })
 }
 
-// end checks that the segments reach the backup's position.
+// end checks that the listed journal segments include the backup's newest event.
 func (m *Manifest) end() error {
 	n := len(m.Segments)
 	if m.Last == 0 && n == 0 || n > 0 && m.Segments[n-1].Last >= m.Last {
@@ -166,8 +167,8 @@ func (m *Manifest) encode() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// parseManifest reads line by line and stops at the first invalid one, so that it
-// takes not much more memory than r has bytes.
+// parseManifest decodes a backup's manifest line by line, and stops at the first invalid line. So even a malformed
+// input uses little more memory than its own size.
 func parseManifest(r io.Reader) (*Manifest, error) {
 	lines := bufio.NewScanner(r)
 	// The first line can be long: in a base backup of the archive, it names every segment.

@@ -19,19 +19,19 @@ const (
 	WholeFile = "file"
 )
 
-// Damage is a part that changed after it was written, or was damaged when it was
-// backed up.
+// Damage describes corruption in one part of a backup, such as a journal segment. The part changed after it was
+// written, or was already corrupt when it was backed up.
 type Damage struct {
 	Part string
 	Err  error
 }
 
-// SegmentName is the name of a segment's part in Damage.
+// SegmentName returns the name under which Damage.Part reports a journal segment.
 func SegmentName(s *Segment) string { return fmt.Sprintf("journal/%020d.seg", uint64(s.First)) }
 
-// Verify reads the whole file and returns the damaged parts, or nil if there are none. If read is not nil, it is called
-// with the size of each read. Each byte is read twice: once for the digests and once for the rows. Verify returns an
-// error only if a read fails or ctx ends.
+// Verify reads the whole file and returns the damaged parts, or nil if there are none. If the read callback is not nil,
+// it is called with the size of each read. Each byte is read twice: once for the digests and once to check the stored
+// records. Verify returns an error only if a read fails or ctx ends.
 func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	v := verifier{f: f, ctx: ctx, read: read, whole: sha256.New()}
 	if err := v.digests(); err != nil {
@@ -62,7 +62,8 @@ func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	return v.damage, nil
 }
 
-// CheckSums reads the file once, in order, and compares it with its checksums. Damage is store.ErrCorrupt.
+// CheckSums reads the file once, in order, and compares it with its checksums. It returns store.ErrCorrupt if a
+// checksum does not match.
 func (f *File) CheckSums(ctx context.Context) error {
 	v := verifier{f: f, ctx: ctx, whole: sha256.New()}
 	if err := v.digests(); err != nil || len(v.damage) == 0 {
@@ -149,7 +150,7 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// counted reports the bytes read from a section to v.read.
+// counted wraps s, so that the size of each read is passed to the progress callback v.read.
 func (v *verifier) counted(s *io.SectionReader) *section {
 	return &section{ReaderAt: s, size: s.Size(), read: v.read}
 }

@@ -48,7 +48,7 @@ const (
 	recordUnsynced = 2
 	maxUnsynced    = 1<<16 - 1 // maximum of the two 16-bit counts in a version 2 record
 
-	// codecID names this layout in raft-wal's segment headers.
+	// codecID identifies this record format in the file headers that the library raft-wal writes.
 	codecID = 0xED_10_00_01
 
 	// maxRecordBytes is the largest record that raft-wal can read back.
@@ -63,7 +63,7 @@ var (
 // codec implements wal.Codec. Decode lets the entry share memory with its input buffer, although the interface forbids
 // that. It is safe because filer.go gives raft-wal only buffers that are never reused.
 type codec struct {
-	arena *arena // nil: every record is allocated
+	arena *arena // reusable buffer for encoding; if nil, each record is allocated
 
 	// These fields describe the current batch, and are set before each batch.
 	first    uint64 // index of the batch's first record
@@ -104,7 +104,8 @@ func recordSize(data, extensions int) int {
 	return recordHeader + (data+extensions+7)&^7 + recordTrailer
 }
 
-// appendRecord appends the encoded l to dst.
+// appendRecord encodes a Raft entry and appends it to dst. The argument place is the entry's number within its batch.
+// The argument unsynced counts the entries before the batch that may not be synced yet.
 func appendRecord(dst []byte, l *raft.Log, place, unsynced uint32) []byte {
 	start, version := len(dst), byte(recordSynced)
 	if unsynced > 0 {
@@ -175,7 +176,7 @@ func checkRecord(b []byte) error {
 	return nil
 }
 
-// decodeRecord checks b and sets *l from it. l.Data and l.Extensions alias b.
+// decodeRecord verifies the record b, and decodes it into l. l.Data and l.Extensions share memory with b.
 func decodeRecord(b []byte, l *raft.Log) error {
 	if err := checkRecord(b); err != nil {
 		return err

@@ -16,18 +16,19 @@ type filer struct {
 	files *files
 	meta  *metaStore
 
-	// offsets holds, by segment id, the frame offsets of sealed segments whose index
-	// was never written. Filled before raft-wal opens, read-only afterwards.
+	// offsets has the file offset of each entry, for the finished log files that lack an index. The key is the segment
+	// id. The map is filled before raft-wal opens, and is read-only afterwards.
 	offsets map[uint64][]uint32
 
 	mu       sync.Mutex
 	fatal    func(error) error // nil until the log is open
-	rotating chan struct{}     // closed when the rotation in progress is done, nil = none
+	rotating chan struct{}     // closed when the switch to the next log file is done; nil if none runs
 }
 
 var _ types.SegmentFiler = (*filer)(nil)
 
-// Create implements types.SegmentFiler. It treats errors as fatal, because raft-wal would only log a failed rotation.
+// Create implements types.SegmentFiler. It treats errors as fatal, because raft-wal would only log a failed switch to
+// the next log file.
 func (f *filer) Create(info types.SegmentInfo) (types.SegmentWriter, error) {
 	info.Codec = codecID
 	w, err := f.Filer.Create(info)
@@ -93,7 +94,7 @@ func (f *filer) fail(err error) error {
 	return fatal(err)
 }
 
-// beginRotation records that the tail segment is full. raft-wal's goroutine will now create the next segment.
+// beginRotation records that the newest log file (segment) is full. raft-wal's goroutine will now create the next file.
 func (f *filer) beginRotation() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -102,8 +103,8 @@ func (f *filer) beginRotation() {
 	}
 }
 
-// rotated records that the next segment exists. raft-wal still holds its lock at this point, so a waiter's next call
-// sees the finished rotation.
+// rotated wakes the goroutines that wait for the next log file to be created. raft-wal still holds its lock at this
+// point, so their next call sees the finished switch to that file.
 func (f *filer) rotated() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,7 +114,7 @@ func (f *filer) rotated() {
 	}
 }
 
-// awaitRotation waits for a rotation in progress, or until broken is closed.
+// awaitRotation waits until a running switch to the next log file has finished, or until the given channel is closed.
 func (f *filer) awaitRotation(broken <-chan struct{}) {
 	f.mu.Lock()
 	rotating := f.rotating
@@ -133,8 +134,8 @@ type writer struct {
 	filer *filer
 }
 
-// Sealed implements types.SegmentWriter. raft-wal asks it after every append, and
-// beginRotation when the answer is yes.
+// Sealed implements types.SegmentWriter. raft-wal calls it after every append, to learn whether the log file is full.
+// If so, Sealed records that the switch to the next file begins.
 func (w writer) Sealed() (bool, uint64, error) {
 	sealed, indexStart, err := w.SegmentWriter.Sealed()
 	if sealed && err == nil {
@@ -165,8 +166,8 @@ func own(b *types.PooledBuffer, err error) (*types.PooledBuffer, error) {
 	return &types.PooledBuffer{Bs: owned}, nil
 }
 
-// indexedReader reads a segment that was sealed by deleting a suffix of the log and
-// so has no index in its file.
+// indexedReader reads a log file (segment) with an index in memory. The file itself has no index if it was ended early,
+// by deleting the newest entries of the log.
 type indexedReader struct {
 	file    types.ReadableFile
 	info    types.SegmentInfo

@@ -24,7 +24,7 @@ type files struct {
 
 	mu        sync.Mutex
 	tail      *segmentFile // the segment that was last opened for appends
-	recovered int64        // offset at which the tail's data ended when the log was opened
+	recovered int64        // where the data of the newest log file ended when the log was opened
 }
 
 var _ types.VFS = (*files)(nil)
@@ -44,7 +44,8 @@ func (fs *files) ListDir(dir string) ([]string, error) {
 	return names, nil
 }
 
-// Create implements types.VFS. When it returns, the file and its name are durable, and its size bytes are all zeros.
+// Create implements types.VFS. When it returns, the file and its name are durable, and the file has the given size and
+// contains only zeros.
 func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	path := filepath.Join(dir, name)
 	zeroed, err := fs.spare.take(path, int64(size))
@@ -67,7 +68,7 @@ func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, erro
 	return fs.openTail(path, zeroed)
 }
 
-// hasLargeBatches reports whether the recent batches of the tail were large.
+// hasLargeBatches reports whether the recent writes to the newest log file were large.
 func (fs *files) hasLargeBatches() bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -89,7 +90,8 @@ func (fs *files) OpenWriter(dir, name string) (types.WritableFile, error) {
 	return fs.openTail(filepath.Join(dir, name), false)
 }
 
-// openTail opens a segment for appends. zeroed is true if the whole file is known to be filled with written zeros.
+// openTail opens a segment for appends. The argument zeroed is true if the whole file is known to be filled with
+// written zeros.
 func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -113,22 +115,22 @@ func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) 
 	return tail, nil
 }
 
-// limitTail sets the size at which the recovered tail segment is full. The file's own size cannot be used, because a
-// torn last batch may have extended the file.
+// limitTail sets the size at which the newest log file is full, after that file was reopened. The file's own size
+// cannot be used, because a partly written last batch may have extended the file.
 func (fs *files) limitTail(size int64) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	fs.tail.size = size
 }
 
-// tailEnd is where the last batch of the tail ends.
+// tailEnd returns the offset at which the data in the newest log file ends.
 func (fs *files) tailEnd() int64 {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	return fs.tail.end.Load()
 }
 
-// segmentFile is an open tail segment.
+// segmentFile is the newest file of the Raft log, opened for appends.
 type segmentFile struct {
 	*os.File
 	seam      fault.Seam
@@ -139,7 +141,7 @@ type segmentFile struct {
 	zeroAhead zeroAhead
 }
 
-// WriteAt writes one batch.
+// WriteAt writes one batch of Raft entries to the log file.
 func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	err = f.seam.Do(fault.OpWrite, f.Name(), func() (err error) {
 		if n, err = f.File.WriteAt(b, offset); err != nil {
@@ -194,8 +196,8 @@ func zero(f *os.File, from, to int64) error {
 	return nil
 }
 
-// growZeroFile writes zeros between the offsets from and to, and syncs the file. If from is 0, it first creates or
-// truncates the file.
+// growZeroFile writes zeros to the byte range [from, to), and syncs the file. If the range starts at 0, it first
+// creates or truncates the file.
 func growZeroFile(seam fault.Seam, path string, from, to int64) error {
 	return growFile(seam, path, from == 0, func(f *os.File) error { return zero(f, from, to) })
 }
@@ -227,7 +229,7 @@ func growFile(seam fault.Seam, path string, anew bool, grow func(*os.File) error
 	return nil
 }
 
-// writeZeros overwrites the file with zeros from offset to its end, synced.
+// writeZeros overwrites the file with zeros from the given offset to its end, and syncs the file.
 func writeZeros(seam fault.Seam, path string, offset int64) error {
 	err := seam.Do(fault.OpWrite, path, func() (err error) {
 		f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -247,7 +249,7 @@ func writeZeros(seam fault.Seam, path string, offset int64) error {
 	return syncFile(seam, path)
 }
 
-// overwrite writes b at offset, synced.
+// overwrite writes b into the file at the given offset, and syncs the file.
 func overwrite(seam fault.Seam, path string, b []byte, offset int64) error {
 	err := seam.Do(fault.OpWrite, path, func() (err error) {
 		f, err := os.OpenFile(path, os.O_RDWR, 0)

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData makes f's bytes durable. The size of a segment changes at most once, in
-// its last batch, and fdatasync writes a changed size too.
+// syncData makes f's bytes durable with fdatasync. That is enough even if a log file grows with its last batch, because
+// fdatasync also writes a changed file size.
 func syncData(f *os.File) error {
 	for {
 		err := unix.Fdatasync(int(f.Fd()))

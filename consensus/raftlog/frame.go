@@ -60,7 +60,7 @@ func parseFrame(b []byte) (f frame, ok bool) {
 	return f, true
 }
 
-// end is where the frame that begins at pos ends.
+// end returns the file offset after the frame. pos is the offset at which the frame begins.
 func (f frame) end(pos int64) int64 {
 	return pos + frameHeader + (int64(f.length)+7)&^7
 }
@@ -85,8 +85,8 @@ func allZero(b []byte) bool {
 	return bytes.Equal(b, zeroChunk[:len(b)])
 }
 
-// hasHole reports whether any line (see lineBytes) that overlaps [lo, hi) was not written, and so is all zeros. It
-// ignores the bytes before begin, which belong to an earlier batch.
+// hasHole reports whether a part of b[lo:hi] was never written: a block of lineBytes that overlaps the range is all
+// zeros. The argument begin is the offset of the batch. Earlier bytes belong to another batch, and are ignored.
 func hasHole(b []byte, begin, lo, hi int64) bool {
 	for line := lo &^ (lineBytes - 1); line < hi; line += lineBytes {
 		from, to := max(line, begin), min(line+lineBytes, int64(len(b)))

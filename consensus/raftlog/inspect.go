@@ -60,7 +60,8 @@ func (i *inspection) note(err error) error {
 	return err
 }
 
-// segments checks every segment, and continues after a damaged segment.
+// segments checks every file of the Raft log, and continues after a damaged file. The argument found says whether the
+// meta file, which lists these files, exists.
 func (i *inspection) segments(found bool) error {
 	if !found {
 		left, err := filepath.Glob(filepath.Join(i.dir, "*.wal"))
@@ -115,7 +116,7 @@ func (i *inspection) segment(path string, b []byte, info types.SegmentInfo, tail
 	return nil
 }
 
-// stable reads the current term.
+// stable checks the file that stores Raft's term and vote, and reads the term into the report.
 func (i *inspection) stable(found bool) error {
 	path := filepath.Join(i.dir, stableName)
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {

@@ -70,7 +70,7 @@ func (c *Config) normalise() error {
 	return nil
 }
 
-// Log is raft's log store on raft-wal.
+// Log stores a node's Raft entries on disk, with the library raft-wal. It implements raft.LogStore.
 type Log struct {
 	cfg    Config
 	wal    *wal.WAL
@@ -84,8 +84,9 @@ type Log struct {
 
 	unsynced *unsynced
 
-	// deleted is the last index of the prefix that was deleted since Open. GetLog needs it, because raft-wal still
-	// returns deleted entries that lie in the tail segment. An emptied log may restart at a lower index.
+	// The field deleted is the highest index that was deleted from the start of the log since Open. GetLog needs it,
+	// because raft-wal still returns deleted entries that lie in the newest log file. An emptied log may restart at a
+	// lower index.
 	deleted atomic.Uint64
 
 	failed atomic.Bool // Fatal was called
@@ -102,9 +103,9 @@ var (
 	_ raft.MonotonicLogStore = (*Log)(nil)
 )
 
-// Open opens or creates the log and the stable store in dir, which nothing else may use. It first reads and checks the
-// whole log. It does not repair corruption, but returns ErrCorrupt. Open never calls Fatal: use ExitCode to get the
-// exit code for its error.
+// Open opens or creates the log and the store for Raft's term and vote in dir. Nothing else may use that directory. It
+// first reads and checks the whole log. It does not repair corruption, but returns ErrCorrupt. Open never calls Fatal:
+// use ExitCode to get the exit code for its error.
 func Open(dir string, cfg Config) (*Log, error) {
 	if err := cfg.normalise(); err != nil {
 		return nil, fmt.Errorf("open raft log: %w", err)
@@ -158,7 +159,7 @@ func (l *Log) open(dir string) (err error) {
 		l.files.spare.close()
 		return errors.Join(err, l.stable.close())
 	}
-	// From here on raft-wal's background work ends the node when it fails.
+	// From here on, a failure in raft-wal's background work stops the node.
 	l.meta.setFatal(l.fail)
 	l.filer.setFatal(l.fail)
 	return nil
@@ -167,8 +168,8 @@ func (l *Log) open(dir string) (err error) {
 // Stable returns the store for Raft's term and vote. Closing the log also closes that store.
 func (l *Log) Stable() *Stable { return l.stable }
 
-// IsMonotonic implements raft.MonotonicLogStore: without it raft leaves a gap after a
-// snapshot was installed, which raft-wal refuses.
+// IsMonotonic implements raft.MonotonicLogStore. Without this method, Raft would leave a gap in the log after it
+// installs a snapshot, and raft-wal refuses gaps.
 func (l *Log) IsMonotonic() bool { return true }
 
 // FirstIndex implements raft.LogStore.
@@ -210,7 +211,7 @@ func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{e
 // StoreLogs implements raft.LogStore: one write and one sync for all entries.
 func (l *Log) StoreLogs(entries []*raft.Log) error { return l.store(entries, false) }
 
-// store appends entries to the log. If later is true, it may leave their sync to the background goroutine.
+// store appends entries to the log. If the argument later is true, it may leave their sync to the background goroutine.
 func (l *Log) store(entries []*raft.Log, later bool) error {
 	if len(entries) == 0 {
 		return nil
@@ -266,8 +267,8 @@ func (l *Log) DeleteRange(first, last uint64) error {
 	if err := l.unsynced.settle(); err != nil {
 		return err
 	}
-	// raft-wal does not wait for a rotation here, and would then seal the new tail in
-	// place of the old one.
+	// Wait for a running switch to the next log file. raft-wal does not wait here, and would then mark the new file as
+	// full instead of the old file.
 	l.filer.awaitRotation(l.broken)
 	if l.ended() {
 		return ErrClosed
@@ -293,8 +294,7 @@ func (l *Log) DeleteRange(first, last uint64) error {
 // KiB of entries.
 func (l *Log) TrailingCount(bytes int64) uint64 { return l.sizes.trailing(bytes) }
 
-// BytesSince is the size of the entries after index, rounded up by at most 32 KiB and
-// one entry.
+// BytesSince is the size of the entries after the given index, rounded up by at most 32 KiB and one entry.
 func (l *Log) BytesSince(index uint64) int64 { return l.sizes.since(index) }
 
 // Oldest returns the index of the oldest entry that is still on disk. A deleted entry stays on disk until its file is
@@ -320,7 +320,7 @@ func (l *Log) Close() error {
 		return nil
 	}
 	l.closed = true
-	_ = l.unsynced.settle() // a failed sync has already been reported
+	_ = l.unsynced.settle() // Config.Fatal has already received any sync error
 	l.stall.close()
 	l.unsynced.close()
 	l.filer.awaitRotation(l.broken)
@@ -356,7 +356,8 @@ func (l *Log) ended() bool {
 	return true
 }
 
-// locate returns an error with the file and offset of the corruption that was found while reading the entry at index.
+// locate returns an error with the file and offset of the corruption that was found while reading the entry with the
+// given index.
 func (l *Log) locate(index uint64, cause error) error {
 	for _, info := range l.meta.segments() {
 		if index < info.BaseIndex || (info.MaxIndex != 0 && index > info.MaxIndex) {

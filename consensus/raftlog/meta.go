@@ -21,18 +21,19 @@ const (
 	spareName   = "next-segment"
 )
 
-// metaState is the content of the meta file: one line of JSON, one line with the
-// CRC32C of it in lower-case hexadecimal.
+// metaState is the content of the meta file, which lists the files of the Raft log. The stored layout is: one line of
+// JSON, then one line with the JSON's CRC32C in lower-case hexadecimal.
 type metaState struct {
 	Version int                   `json:"version"`
 	State   types.PersistentState `json:"state"`
 
 	// Created is one more than the id of the newest segment whose file is known to be durable with its full size. Only
-	// a newer tail segment may lack its file, after a crash between listing the segment and creating the file.
+	// the last segment may be newer and lack its file. That happens after a crash between listing the segment and
+	// creating the file.
 	Created uint64 `json:"created"`
 
-	// Clean records exactly where the tail ends. A clean Close sets it, and the next Open removes it before anything is
-	// appended.
+	// Clean records exactly where the data in the newest log file ends. A clean Close sets it, and the next Open
+	// removes it before anything is appended.
 	Clean *cleanMark `json:"clean,omitempty"`
 }
 
@@ -95,7 +96,7 @@ func metaTrailer(body []byte) string {
 	return fmt.Sprintf("\n%08x\n", crc32.Checksum(body, castagnoli))
 }
 
-// update changes the state and writes it.
+// update applies the change callback to the log's metadata, and replaces the meta file atomically.
 func (m *metaStore) update(change func(*metaState)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -133,7 +134,7 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 		m.mu.Lock()
 		fatal := m.fatal
 		m.mu.Unlock()
-		if fatal != nil { // raft-wal would only log an error during rotation
+		if fatal != nil { // while it switches to the next log file, raft-wal would only log the error
 			return fatal(err)
 		}
 	}
@@ -147,14 +148,14 @@ func (m *metaStore) setFatal(fatal func(error) error) {
 	m.fatal = fatal
 }
 
-// segments is the list as it was last written.
+// segments returns the list of log files that was last written to the meta file.
 func (m *metaStore) segments() []types.SegmentInfo {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state.State.Segments
 }
 
-// markClean records a clean shutdown, with the offset at which the tail's last batch ends.
+// markClean records a clean shutdown, with the offset at which the data in the newest log file ends.
 func (m *metaStore) markClean(end int64) error {
 	segments := m.segments()
 	tail := segments[len(segments)-1]
@@ -166,7 +167,7 @@ func (m *metaStore) created(segment uint64) error {
 	return m.update(func(s *metaState) { s.Created = max(s.Created, segment+1) })
 }
 
-// isCreated reports whether the file of the segment must be there. Ids begin at 0.
+// isCreated reports whether the log file with the given segment id was created, and so must exist. Ids begin at 0.
 func (s *metaState) isCreated(segment uint64) bool { return segment < s.Created }
 
 // GetStable implements types.MetaStore. It always fails, because the type Stable stores these values.

@@ -29,13 +29,13 @@ type recovery struct {
 	size    uint32 // size of new segments
 	offsets map[uint64][]uint32
 	sizes   *sizes
-	tailEnd int64 // end of the last batch in the tail
+	tailEnd int64 // offset at which the data in the newest log file ends
 }
 
 // run checks the whole log. It repairs only operations that a crash interrupted before they were acknowledged.
 func (r *recovery) run(found bool) error {
 	// A segment's directory entry may not be durable, even if the segment has entries. raft-wal syncs the directory
-	// only once, through the handle that created the file.
+	// only once, through the file descriptor that created the file.
 	if err := store.SyncDir(r.seam, r.dir); err != nil {
 		return err
 	}
@@ -123,8 +123,8 @@ func (r *recovery) checkSealed(path string, info types.SegmentInfo) error {
 	})
 }
 
-// checkTail checks the segment that takes appends. It cleans up after a crash during the segment's creation, its last
-// batch, or the rotation to the next segment.
+// checkTail checks the newest log file. It cleans up after a crash that interrupted the file's creation, its last
+// write, or the switch to the next file.
 func (r *recovery) checkTail(path string, info types.SegmentInfo) error {
 	if !r.meta.state.isCreated(info.ID) {
 		// Nothing was appended to this segment, and raft-wal creates a missing file again.
@@ -167,9 +167,9 @@ func (r *recovery) checkTail(path string, info types.SegmentInfo) error {
 	return r.finishRotation(info, &s)
 }
 
-// writeAgain rewrites and syncs the last entries of the tail. The process may have been killed before their sync, or
-// the sync may have failed. After a failed sync the page cache has data that the disk lacks, and another sync alone
-// would succeed without writing it. The last batch records which entries may be affected.
+// writeAgain rewrites and syncs the last entries of the newest log file. The process may have been killed before their
+// sync, or the sync may have failed. After a failed sync the page cache has data that the disk lacks, and another sync
+// alone would succeed without writing it. The last batch records which entries may be affected.
 func (r *recovery) writeAgain(path string, b []byte, info types.SegmentInfo, s *scan) error {
 	if len(s.offsets) == 0 {
 		return nil
@@ -182,8 +182,8 @@ func (r *recovery) writeAgain(path string, b []byte, info types.SegmentInfo, s *
 	return overwrite(r.seam, path, slices.Clone(b[begin:s.end]), begin)
 }
 
-// finishRotation completes an interrupted rotation: it records that the tail is sealed, and lists the next segment.
-// raft-wal does not detect this situation, and would refuse every append.
+// finishRotation completes an interrupted switch to the next log file. It records that the newest file is full, and
+// lists the next file. raft-wal does not detect this situation, and would refuse every append.
 func (r *recovery) finishRotation(info types.SegmentInfo, s *scan) error {
 	r.tailEnd = 0
 	return r.meta.update(func(m *metaState) {
@@ -201,7 +201,7 @@ func (r *recovery) finishRotation(info types.SegmentInfo, s *scan) error {
 	})
 }
 
-// count adds the entries [info.MinIndex, last] to the sizes.
+// count adds the sizes of one log file's entries to r.sizes, for the index range [info.MinIndex, last].
 func (r *recovery) count(b []byte, info types.SegmentInfo, offsets []uint32, last uint64) {
 	for i, offset := range offsets {
 		index := info.BaseIndex + uint64(i)

@@ -52,17 +52,18 @@ func Salvage(dir, into string, applied uint64, cfg Config) (first, last uint64, 
 type salvage struct {
 	dir     string
 	applied uint64
-	clean   *cleanMark // where the tail ends, if the log was closed
+	clean   *cleanMark // where the log's data ends; nil unless the log was closed cleanly
 
 	first, last uint64
 	parts       []salvagedPart // the newest first
 }
 
-// salvagedPart is the intact suffix of one segment, starting at the index first.
+// salvagedPart lists the intact entries at the end of one log file. The field first is the Raft index at which they
+// start.
 type salvagedPart struct {
 	info    types.SegmentInfo
 	first   uint64
-	offsets []uint32 // file offset of each entry, starting with first
+	offsets []uint32 // file offset of each intact entry
 }
 
 // find collects intact entries, from the newest segment backwards, until it reaches the index s.applied+1.
@@ -99,7 +100,7 @@ func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, 
 		}
 		first := info.BaseIndex
 		for at := int64(fileHeader); err != nil; {
-			// There is damage after the offset at. Retry from the next batch.
+			// The part that was just scanned is damaged. Scan again, starting at the next batch of entries.
 			begin, index := s.nextBatch(b, at, info.BaseIndex)
 			if begin == 0 {
 				return err
@@ -127,7 +128,7 @@ func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, 
 	return part, err
 }
 
-// sound returns an error unless a scan reached the valid end of the segment. It uses the same rules as recovery.
+// sound returns an error unless a scan reached the valid end of the segment. It uses the same checks as Open.
 func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found scan, tail bool) error {
 	switch {
 	case !tail && (found.rest || found.last(info) < info.MaxIndex || found.indexStart != info.IndexStart):
@@ -162,7 +163,7 @@ func (s *salvage) nextBatch(b []byte, after int64, base uint64) (begin int64, in
 // salvageBatch is how many entries are written at once.
 const salvageBatch = 64
 
-// write makes the new log.
+// write creates the new log, with the salvaged entries and the stored term and vote.
 func (s *salvage) write(into string, values map[string][]byte, cfg Config) error {
 	cfg.Fatal, cfg.Leading = nil, nil
 	l, err := Open(into, cfg)

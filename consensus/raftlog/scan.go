@@ -10,11 +10,11 @@ import (
 type scan struct {
 	offsets    []uint32 // frame offset of each entry in a complete batch, starting at the base index
 	end        int64    // end of the last whole batch, 0 = there is none
-	indexStart uint64   // where the entries of the index frame begin, 0 = not sealed
-	rest       bool     // non-zero bytes follow end
+	indexStart uint64   // offset of the data of the file's index; 0 if the file has no index
+	rest       bool     // true if non-zero bytes follow the last whole batch
 }
 
-// last is the index of the last entry, 0 = none.
+// last returns the Raft index of the last entry that the scan found, or 0 if it found none.
 func (s *scan) last(info types.SegmentInfo) uint64 {
 	if len(s.offsets) == 0 {
 		return 0
@@ -23,7 +23,8 @@ func (s *scan) last(info types.SegmentInfo) uint64 {
 }
 
 // scanSegment reads the complete batches of the segment file b, and checks their CRCs and their records' indexes. It
-// stops at the first invalid or incomplete batch. checkTornTail decides whether the rest is torn or corrupt.
+// stops at the first invalid or incomplete batch. checkTornTail decides whether the rest is an interrupted write or
+// corruption.
 func scanSegment(path string, b []byte, info types.SegmentInfo) (scan, error) {
 	return scanFrom(path, b, info, scan{})
 }
@@ -68,7 +69,8 @@ func scanFrom(path string, b []byte, info types.SegmentInfo, s scan) (scan, erro
 	return s, nil
 }
 
-// admit adds one entry of a batch whose CRC is right.
+// admit checks an entry's header and Raft index, and adds its offset to s.offsets. The caller has verified the CRC of
+// the entry's batch.
 func (s *scan) admit(path string, b []byte, info types.SegmentInfo, offset uint32) error {
 	f, _ := parseFrame(b[offset:])
 	record := b[int64(offset)+frameHeader:][:f.length]

@@ -5,25 +5,25 @@ import (
 	"sync"
 )
 
-// sampleBytes is how far apart the samples of the cumulative size are.
+// sampleBytes is how much the log grows before its total size is recorded again.
 const sampleBytes = 16 << 10
 
-// sizes keeps the cumulative size of the log, sampled: 16 bytes of memory for each
-// 16 KiB of log.
+// sizes estimates how many bytes a range of Raft entries takes. It records the log's total size at intervals, which
+// needs 16 bytes of memory for each 16 KiB of log.
 type sizes struct {
 	mu      sync.Mutex
 	samples []sizeSample // in ascending order; the first sample lies before the log's first entry
 	first   uint64       // oldest index; the first sample may lie several entries before it
 	last    uint64       // newest index
-	total   int64        // cumulative size up to and including last
+	total   int64        // total size of the entries up to and including the newest
 }
 
 type sizeSample struct {
 	index uint64
-	total int64 // cumulative size up to and including index
+	total int64 // total size of the entries up to and including this index
 }
 
-// add counts an entry; indexes ascend.
+// add counts the size of a new Raft entry. Entries must be added in the order of their indexes.
 func (s *sizes) add(index uint64, bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,7 +38,7 @@ func (s *sizes) add(index uint64, bytes int64) {
 	}
 }
 
-// deletePrefix forgets the entries up to and including index.
+// deletePrefix forgets the entries up to and including the given Raft index.
 func (s *sizes) deletePrefix(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -48,12 +48,12 @@ func (s *sizes) deletePrefix(index uint64) {
 	}
 	s.first = max(s.first, index+1)
 	i := sort.Search(len(s.samples), func(i int) bool { return s.samples[i].index > index })
-	if i > 1 { // keep the last sample at or before index as the first sample
+	if i > 1 { // keep one sample from before the remaining entries, to measure their size from
 		s.samples = append(s.samples[:0], s.samples[i-1:]...)
 	}
 }
 
-// deleteSuffix forgets the entries from index on.
+// deleteSuffix forgets the entries from the given Raft index on.
 func (s *sizes) deleteSuffix(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,7 +69,8 @@ func (s *sizes) deleteSuffix(index uint64) {
 	s.last = min(s.last, index-1)
 }
 
-// since returns the size of the entries after index. It may overestimate by 2*sampleBytes plus one entry.
+// since returns the size of the entries after the given Raft index. It may overestimate by 2*sampleBytes plus one
+// entry.
 func (s *sizes) since(index uint64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,7 +81,8 @@ func (s *sizes) since(index uint64) int64 {
 	return s.total - s.samples[max(i-1, 0)].total
 }
 
-// trailing returns how many of the newest entries fit in bytes. It may miss up to 2*sampleBytes of entries.
+// trailing returns how many of the newest entries fit in the given number of bytes. It may miss up to 2*sampleBytes of
+// entries.
 func (s *sizes) trailing(bytes int64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,13 +15,13 @@ const (
 	// sparePieceBytes is how much of the next segment file is written and synced at a time. Syncing a whole segment
 	// would delay every commit: the log's syncs wait for it, and all nodes prepare their files at the same moment.
 	sparePieceBytes = 1 << 20
-	// Once the tail is half full, spareSpeed zeros are written to the next file for each appended byte. So that file is
-	// complete when five sixths of the tail are full.
+	// Once the current log file is half full, spareSpeed zeros are written to the next file for each appended byte. So
+	// that file is complete when five sixths of the current file are full.
 	spareSpeed = 3
 )
 
-// spare prepares the next segment file while the tail fills, so that a rotation is a
-// rename. One goroutine does that; a nil *spare prepares nothing.
+// spare fills the next log file with zeros in a background goroutine, while the current file is in use. Switching to
+// the next file then needs only a rename. A nil *spare prepares nothing.
 type spare struct {
 	path string
 	size int64
@@ -29,7 +29,7 @@ type spare struct {
 	warn func(error)
 
 	due  atomic.Int64  // how many bytes the file should have by now
-	want chan struct{} // capacity 1: due has changed
+	want chan struct{} // signals that the field due has changed; capacity 1
 	stop chan struct{}
 	done chan struct{}
 
@@ -46,7 +46,8 @@ func startSpare(dir string, size int64, seam fault.Seam, warn func(error)) *spar
 	return s
 }
 
-// follow requests that the next file grows in step with the tail, which is now filled up to end. It never blocks.
+// follow asks the background goroutine to grow the next log file in step with the current file. The argument end is how
+// far the current file is filled. It never blocks.
 func (s *spare) follow(end int64) {
 	if s == nil || end <= s.size/2 {
 		return
@@ -57,7 +58,8 @@ func (s *spare) follow(end int64) {
 	}
 }
 
-// take completes the file and renames it to path. It reports false if it has no file of that size.
+// take finishes preparing the next log file, and renames it to path. It reports false if no file of the given size was
+// prepared.
 func (s *spare) take(path string, size int64) (bool, error) {
 	if s == nil || size != s.size {
 		return false, nil
@@ -85,19 +87,19 @@ func (s *spare) run() {
 	}
 }
 
-// addPiece writes the next piece of the file if one is due, and reports whether it did.
+// addPiece writes more zeros to the next log file if that file is shorter than s.due. It reports whether it wrote any.
 func (s *spare) addPiece() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.filled < s.due.Load() && s.growLocked(min(s.filled+sparePieceBytes, s.size))
 }
 
-// growLocked extends the file to size, and reports success. After a failure the file is started again, because its
-// content on disk is unknown.
+// growLocked extends the next log file to the given size, and reports success. After a failure the file is started
+// again, because its content on disk is unknown.
 func (s *spare) growLocked(size int64) bool {
 	if err := growZeroFile(s.seam, s.path, s.filled, size); err != nil {
 		s.filled = 0
-		s.warn(err) // the rotation will make its own file, or fail loudly
+		s.warn(err) // files.Create will make the file itself, or return an error
 		return false
 	}
 	s.filled = size

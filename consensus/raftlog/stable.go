@@ -47,7 +47,7 @@ var (
 Stable is raft's stable store (current term, last vote) on raft-boltdb.
 
 All keys are kept in one row, written whole at each Set. The term of a vote waits in memory for
-the next Set, which brings the candidate. That saves two syncs, and no crash leaves half a vote.
+the next Set, which brings the candidate. That saves two syncs, and no crash leaves half a vote. The stored layout is:
 
 	version u8, transaction u64, count u32, (key length u32, key, value length u32, value) × count, CRC32C u32
 
@@ -74,7 +74,8 @@ type Stable struct {
 
 var _ raft.StableStore = (*Stable)(nil)
 
-// openStable opens the stable store in dir. If fresh is true, the log is new and the store need not exist.
+// openStable opens the store for Raft's term and vote in dir. If the argument fresh is true, the log is new and the
+// store need not exist.
 func openStable(dir string, fresh bool, seam fault.Seam, ended func() bool, fatal func(error) error) (*Stable, error) {
 	s := &Stable{path: filepath.Join(dir, stableName), seam: seam, ended: ended, fatal: fatal, values: map[string][]byte{}}
 	_, err := os.Stat(s.path)
@@ -119,7 +120,7 @@ func (s *Stable) create() error {
 	return nil
 }
 
-// write stores the row. The caller holds mu, unless s is not shared yet.
+// write stores all values under one bbolt key. The caller holds mu, unless s is not shared yet.
 func (s *Stable) write(values map[string][]byte) error {
 	row := encodeStable(s.tx+1, values)
 	err := s.seam.Do(fault.OpCommit, s.path, func() error { return s.db.Set(stableKey, row) })

@@ -37,10 +37,10 @@ func startStallWatch(after time.Duration, leading func() bool, fatal func(error)
 	return w
 }
 
-// begin marks the start of a task.
+// begin records that a disk operation starts, so that a hang can be detected.
 func (w *stallWatch) begin(what task) { w.mark(what, time.Now()) }
 
-// end marks the end of a task.
+// end records that a disk operation has finished.
 func (w *stallWatch) end(what task) { w.mark(what, time.Time{}) }
 
 func (w *stallWatch) mark(what task, since time.Time) {
@@ -56,7 +56,7 @@ func (w *stallWatch) mark(what task, since time.Time) {
 	}
 }
 
-// idle returns a channel that is closed when a task begins, nil if one is in progress.
+// idle returns a channel that is closed when the next disk operation begins. It returns nil if an operation is running.
 func (w *stallWatch) idle() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -69,7 +69,7 @@ func (w *stallWatch) idle() <-chan struct{} {
 	return w.begun
 }
 
-// stalled is how long the oldest task in progress has taken.
+// stalled returns how long the oldest running disk operation has taken so far.
 func (w *stallWatch) stalled() (longest time.Duration) {
 	if w == nil {
 		return 0
@@ -84,8 +84,8 @@ func (w *stallWatch) stalled() (longest time.Duration) {
 	return longest
 }
 
-// run checks the running tasks eight times per stall limit. It calls w.leading only after a task has exceeded the
-// limit.
+// run looks for a hanging disk operation, eight times within each period of w.after. It calls w.leading only after an
+// operation has taken that long.
 func (w *stallWatch) run() {
 	defer close(w.done)
 	interval := w.after / 8
@@ -121,8 +121,9 @@ func (w *stallWatch) run() {
 	}
 }
 
-// discountSuspension subtracts late from the duration of all running tasks. The watch itself did not run for that long,
-// so the process or its machine was suspended, and the disk is not at fault.
+// discountSuspension subtracts the argument late from the duration of all running disk operations. The watching
+// goroutine itself did not run for that long, so the process or its machine was suspended, and the disk is not at
+// fault.
 func (w *stallWatch) discountSuspension(late time.Duration, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

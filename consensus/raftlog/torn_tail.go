@@ -6,11 +6,12 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// checkTornTail classifies the bytes after the last complete batch of the tail segment. It returns nil for a torn
+// checkTornTail classifies the bytes after the last complete batch of the newest log file. It returns nil for a torn
 // write: batches that were being written when the machine stopped. It returns ErrCorrupt for anything else.
 //
-// A batch is written once, over zeros. So a torn batch has some lines (see lineBytes) that are still zero. Any later
-// batches were written before it was synced, and their records say so. The bytes are therefore corrupt, not torn, if
+// A batch is written once, over zeros. So a torn batch has some 64-byte lines (see lineBytes) that are still zero. Any
+// later batches were written before it was synced, and their records say so. The bytes are therefore corrupt, not torn,
+// if
 //
 //   - a header is neither complete nor missing, or the frame's and the record's headers disagree;
 //   - a record, or the batch, fails its CRC though none of its lines is missing;
@@ -34,7 +35,7 @@ func checkTornTail(path string, b []byte, info types.SegmentInfo, s *scan) error
 	return nil
 }
 
-// tornTailCheck is the state of checkTornTail.
+// tornTailCheck holds the state of checkTornTail, which tells an interrupted write from corruption.
 type tornTailCheck struct {
 	path string
 	b    []byte
@@ -45,17 +46,18 @@ type tornTailCheck struct {
 	// These fields describe the batch that is being checked.
 	begin  int64  // offset of the batch; the file had only zeros from here on before it was written
 	first  uint64 // index of its first entry
-	broken bool   // the batch has an unwritten line
+	broken bool   // true if a part of the batch was never written
 }
 
 func (j *tornTailCheck) corrupt(pos int64, format string, args ...any) error {
 	return corruptf(j.path, pos, format, args...)
 }
 
-// hole reports whether any line (see lineBytes) that overlaps [lo, hi) was not written.
+// hole reports whether a block of lineBytes that overlaps the byte range [lo, hi) was never written.
 func (j *tornTailCheck) hole(lo, hi int64) bool { return hasHole(j.b, j.begin, lo, hi) }
 
-// batch checks the batch at the offset begin, and returns its end. more is true if another batch follows.
+// batch checks the batch of entries at the given offset, and returns the offset after it. The result more is true if
+// another batch follows.
 func (j *tornTailCheck) batch(begin int64) (end int64, more bool, err error) {
 	j.begin, j.first, j.broken = begin, j.next, false
 	pos := max(begin, fileHeader)
@@ -84,14 +86,15 @@ func (j *tornTailCheck) batch(begin int64) (end int64, more bool, err error) {
 	return 0, false, nil
 }
 
-// entry checks an entry frame. done is true if nothing after it remains to be checked.
+// entry checks one stored Raft entry for corruption that an interrupted write cannot explain. The result done is true
+// if the rest of the file needs no check.
 func (j *tornTailCheck) entry(pos int64, f frame) (done bool, err error) {
 	head, end := pos+frameHeader, f.end(pos)
 	if f.length%8 != 0 || f.length < recordHeader+recordTrailer || f.length > maxRecordBytes {
 		return true, j.corrupt(pos, "entry frame of %d bytes", f.length)
 	}
 	if head+recordHeader > int64(len(j.b)) {
-		return true, nil // the file was not extended yet
+		return true, nil // the crash happened before the file grew to hold this entry
 	}
 	size, ok := recordLength(j.b[head:])
 	switch {
@@ -123,13 +126,13 @@ func (j *tornTailCheck) entry(pos int64, f frame) (done bool, err error) {
 }
 
 // writtenBeforeSync reports whether the first lost entry may still have been unsynced when this record's batch was
-// written.
+// written. If that entry was already synced, a crash cannot have lost it, so the file is corrupt.
 func (j *tornTailCheck) writtenBeforeSync(record []byte) bool {
 	_, unsynced := recordBatch(record)
 	return unsynced <= j.torn
 }
 
-// index checks an index frame.
+// index checks the frame that lists the entries' offsets at the end of a full log file.
 func (j *tornTailCheck) index(pos int64, f frame) (done bool, err error) {
 	if uint64(f.length) != 4*(j.next-j.base) {
 		return true, j.corrupt(pos, "index frame has %d bytes for %d entries", f.length, j.next-j.base)
@@ -141,7 +144,7 @@ func (j *tornTailCheck) index(pos int64, f frame) (done bool, err error) {
 	return false, nil
 }
 
-// commit checks the CRC in a batch's commit frame, unless the batch is known to be torn.
+// commit checks the CRC at the end of a batch, unless the batch is known to be only partly written.
 func (j *tornTailCheck) commit(pos int64, f frame) error {
 	if !j.broken && crc32.Checksum(j.b[j.begin:pos], castagnoli) != f.crc {
 		return j.corrupt(j.begin, "batch of %d bytes has not its CRC", pos-j.begin)
@@ -150,7 +153,8 @@ func (j *tornTailCheck) commit(pos int64, f frame) error {
 }
 
 // gap checks the rest of the file after zeros were found at pos instead of a header. The zeros must reach the end of
-// the line. Any complete record after them must have been written before the first lost entry was synced.
+// their block of lineBytes. Any complete record after them must have been written before the first lost entry was
+// synced.
 func (j *tornTailCheck) gap(pos int64) error {
 	edge := min((pos+lineBytes)&^(lineBytes-1), int64(len(j.b)))
 	if pos < edge && !allZero(j.b[pos:edge]) {

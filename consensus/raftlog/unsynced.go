@@ -21,8 +21,8 @@ import (
 // whole log is durable.
 func (l *Log) Write(entries []*raft.Log) error { return l.store(entries, true) }
 
-// AwaitDurable waits until the entries up to index are durable. An error says that they may
-// never be: the log has failed or is closed.
+// AwaitDurable waits until the entries up to the given Raft index are durable. An error says that they may never be:
+// the log has failed or is closed.
 func (l *Log) AwaitDurable(index uint64) error { return l.unsynced.await(index) }
 
 // Durable returns the highest index, up to the given index, that is known to be durable.
@@ -56,7 +56,7 @@ func startUnsynced(stall *stallWatch, fail func(error) error) *unsynced {
 	return u
 }
 
-// before is the number of entries before index that are not known to be durable.
+// before returns how many entries below the given Raft index are not known to be durable.
 func (u *unsynced) before(index uint64) uint64 {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -1,7 +1,8 @@
 package raftlog
 
 const (
-	// zeroAheadBytes is how many zeros are written at a time. They delay one sync.
+	// zeroAheadBytes is how many zeros are written at a time after the end of the log's data. Only the next sync has to
+	// wait for them.
 	zeroAheadBytes = 1 << 20
 	// If the mean batch size reaches largeBatchBytes, no zeros are written ahead. Writing those bytes twice would cost
 	// more than syncing the file system's metadata.

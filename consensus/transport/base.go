@@ -10,8 +10,8 @@ import (
 // returns zeros if there is no copied state. The raft log may lack that entry and all earlier entries.
 type Base func() (index, term uint64)
 
-// aboveBase removes the entries up to the base from an AppendEntries call. A leader sends such entries if it does
-// not know how far this node has advanced:
+// aboveBase removes the entries that this node's copied state already includes from an AppendEntries call. The last
+// such entry is the base. A leader sends such entries if it does not know how far this node has advanced:
 //
 //	leader sends    prev │ entries ────────────▶
 //	                            base ▲

@@ -10,7 +10,8 @@ import (
 // beats delays heartbeats. Raft sends each follower a heartbeat every 35 to 70 ms, and these wakeups are most of an
 // idle leader's work. beats sends one heartbeat per interval instead, to all followers at the same time.
 //
-// A heartbeat is not delayed if the previous heartbeat failed, or if a read round has begun since then.
+// A heartbeat is not delayed if the previous heartbeat failed, or if a linearizable read has since asked for proof of
+// the leadership.
 type beats struct {
 	interval time.Duration // 0 disables the delay
 	rounds   *Rounds
@@ -55,7 +56,8 @@ func (b *beats) hold(id raft.ServerID) {
 	}
 }
 
-// sending records that a heartbeat is being sent, and releases the waiting heartbeats to the other followers.
+// sending records that a heartbeat is being sent to one follower, and releases the waiting heartbeats to the other
+// followers.
 func (b *beats) sending(id raft.ServerID, round uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -69,7 +71,7 @@ func (b *beats) sending(id raft.ServerID, round uint64) {
 	}
 }
 
-// failed says that a follower did not answer its last heartbeat.
+// failed records that a follower did not answer its last heartbeat, so that the next heartbeat is not delayed.
 func (b *beats) failed(id raft.ServerID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

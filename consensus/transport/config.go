@@ -28,17 +28,18 @@ type Config struct {
 
 	// Security secures all connections. If it is nil, the network is trusted.
 	Security *Security
-	// Admit can refuse a node even though its certificate is valid. It is not called for introductions. If it is
-	// nil, all nodes are admitted.
+	// Admit can refuse a node even though its certificate is valid. It is not called for the connections on which nodes
+	// introduce themselves (see Hello). If it is nil, all nodes are admitted.
 	Admit func(from raft.ServerID) error
 
-	// Hello receives another node's introduction, and returns this node's introduction. from is the server id that
-	// the caller's certificate proves, or "" if there is no such proof.
+	// Hello receives another node's introduction, and returns this node's introduction. The argument from is the server
+	// id that the caller's certificate proves, or "" if there is no such proof.
 	Hello func(from raft.ServerID, introduction []byte) ([]byte, error)
 	Serve Handler // answers forwarded requests
 	Local
 
-	// Segments opens a sealed segment for a peer. It returns ErrNoSegment if this node does not have the segment.
+	// Segments opens a sealed segment (a finished file of the journal) for a peer. It returns ErrNoSegment if this node
+	// does not have the segment.
 	Segments func(Segment) (SegmentFile, error)
 	// SegmentRate limits the sending of segments, in bytes per second. The default is DefaultSegmentRate.
 	SegmentRate int64

@@ -13,7 +13,7 @@ import (
 //
 // Raft's transport sets no deadlines here. After it answers a call with an error, it continues reading at the same
 // offset, so it would decode the rest of a snapshot as calls. calledConn therefore closes the connection if a read
-// fails in the middle of a call, or if the call's data stops for longer than idle.
+// fails in the middle of a call, or if the call's data stops for longer than calledConn.idle.
 type calledConn struct {
 	net.Conn
 	idle   time.Duration
@@ -54,7 +54,7 @@ func (c *calledConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Write implements net.Conn: it writes the answer of the call.
+// Write implements net.Conn. Raft's transport uses it to answer the incoming Raft call, so the call counts as finished.
 func (c *calledConn) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	err := c.broken
@@ -76,7 +76,7 @@ func (c *calledConn) breakLocked(err error) {
 	}
 }
 
-// Close implements net.Conn; the first call tells the port.
+// Close implements net.Conn. The first call also runs c.closed, so that the Port stops tracking the connection.
 func (c *calledConn) Close() error {
 	err := c.Conn.Close()
 	c.once.Do(c.closed)
@@ -152,7 +152,7 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// Close implements net.Conn; the first call tells the port.
+// Close implements net.Conn. The first call also runs c.closed, so that the Port stops tracking the connection.
 func (c *callingConn) Close() error {
 	err := c.Conn.Close()
 	c.once.Do(c.closed)

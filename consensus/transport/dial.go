@@ -13,12 +13,12 @@ import (
 	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
-// dial opens a connection to the raft port of a server. The caller tracks it.
+// dial opens a connection to the raft port of a server. The caller is responsible for closing the connection.
 func (p *Port) dial(ctx context.Context, to raft.ServerID, address string, purpose byte) (net.Conn, error) {
 	return p.dialOver(ctx, to, address, purpose, func(raw net.Conn) net.Conn { return raw })
 }
 
-// dialOver is like dial, but wraps the TCP connection with under before it adds TLS.
+// dialOver is like dial, but lets the callback named under wrap the TCP connection before TLS is added.
 func (p *Port) dialOver(ctx context.Context, to raft.ServerID, address string, purpose byte, under func(net.Conn) net.Conn) (net.Conn, error) {
 	conn, err := p.greetNode(ctx, to, address, purpose, under, p.secureDialled)
 	if err != nil && p.cfg.Security.speaksPlain(err) {

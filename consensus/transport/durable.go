@@ -18,9 +18,10 @@ var errDisk = errors.New("too many calls wait for the disk")
 //
 // The leader's state machine itself waits for the sync before it applies an entry and answers the client.
 type Disk interface {
-	// Durable returns the index of the last durable entry at or before index.
+	// Durable returns the index of the last durable entry at or before the given index.
 	Durable(index uint64) uint64
-	// AwaitDurable waits until the entries up to index are durable. After an error, they may never become durable.
+	// AwaitDurable waits until the entries up to the given index are durable. After an error, they may never become
+	// durable.
 	AwaitDurable(index uint64) error
 }
 
@@ -38,11 +39,11 @@ func (t *Raft) committed(args *raft.AppendEntriesRequest) *raft.AppendEntriesReq
 	return &bounded
 }
 
-// has reports whether this node has no unsynced entries up to index.
+// has reports whether all of this node's log entries up to the given index are synced to disk.
 func (t *Raft) has(index uint64) bool { return t.disk == nil || t.disk.Durable(index) == index }
 
-// passDurable passes a call to Raft once the entries up to index are durable on this node. It limits the number of
-// waiting calls, because the leader keeps retrying while the disk hangs.
+// passDurable passes a call to Raft once the entries up to the given index are durable on this node. It limits the
+// number of waiting calls, because the leader keeps retrying while the disk hangs.
 func (t *Raft) passDurable(rpc raft.RPC, index uint64) {
 	select {
 	case t.unsynced <- struct{}{}:
@@ -60,7 +61,7 @@ func (t *Raft) passDurable(rpc raft.RPC, index uint64) {
 	})
 }
 
-// entriesEnd is the index of the last entry that a call brings, 0 if it brings none.
+// entriesEnd returns the index of the last entry in an AppendEntries call, or 0 if the call has no entries.
 func entriesEnd(rpc raft.RPC) uint64 {
 	if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && len(req.Entries) > 0 {
 		return req.Entries[len(req.Entries)-1].Index

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A frame of a forward connection, in both directions:
+// Nodes send forwarded requests and their answers as frames. The layout of a frame is:
 //
 //	offset  bytes
 //	     0      8  id, which the answer repeats; big-endian
@@ -83,8 +83,8 @@ type frameWriter struct {
 	gather []byte // headers and small payloads of a batch
 }
 
-// write writes the frames in order. whole is the number of frames that were written completely. The peer cannot
-// have received any later frame.
+// write writes the frames in order. The result whole is the number of frames that were written completely. The peer
+// cannot have received any later frame.
 func (w *frameWriter) write(frames []frame) (whole int, err error) {
 	for whole < len(frames) {
 		n, size := whole, 0
@@ -113,7 +113,7 @@ func (w *frameWriter) writeBatch(frames []frame) (int64, error) {
 			need += len(f.payload)
 		}
 	}
-	if cap(w.gather) < need { // allocate now, because parts will point into this buffer
+	if cap(w.gather) < need { // allocate once, because the slices below point into this buffer
 		w.gather = make([]byte, 0, need)
 	}
 	w.gather = w.gather[:0]

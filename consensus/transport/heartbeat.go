@@ -17,7 +17,8 @@ type State func() (state raft.RaftState, term uint64)
 // leadership even if the follower's main loop is waiting for the disk. The main loop gets a copy, so that it
 // records the contact. All other heartbeats are handled only by the main loop.
 //
-// The answer states only that this node was in the request's term at that moment. So it is valid for a read round.
+// The answer states only that this node was in the request's term at that moment. So the leader may use it to confirm
+// its leadership for a linearizable read.
 type heartbeats struct {
 	state State
 	queue chan<- raft.RPC // the queue that Raft's main loop reads
@@ -43,7 +44,7 @@ func isBeat(req *raft.AppendEntriesRequest) bool {
 		req.PrevLogEntry == 0 && req.PrevLogTerm == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0
 }
 
-// handle answers a heartbeat, or passes it on. It never blocks.
+// handle answers a heartbeat, or passes it to Raft's main loop. It never blocks.
 func (h *heartbeats) handle(rpc raft.RPC) {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	state, term := h.state()
@@ -59,8 +60,8 @@ func (h *heartbeats) handle(rpc raft.RPC) {
 	}, nil)
 }
 
-// copyToMain sends a copy of a heartbeat to the main loop, which records the contact with the leader. At most one
-// copy is pending, so that the many heartbeats that read rounds can trigger do not keep the loop busy.
+// copyToMain sends a copy of a heartbeat to the main loop, which records the contact with the leader. At most one copy
+// is pending, so that the many heartbeats that linearizable reads can trigger do not keep the loop busy.
 func (h *heartbeats) copyToMain(rpc raft.RPC) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

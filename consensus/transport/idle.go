@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// holdFor is the longest delay of a call that carries no new information.
+// holdFor is how long the leader may delay an AppendEntries call that tells the follower nothing new.
 const holdFor = 5 * time.Second
 
 // News tracks the progress of the leader's log, which the followers need to learn. Raft calls each follower every 2
@@ -21,30 +21,31 @@ const holdFor = 5 * time.Second
 // restarted and lost the commit index. A nil *News delays nothing.
 type News struct {
 	making sync.Once
-	rung   chan struct{} // see ring
+	rung   chan struct{} // wakes the goroutine that reports commits to followers; see ring
 
 	mu          sync.Mutex
 	now         progress
 	next        chan struct{} // closed at the next change; nil if no goroutine is waiting
-	committedAt time.Time     // the time of the last commit; updated only while there are eager followers
+	committedAt time.Time     // the time of the last commit; updated only while SetEager names followers
 }
 
 // progress is the state of the leader's log at one moment.
 type progress struct {
-	stored    uint64           // the index of the last entry in the log
-	committed uint64           // the index of the last entry that is committed, and durable on this node
-	term      uint64           // the term of the entry at index committed
-	urged     uint64           // see Urge
-	eager     *[]raft.ServerID // the followers from SetEager, or nil; a pointer keeps News comparable
-	inRow     int              // the number of entries that have arrived in quick succession; see busyGap
-	ended     bool
+	stored    uint64 // the index of the last entry in the log
+	committed uint64 // the index of the last entry that is committed, and durable on this node
+	term      uint64 // the term of the entry at index committed
+	urged     uint64 // followers must learn at once of commits up to this index; see Urge
+	// eager lists the followers with waiting readers (see SetEager), or is nil. A pointer keeps News comparable.
+	eager *[]raft.ServerID
+	inRow int // the number of entries that have arrived in quick succession; see busyGap
+	ended bool
 }
 
 // over reports whether calls in the given term must ignore this progress. A later leader may have replaced the
 // entries that the followers received in that term, so its commit index does not apply to these entries.
 func (p progress) over(term uint64) bool { return p.ended || p.term > term }
 
-// Stored records that the leader's log now ends at index.
+// Stored records that the leader's log now ends at the given index.
 func (n *News) Stored(index uint64) {
 	n.tell(func() {
 		n.countLocked()
@@ -52,7 +53,7 @@ func (n *News) Stored(index uint64) {
 	})
 }
 
-// Committed records that the entries up to index are committed. term is the term of the entry at index.
+// Committed records that the log is committed up to the entry with the given index and term.
 func (n *News) Committed(index, term uint64) {
 	n.tell(func() {
 		if n.now.committed < n.now.urged || n.now.isEager() && index == n.now.stored {
@@ -65,7 +66,7 @@ func (n *News) Committed(index, term uint64) {
 	})
 }
 
-// End releases the delayed calls, and stops delaying further calls.
+// End releases the AppendEntries calls that wait for new entries or commits. Later calls are not delayed.
 func (n *News) End() { n.tell(func() { n.now.ended = true }) }
 
 func (n *News) tell(what func()) {
@@ -87,7 +88,7 @@ func (n *News) current() progress {
 	return n.now
 }
 
-// look returns the current progress, and a channel that is closed at the next change.
+// look returns the current state of the leader's log, and a channel that is closed at the next change.
 func (n *News) look() (now progress, next <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -97,27 +98,28 @@ func (n *News) look() (now progress, next <-chan struct{}) {
 	return n.now, n.next
 }
 
-// told is the last call that a follower has answered.
+// told describes the last AppendEntries call that a follower has accepted, and so what the follower knows.
 type told struct {
-	term, end, committed uint64 // the follower's log matches the leader's log up to index end
-	endTerm              uint64 // the term of the entry at index end
+	term, end, committed uint64 // The field end is the index up to which the follower's log matches the leader's log.
+	endTerm              uint64 // the term of the last matching entry
 	target               raft.ServerAddress
 	header               raft.RPCHeader
 	resp                 raft.AppendEntriesResponse
 }
 
-// idling remembers the last call that each follower answered.
+// idling delays AppendEntries calls that tell a follower nothing new. For that, it remembers the last call that each
+// follower accepted.
 type idling struct {
 	news *News
 	stop <-chan struct{}
 
 	mu       sync.Mutex
 	told     map[raft.ServerID]told
-	noticing map[raft.ServerID]bool // the followers that have a notice in flight
+	noticing map[raft.ServerID]bool // the followers to which a new commit index is being sent
 }
 
-// hold delays a call while it has no new information for the follower. It returns the call to send, and true. If it
-// returns false, it has filled in resp itself, and nothing must be sent.
+// hold delays an AppendEntries call while it has no new information for the follower. It returns the call to send, and
+// true. If it returns false, it has filled in resp itself, and nothing must be sent.
 func (i *idling) hold(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (*raft.AppendEntriesRequest, bool) {
 	if i.news == nil || len(args.Entries) > 0 {
 		return args, true
@@ -154,7 +156,8 @@ func (i *idling) last(id raft.ServerID) told {
 	return i.told[id]
 }
 
-// answered notes a follower's answer to a call.
+// answered records a follower's answer to an AppendEntries call, so that later calls without new information can be
+// delayed.
 func (i *idling) answered(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
 	if !resp.Success || resp.Term != args.Term {
 		i.forget(id)
@@ -175,7 +178,8 @@ func (i *idling) answered(id raft.ServerID, target raft.ServerAddress, args *raf
 	}
 }
 
-// forget discards the record of a follower's last call, because the follower may have lost that information.
+// forget discards the record of which entries and commit index a follower knows, because the follower may have lost
+// that information.
 func (i *idling) forget(id raft.ServerID) {
 	i.mu.Lock()
 	delete(i.told, id)

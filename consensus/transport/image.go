@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// An image connection copies a node's state and journal to a node that has lost its data. The caller sends no
-// request, and receives this answer:
+// An image connection copies a node's state and journal to a node that has lost its data. The caller sends no request,
+// and receives an answer with this layout:
 //
 //	answer   0   1  status: 0 ok, 1 not available now
 //	         1   8  n, 0 unless status ok           big-endian
@@ -25,14 +25,15 @@ const (
 	imageHere byte = 0
 	imageNone byte = 1
 
-	// imagePatience is long, because the sender copies its state and its newest segment before it answers.
+	// imagePatience is how long a node waits for a peer to start sending its data. It is long, because the peer first
+	// copies its state and its newest journal segment.
 	imagePatience = 5 * time.Minute
 )
 
 // ErrNoImage means that the peer has no state, or cannot send it now.
 var ErrNoImage = errors.New("the node gives no state now")
 
-// FetchImage copies the image of the peer at address to w. After an error, w may hold part of the image. Errors
+// FetchImage copies a peer's state and journal (its image) to w. After an error, w may hold part of the image. Errors
 // from w are passed on to the caller. FetchImage fails if the peer sends no data for too long.
 func (p *Port) FetchImage(ctx context.Context, peer raft.ServerID, address string, w io.Writer) error {
 	conn, err := p.dial(ctx, peer, address, forImage)
@@ -80,7 +81,7 @@ func receiveImage(conn net.Conn, idle time.Duration, w io.Writer) error {
 	return nil
 }
 
-// serveImage answers an image connection.
+// serveImage sends a copy of this node's state and journal to a node that has lost its data.
 func (p *Port) serveImage(conn net.Conn) error {
 	image, size, err := p.cfg.Image()
 	if err != nil {

@@ -32,8 +32,8 @@ const (
 
 var errStopping = errors.New("the node is stopping")
 
-// Go sends a request to a peer asynchronously. Requests to the same peer are sent in order. done is called once,
-// with the answer or with an error that wraps ErrNotSent or ErrNoAnswer. It may run on any goroutine, even before
+// Go sends a request to a peer asynchronously. Requests to the same peer are sent in order. The done callback is called
+// once, with the answer or with an error that wraps ErrNotSent or ErrNoAnswer. It may run on any goroutine, even before
 // Go returns, and must not block. The caller must not modify payload until done is called.
 func (p *Port) Go(peer raft.ServerID, kind byte, payload []byte, done func(answer []byte, err error)) {
 	if len(payload) > maxFrameBytes {
@@ -110,7 +110,7 @@ func (l *link) send(r *request) {
 	wakeup.Send(l.wake)
 }
 
-// close shuts the link down. When it returns, every request has received an answer or an error.
+// close stops sending requests to the peer. When it returns, every request has received an answer or an error.
 func (l *link) close() {
 	l.mu.Lock()
 	l.closed = true
@@ -183,7 +183,7 @@ func (l *link) connection() (net.Conn, error) {
 	return conn, nil
 }
 
-// take moves the queued requests to pending, and returns them for writing to conn. If conn has been lost in the
+// take moves the queued requests to l.pending, and returns them for writing to conn. If conn has been lost in the
 // meantime, the requests stay queued for the next connection.
 func (l *link) take(conn net.Conn) ([]*request, []frame) {
 	l.mu.Lock()
@@ -204,7 +204,7 @@ func (l *link) take(conn net.Conn) ([]*request, []frame) {
 	return requests, frames
 }
 
-// unsend fails requests that were not written completely with ErrNotSent.
+// unsend reports ErrNotSent to the callers of the given requests, which were not written completely.
 func (l *link) unsend(requests []*request, why error) {
 	var unsent []*request
 	l.mu.Lock()

@@ -9,9 +9,9 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// The log is busy if each of the last busyEntries entries arrived within busyGap of the previous commit. The next
-// entry then carries the commit index soon, and notices would only slow the producers down. A few entries are not
-// enough evidence, because even a low write rate causes a short burst after each slow sync.
+// The log is busy if each of the last busyEntries entries arrived within busyGap of the previous commit. The next entry
+// then carries the commit index soon, and separate messages with the commit index would only slow the producers down. A
+// few entries are not enough evidence, because even a low write rate causes a short burst after each slow sync.
 const (
 	busyGap     = 500 * time.Microsecond
 	busyEntries = 16
@@ -40,10 +40,12 @@ func (n *News) SetEager(followers []raft.ServerID) {
 	}
 }
 
-// isEager reports whether some followers should hear of each commit now.
+// isEager reports whether the leader must report each commit at once to the followers that have waiting readers. It
+// need not do so while the log is busy.
 func (p progress) isEager() bool { return p.eager != nil && p.inRow < busyEntries }
 
-// countLocked notes whether an entry that is being stored follows closely on the entries before it.
+// countLocked counts how many entries were stored in quick succession. The count shows whether the log is busy (see
+// busyEntries).
 func (n *News) countLocked() {
 	if n.now.eager != nil && (n.now.committed < n.now.stored || time.Since(n.committedAt) < busyGap) {
 		n.now.inRow = min(n.now.inRow+1, busyEntries)
@@ -52,7 +54,7 @@ func (n *News) countLocked() {
 	}
 }
 
-// owed returns the commit index that a follower should hear of at once.
+// owed returns the commit index that the leader must send to a follower at once, because a client may wait there.
 func (p progress) owed(id raft.ServerID) uint64 {
 	if p.isEager() && slices.Contains(*p.eager, id) {
 		return p.committed
@@ -60,7 +62,7 @@ func (p progress) owed(id raft.ServerID) uint64 {
 	return min(p.urged, p.committed)
 }
 
-// ring wakes the goroutine that sends notices.
+// ring wakes the goroutine that sends a new commit index to the followers (sendNotices).
 func (n *News) ring() {
 	wakeup.Send(n.bell())
 }
@@ -70,7 +72,7 @@ func (n *News) bell() chan struct{} {
 	return n.rung
 }
 
-// sendNotices is the goroutine that starts notices.
+// sendNotices sends the commit index to each follower that needs it at once. It runs until the transport closes.
 func (t *Raft) sendNotices() {
 	for {
 		select {
@@ -90,16 +92,17 @@ type notice struct {
 	call   raft.AppendEntriesRequest
 }
 
-// send sends a notice, and reports whether the follower accepted it. Raft's next call deals with any failure.
+// send sends the commit index to a follower, and reports whether the follower accepted it. Raft's next call deals with
+// any failure.
 func (t *Raft) send(id raft.ServerID, n notice) bool {
 	var resp raft.AppendEntriesResponse
 	call := n.call
 	return t.Inner.AppendEntries(id, n.target, &call, &resp) == nil && resp.Success && resp.Term == call.Term
 }
 
-// dueNotices returns a notice for each follower that has the whole log, but needs a newer commit index now.
-// Followers that lack entries will soon get the commit index with these entries. Each follower has at most one
-// notice in flight.
+// dueNotices returns a notice (a call that only reports the commit index) for each follower that has the whole log, but
+// needs a newer commit index now. Followers that lack entries will soon get the commit index with these entries. Each
+// follower has at most one notice in flight.
 func (i *idling) dueNotices() map[raft.ServerID]notice {
 	now := i.news.current()
 	i.mu.Lock()
@@ -118,7 +121,8 @@ func (i *idling) dueNotices() map[raft.ServerID]notice {
 	return due
 }
 
-// noticed records the outcome of a notice, and triggers another notice if the follower needs it.
+// noticed records whether a follower accepted the commit index that was sent to it. It triggers another call if the
+// follower already needs a newer commit index.
 func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 	i.mu.Lock()
 	delete(i.noticing, id)
@@ -134,9 +138,9 @@ func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 	}
 }
 
-// noticeIn builds a notice from an incoming call with entries, if readers are waiting on this node. Raft reads a
-// call's commit index only after it has synced the call's entries. If Raft gets the notice first, it applies the
-// committed entries during that sync. The answer to the notice is ignored.
+// noticeIn returns a copy of an incoming AppendEntries call without its entries, if readers are waiting on this node.
+// Raft reads a call's commit index only after it has synced the call's entries. If Raft gets the copy first, it applies
+// the committed entries during that sync. The answer to the copy is ignored.
 func (t *Raft) noticeIn(rpc raft.RPC) (raft.RPC, bool) {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || len(req.Entries) == 0 || req.PrevLogEntry == 0 || t.tailed == nil || !t.tailed() {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// pipelineFrom is the round-trip time from which a follower gets a pipeline. A nearer follower
-	// spends most of a call on its disk, and is faster with fewer and larger calls.
+	// pipelineFrom is the smallest round-trip time at which the leader sends calls to a follower without waiting for
+	// earlier answers. A nearer follower spends most of a call on its disk, and is faster with fewer and larger calls.
 	pipelineFrom = time.Millisecond
 	// maxInFlight bounds the unanswered calls of a pipeline.
 	maxInFlight = 64
@@ -53,7 +53,7 @@ type pipeline struct {
 	answered chan struct{}          // signals that an answer has arrived
 	syncTime atomic.Int64           // average nanoseconds that the follower needs for a call with entries
 
-	// Only Raft's sender uses these fields.
+	// Only the goroutine in which Raft replicates to this follower uses these fields.
 	lastSent   time.Time
 	sentCommit uint64
 }
@@ -112,9 +112,9 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	return nil, nil
 }
 
-// hold delays a call without entries until it has a new commit index. It returns nil if the call is not needed.
-// A transfer of leadership waits for Raft's sender while calls are in flight. So the delay is long only
-// if the pipeline has been idle for long.
+// hold delays an AppendEntries call without entries until there is a new commit index. It returns nil if the call is
+// not needed. A transfer of leadership waits for the goroutine that is delayed here, if calls are in flight. So the
+// delay is long only if the pipeline has been idle for long.
 func (p *pipeline) hold(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	idle := time.Since(p.lastSent)
 	if idle >= holdFor {
@@ -190,7 +190,8 @@ func (p *pipeline) readAnswers() error {
 			return errNear
 		}
 		if len(args.Entries) > 0 {
-			// The follower began this call when it arrived, or when the call before it was finished.
+			// Estimate how long the follower needed to store the entries. It began when they arrived, or when it had
+			// answered the previous call, whichever was later.
 			took := min(time.Since(sent.at)-trip, time.Since(lastAnswer))
 			p.syncTime.Add((int64(max(took, 0)) - p.syncTime.Load()) / 8)
 		}

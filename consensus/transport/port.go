@@ -18,21 +18,22 @@ import (
 )
 
 const (
-	// A peer that does not send its preamble within this time is cut off.
+	// preambleTimeout is how long a peer may take to send the first bytes, which state a connection's purpose. The
+	// connection is closed after that.
 	preambleTimeout = 5 * time.Second
 	dialTimeout     = 2 * time.Second
 	// rpcTimeout limits each write of a Raft call, and the wait for the answer after the last write. A timeout
 	// closes the connection.
 	rpcTimeout = 5 * time.Second
-	// A call fails if none of its data arrives for callIdle.
+	// An incoming call or transfer fails if no data arrives for the duration callIdle.
 	callIdle = 10 * time.Second
 	// acceptQueue limits the connections that wait for Raft to accept them. maxGreeting limits the connections that
-	// have not sent their preamble yet; see greetings.
+	// have not identified themselves yet; see greetings.
 	acceptQueue = 16
 	maxGreeting = 128
 )
 
-// A dead host is noticed by these probes within about 15 s.
+// keepAlive configures TCP keep-alive probes, which detect a dead host within about 15 s.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 2}
 
 // Port is this node's raft port, together with its connections to other nodes.
@@ -45,7 +46,7 @@ type Port struct {
 
 	accepted chan net.Conn // connections that wait for Raft to accept them
 	greeting greetings
-	sending  chan struct{} // a token for each segment that is being sent
+	sending  chan struct{} // a semaphore that limits concurrent transfers of journal segments
 	pace     pace          // limits the combined rate of all segment transfers
 	lifetime context.Context
 	end      context.CancelFunc
@@ -173,7 +174,7 @@ func (p *Port) forget(conn net.Conn) {
 // greet reads the purpose of an accepted connection and serves it, or hands it to Raft.
 func (p *Port) greet(raw net.Conn) {
 	if tcp, ok := raw.(*net.TCPConn); ok {
-		_ = tcp.SetKeepAliveConfig(keepAlive) // without it a dead host is noticed late
+		_ = tcp.SetKeepAliveConfig(keepAlive) // a failure only delays the detection of a dead host
 	}
 	g, err := p.receivePreamble(raw)
 	p.greeting.leave(raw)
@@ -230,7 +231,7 @@ type ownedConn struct {
 	once   sync.Once
 }
 
-// Close implements net.Conn; the first call tells the port.
+// Close implements net.Conn. The first call also runs c.closed, so that the Port stops tracking the connection.
 func (c *ownedConn) Close() error {
 	err := c.Conn.Close()
 	c.once.Do(c.closed)

@@ -44,7 +44,8 @@ const (
 
 var errOtherNode = errors.New("meant for another node")
 
-// preamble returns the beginning of a connection. from is "" without TLS.
+// preamble returns the first bytes of a connection, which name its purpose and the nodes. The argument from is ""
+// without TLS.
 func preamble(purpose byte, to, from raft.ServerID) ([]byte, error) {
 	if len(to) > math.MaxUint8 || len(from) > math.MaxUint8 {
 		return nil, fmt.Errorf("server id of %d bytes", max(len(to), len(from)))
@@ -75,7 +76,7 @@ func parsePreamble(b [preambleBytes]byte, version byte) (purpose byte, err error
 	return 0, fmt.Errorf("unknown purpose %q", b[5])
 }
 
-// greeting is an accepted connection and the information from its preamble.
+// greeting is an accepted connection, with the purpose and the caller that its first bytes have named.
 type greeting struct {
 	conn    net.Conn
 	purpose byte

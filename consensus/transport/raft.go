@@ -14,7 +14,8 @@ import (
 
 var errBusy = errors.New("raft's main loop is busy")
 
-// rpcQueue bounds the calls that wait for Raft's main loop, and those that wait for the disk.
+// rpcQueue limits how many incoming calls may wait for Raft's main loop. The same limit applies to the calls that wait
+// for a disk sync.
 const rpcQueue = 64
 
 // Inner is the transport that is wrapped: raft.NetworkTransport in production,
@@ -36,11 +37,12 @@ type Local struct {
 	Beat    time.Duration
 	Receive Receiver    // receives snapshots
 	Tailed  func() bool // reports whether readers are waiting for new events; may be nil
-	// RoundTrip returns the network's round-trip time to a peer, or 0 if it is unknown. If it is nil, all peers are near.
+	// RoundTrip returns the network's round-trip time to a peer, or 0 if it is unknown. If it is nil, all round trips
+	// count as 0.
 	RoundTrip func(raft.ServerID) time.Duration
 }
 
-// Raft is Raft's transport with the corrections of this package.
+// Raft wraps a transport of hashicorp/raft, and works around the library's faults that the package doc lists.
 type Raft struct {
 	Inner
 	rounds    *Rounds
@@ -54,7 +56,7 @@ type Raft struct {
 	beats     beats
 	snapshots receptions
 	queue     chan raft.RPC
-	unsynced  chan struct{} // has a token for each call that waits for the disk
+	unsynced  chan struct{} // a semaphore that limits the calls that wait for a disk sync
 	lifetime  context.Context
 	stop      <-chan struct{}
 	end       context.CancelCauseFunc
@@ -210,9 +212,9 @@ func (t *Raft) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *
 	return nil
 }
 
-// deposed reports whether this node has left the term of a call. Raft's sender may outlive its leadership, and
-// would then send a later leader's entries and commit index in the old term. A delayed call of that term could
-// replace these entries at the follower, although they are committed.
+// deposed reports whether this node is in a later term than an outgoing call. Raft's replication goroutine may outlive
+// the node's leadership, and would then send a later leader's entries and commit index in the old term. A delayed call
+// of that term could replace these entries at the follower, although they are committed.
 func (t *Raft) deposed(args *raft.AppendEntriesRequest) bool {
 	if t.hearts.state == nil {
 		return false

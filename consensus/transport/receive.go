@@ -19,8 +19,9 @@ var (
 	errSuperseded   = errors.New("a later snapshot took its place")
 )
 
-// Receiver receives a snapshot. It reads the stream, fetches the segments that the stream refers to, and returns
-// when Raft only has to activate the snapshot. release is called after Raft has answered, on success or failure.
+// Receiver receives a snapshot. It reads the stream, fetches the segments that the stream refers to, and returns when
+// Raft only has to activate the snapshot. The transport calls the returned function after Raft has answered, on success
+// or failure.
 //
 // Raft itself would read the stream on its main loop, which could not vote or append entries meanwhile. calledConn
 // detects a sender that stops sending.
@@ -43,7 +44,7 @@ type reception struct {
 	ended  chan struct{}
 }
 
-// take receives a snapshot and has it installed.
+// take receives a snapshot from the stream, and then runs the install callback, which hands the snapshot to Raft.
 func (r *receptions) take(stream io.Reader, req *raft.InstallSnapshotRequest, install func(*raft.InstallSnapshotRequest) raft.RPCResponse) raft.RPCResponse {
 	if req.Size < 0 || req.Size > maxSnapshotBytes {
 		return raft.RPCResponse{Error: fmt.Errorf("%w: %d bytes", errSnapshotSize, req.Size)}
@@ -63,7 +64,8 @@ func (r *receptions) take(stream io.Reader, req *raft.InstallSnapshotRequest, in
 	return install(req)
 }
 
-// enter cancels the current reception, unless it is of a later term, and takes its place.
+// enter cancels the snapshot transfer in progress, waits for its end, and registers the new transfer. It fails if the
+// transfer in progress has a later term.
 func (r *receptions) enter(mine *reception) error {
 	for {
 		r.mu.Lock()

@@ -17,7 +17,7 @@ var (
 // warnInterval is the minimum time between warnings about a TLS mismatch. Nodes retry several times per second.
 const warnInterval = time.Hour
 
-// refuse logs and closes a connection whose TLS handshake or preamble has failed.
+// refuse logs and closes a connection whose TLS handshake has failed, or whose first bytes were not accepted.
 func (p *Port) refuse(raw net.Conn, err error) {
 	log := p.cfg.Logger.Debug
 	if (errors.Is(err, errWithoutTLS) || errors.Is(err, errWantsTLS)) && p.warns(time.Now()) {
@@ -27,7 +27,7 @@ func (p *Port) refuse(raw net.Conn, err error) {
 	p.drop(raw)
 }
 
-// warns reports whether it is time for a warning.
+// warns reports whether a warning about a TLS mismatch may be logged now. It allows one warning per warnInterval.
 func (p *Port) warns(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -38,7 +38,7 @@ func (p *Port) warns(now time.Time) bool {
 	return true
 }
 
-// isPlainNode reports whether a TLS handshake failed since the other side sent a preamble instead.
+// isPlainNode reports whether a TLS handshake failed because the other side is an edri node that does not use TLS.
 func isPlainNode(err error) bool {
 	var other tls.RecordHeaderError
 	return errors.As(err, &other) && string(other.RecordHeader[:len(preambleMagic)]) == preambleMagic

@@ -29,7 +29,7 @@ func (t resolving) target(id raft.ServerID, configured raft.ServerAddress) raft.
 	return raft.ServerAddress(string(id) + "@" + address)
 }
 
-// splitTarget is the inverse of target. Addresses hold no @.
+// splitTarget splits a string of the form "id@address". The address never contains an @.
 func splitTarget(target raft.ServerAddress) (id raft.ServerID, address string) {
 	at := strings.LastIndexByte(string(target), '@')
 	if at < 0 {

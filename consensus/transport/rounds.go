@@ -39,7 +39,8 @@ func NewRounds() *Rounds {
 	return &Rounds{acks: map[raft.ServerID]ack{}}
 }
 
-// Begin starts a round: calls sent from now on belong to it or a later one.
+// Begin starts a new round, and returns its number. All later calls to followers are tagged with at least that number.
+// So the leader can recognize answers to calls that were sent after this moment.
 func (r *Rounds) Begin() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,7 +52,8 @@ func (r *Rounds) Begin() uint64 {
 	return r.current
 }
 
-// watch returns the current round and a channel that is closed when the next one begins.
+// watch returns the number of the latest leadership check (see Begin), and a channel that is closed when the next check
+// begins.
 func (r *Rounds) watch() (round uint64, begun <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -61,7 +63,8 @@ func (r *Rounds) watch() (round uint64, begun <-chan struct{}) {
 	return r.current, r.begun
 }
 
-// Acked returns the latest round from which the server has answered a message, or 0 if there is no such round.
+// Acked returns the number of the latest leadership check (see Begin) that the server has answered, or 0 if it has
+// answered none.
 func (r *Rounds) Acked(id raft.ServerID) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -86,8 +89,8 @@ func (r *Rounds) Match(id raft.ServerID) uint64 {
 	return 0
 }
 
-// Changed returns a channel that is closed when any server acknowledges a newer round than before. Call it before
-// Acked, so that no answer is missed.
+// Changed returns a channel that is closed when any server acknowledges a newer leadership check (see Begin) than
+// before. Call it before Acked, so that no answer is missed.
 func (r *Rounds) Changed() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,7 +100,8 @@ func (r *Rounds) Changed() <-chan struct{} {
 	return r.changed
 }
 
-// sending returns the round that a message about to be sent belongs to.
+// sending records the term of a call that is about to be sent. It returns the number of the latest leadership check
+// (see Begin), for which the call's answer will count.
 func (r *Rounds) sending(req *raft.AppendEntriesRequest) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -105,7 +109,8 @@ func (r *Rounds) sending(req *raft.AppendEntriesRequest) uint64 {
 	return r.current
 }
 
-// answered records an answer to a message of this round.
+// answered records a follower's answer, which confirms this node's leadership. The argument round is the number that
+// the method sending returned for the call.
 func (r *Rounds) answered(id raft.ServerID, round uint64, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
 	if resp.Term != req.Term {
 		return

@@ -20,8 +20,8 @@ import (
 // reads from a connection. A nil *Security disables TLS.
 type Security struct {
 	Credentials *pki.Credentials // this node's credentials
-	// AnyHolder also accepts a certificate from the authority that names no holder. Otherwise a certificate must
-	// name the node that presents it.
+	// AnyHolder also accepts a certificate that the certificate authority has signed, but that does not say whom it
+	// belongs to. Otherwise a certificate must name the node that presents it.
 	AnyHolder bool
 	// Plain also accepts connections without TLS, and connects without TLS to nodes that do not support it. Use it
 	// while a cluster switches to or from TLS.
@@ -82,7 +82,8 @@ func (c securedConn) Close() error {
 	return c.NetConn().Close()
 }
 
-// speaksPlain reports whether a node may have hung up because it does not speak TLS.
+// speaksPlain reports whether to dial a node again without TLS. Security.Plain must allow that, and err must show that
+// the node hung up, as a node without TLS would.
 func (s *Security) speaksPlain(err error) bool {
 	return s != nil && s.Plain && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE))
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A segment connection carries one sealed segment. Each segment gets its own connection, so that large transfers do
-// not delay small messages:
+// A segment connection carries one sealed segment (a finished file of the journal). Each segment gets its own
+// connection, so that large transfers do not delay small messages. The layout of the messages is:
 //
 //	request  0   8  first position                              big-endian
 //	         8  32  digest of the segment
@@ -33,7 +33,7 @@ const (
 	segmentBusy   byte = 2
 	segmentBroken byte = 3
 
-	// maxSendingSegments is how many segments a node sends concurrently. Further callers must retry.
+	// maxSendingSegments is how many journal segments a node sends concurrently. Further callers must retry.
 	maxSendingSegments = 2
 	// A segment is read, rate-limited and sent in pieces of this size. Each piece has its own deadline.
 	segmentPieceBytes = 256 << 10
@@ -46,7 +46,7 @@ const (
 )
 
 var (
-	// ErrNoSegment means that the peer has no sealed segment with the requested position and digest.
+	// ErrNoSegment means that the peer has no finished journal file (segment) with the requested position and digest.
 	ErrNoSegment = errors.New("the peer does not have the segment")
 	// ErrSegmentBusy means that the peer has reached its limit of concurrent segment transfers.
 	ErrSegmentBusy = errors.New("the peer sends other segments")
@@ -56,21 +56,21 @@ var (
 	errSegmentBroken = errors.New("the peer cannot read the segment")
 )
 
-// Segment names a sealed segment of the journal.
+// Segment identifies a sealed segment, which is a finished file of the journal.
 type Segment struct {
 	First  uint64 // the position of the segment's first event
 	Digest [32]byte
 }
 
-// SegmentFile is a sealed segment to be sent.
+// SegmentFile is a finished file of the journal, opened to be sent to another node.
 type SegmentFile interface {
 	io.ReadCloser
 	Size() int64
 }
 
-// FetchSegment copies a sealed segment from a peer to w, and returns its size. It dials address only if
-// Config.Resolve does not know the peer. After an error, w may hold part of the segment. If w fails, the returned
-// error wraps the error from w.
+// FetchSegment copies a sealed segment (a finished file of the journal) from a peer to w, and returns its size. It
+// dials the given address only if Config.Resolve does not know the peer. After an error, w may hold part of the
+// segment. If w fails, the returned error wraps the error from w.
 //
 // FetchSegment fails if the peer sends no data for too long.
 func (p *Port) FetchSegment(ctx context.Context, peer raft.ServerID, address raft.ServerAddress, s Segment, w io.Writer) (int64, error) {
@@ -141,7 +141,7 @@ func parseSegmentAnswer(b [segmentAnswerBytes]byte) (size int64, err error) {
 // onlyReader hides every method but Read, so that io.CopyBuffer uses its buffer.
 type onlyReader struct{ io.Reader }
 
-// serveSegment answers the request of a segment connection.
+// serveSegment reads a peer's request for a file of the journal, and sends the file or a refusal.
 func (p *Port) serveSegment(raw net.Conn) error {
 	conn := idleConn{raw, p.cfg.callIdle}
 	var request [segmentRequestBytes]byte

@@ -15,8 +15,8 @@ const (
 	maxServingBytes = 64 << 20
 )
 
-// Handler answers a request. It must not block, and must call reply once, from any goroutine. It receives the
-// requests of one connection in order, and owns the payload. from is the server id that the caller's certificate
+// Handler answers a request. It must not block, and must call reply once, from any goroutine. It receives the requests
+// of one connection in order, and owns the payload. The argument from is the server id that the caller's certificate
 // proves, or "" if there is no such proof.
 type Handler func(from raft.ServerID, kind byte, payload []byte, reply func([]byte))
 
@@ -59,7 +59,7 @@ func (a *answers) read(from raft.ServerID, handle Handler) error {
 	}
 }
 
-// admit waits until the limits allow another request. It returns false if the connection has ended.
+// admit waits until maxServing and maxServingBytes allow another request. It returns false if the connection has ended.
 func (a *answers) admit(size int) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -71,7 +71,8 @@ func (a *answers) admit(size int) bool {
 	return !a.ended
 }
 
-// add queues the answer to a request whose payload had size bytes. It drops the answer if the connection has ended.
+// add queues the answer to a request for writing. The argument size is the size of the request's payload. The answer is
+// dropped if the connection has ended.
 func (a *answers) add(f frame, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

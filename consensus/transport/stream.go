@@ -66,7 +66,8 @@ type identified string
 func (identified) Network() string  { return "edri" }
 func (a identified) String() string { return string(a) }
 
-// installing notes that a snapshot is on its way to a peer, until done is called.
+// installing records that a snapshot is being sent to a peer, so that the transfer does not time out while the peer is
+// alive. Call the returned function when the transfer ends.
 func (p *Port) installing(peer raft.ServerID, address raft.ServerAddress) (done func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// Backlog counts the events after a position that wait for the other side of a link. It checks no rights.
+// Backlog counts the events after a position that the named link has yet to send to the other cluster. It checks no
+// permissions.
 func (c *Connector) Backlog(ctx context.Context, name string, after event.Position) (core.Loss, error) {
 	if err := c.fresh(ctx); err != nil {
 		return core.Loss{}, err

@@ -14,30 +14,33 @@ import (
 )
 
 const (
-	// maxBatchEvents is one less than a commit's limit of operations, because the commit also has a receive
-	// operation.
+	// maxBatchEvents is one less than a commit's limit of operations, because the commit needs one operation to record
+	// the link's progress.
 	maxBatchEvents = 999
-	// fullBatchBytes ends a batch. Its last event may take it beyond that, but not beyond maxBatchBytes.
+	// fullBatchBytes is the size at which a batch takes no more events. The last event may make the batch larger, but
+	// not larger than maxBatchBytes.
 	fullBatchBytes = 256 << 10
 	maxBatchBytes  = 2 << 20
 )
 
-// batch has the chosen events of the source's positions (from, to].
+// batch is a group of events that a link copies together. It has the events that the link selects from the positions
+// (from, to] of the source cluster.
 type batch struct {
 	from, to event.Position
 	end      event.Position // the source's last position
-	stamp    int64          // the commit time of the event at end
+	stamp    int64          // the commit time of the source's last event
 	gap      event.Position // the position up to which retention deleted uncopied events, or 0
 	skipped  *edriv1.LinkRefusal
 	count    int
-	// rows has for each event: uvarint position | uvarint stamp | stream | origin | event, the last
-	// three with their lengths. The origin is the one that the event has at the destination.
+	// rows holds the encoded events. The layout of each is: position (uvarint), stamp (uvarint), stream, origin, event.
+	// The last three have a length prefix. The origin names the clusters that the event has come from, as the
+	// destination will store it.
 	rows []byte
-	// sent is the compressed size of the rows. It is set when the batch is sent or received.
+	// The field sent is the compressed size of batch.rows. It is set when the batch is sent or received.
 	sent int
 }
 
-// entry is an event of a batch. It aliases the rows.
+// entry is one event of a batch. Its slices share memory with batch.rows.
 type entry struct {
 	position              event.Position
 	stamp                 int64
@@ -67,11 +70,11 @@ func (b *batch) first() entry {
 	return readEntry(&r)
 }
 
-// catchesUp reports whether the batch has events, and the source has more positions after it.
+// catchesUp reports whether the batch is part of a backlog: it has events, and the source's journal continues after it.
 func (b *batch) catchesUp() bool { return b.count > 0 && b.to < b.end }
 
-// split returns a batch that ends before the event with index n, and the rest. The rest is nil if there is
-// no such event.
+// split returns a batch with the first n events, and a batch with the remaining events. The second batch is nil if no
+// events remain.
 func (b *batch) split(n int) (head, rest *batch) {
 	if n >= b.count {
 		return b, nil
@@ -87,7 +90,8 @@ func (b *batch) split(n int) (head, rest *batch) {
 		&batch{from: at, to: b.to, end: b.end, stamp: b.stamp, count: b.count - n, rows: b.rows[size:], sent: b.sent - sent}
 }
 
-// message compresses the batch into a message. narrow selects a slower but stronger compression, for slow networks.
+// message compresses the batch into a message. The argument narrow selects a slower but stronger compression, for slow
+// networks.
 func (b *batch) message(narrow bool) *edriv1.LinkBatch {
 	m := &edriv1.LinkBatch{From: uint64(b.from), To: uint64(b.to), End: uint64(b.end), Stamp: b.stamp, Gap: uint64(b.gap), Skipped: b.skipped}
 	switch {
@@ -103,7 +107,7 @@ func (b *batch) message(narrow bool) *edriv1.LinkBatch {
 
 var errBatch = event.Errorf(event.CodeInvalid, "a batch of the link is malformed")
 
-// parseBatch is the inverse of message. It validates the input, which comes from another cluster.
+// parseBatch decodes the result of batch.message. It validates the input, which comes from another cluster.
 func parseBatch(m *edriv1.LinkBatch) (*batch, error) {
 	b := &batch{
 		from: event.Position(m.GetFrom()), to: event.Position(m.GetTo()), end: event.Position(m.GetEnd()),
@@ -130,14 +134,15 @@ func parseBatch(m *edriv1.LinkBatch) (*batch, error) {
 	return b, r.Done(errBatch, "rows")
 }
 
-// Fields of edri.v1.Commit and edri.v1.Append.
+// These are protobuf field numbers of edri.v1.Commit and edri.v1.Append.
 const (
 	fieldOps    = 7
 	fieldStream = 1
 	fieldEvent  = 4
 )
 
-// commit returns the edri.v1.Commit that receives the batch over a link, from an epoch of the source.
+// commit returns an encoded edri.v1.Commit for the destination cluster. The commit appends the batch's events, and
+// records how far the link has copied. The argument source is the epoch of the source cluster.
 func (b *batch) commit(link string, source event.Epoch, prefix string) []byte {
 	receive := links.Receive{Link: link, Epoch: source, From: b.from, To: b.to, Stamp: b.stamp, Gap: b.gap, Origins: make([]string, 0, b.count)}
 	if s := b.skipped; s != nil {
@@ -159,7 +164,7 @@ func (b *batch) commit(link string, source event.Epoch, prefix string) []byte {
 	return commit
 }
 
-// beginField appends the tag and the length of a field whose bytes follow.
+// beginField appends the tag and the length of a protobuf field. The caller then appends the field's content.
 func beginField(dst []byte, number uint32, size int) []byte {
 	return binary.AppendUvarint(binary.AppendUvarint(dst, uint64(number)<<3|2), uint64(size))
 }

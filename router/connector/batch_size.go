@@ -6,7 +6,8 @@ import (
 )
 
 const (
-	// minBatchBytes is the size of a stream's first batches, and of batches on the slowest networks.
+	// minBatchBytes is the size of the first batches that a link sends after it connects, and of batches on the slowest
+	// networks.
 	minBatchBytes = 4 << 10
 	// fitSeconds is the time over which throughput is averaged. Socket buffers accept a megabyte at once, so every
 	// network looks fast over a short time.
@@ -14,7 +15,7 @@ const (
 )
 
 // batchSizer sizes batches so that each takes about one second to send. So events arrive steadily on a slow network,
-// and a broken connection wastes little. The zero value is ready for a new stream.
+// and a broken connection wastes little. The zero value is ready for use.
 type batchSizer struct {
 	rate float64 // uncompressed bytes per second
 	at   time.Time

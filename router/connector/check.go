@@ -32,7 +32,7 @@ func invalid(format string, args ...any) error {
 	return event.Errorf(event.CodeInvalid, format, args...)
 }
 
-// configOf converts a message. It refuses fields that this version does not know.
+// configOf converts a link's settings from their protobuf message. It refuses fields that this version does not know.
 func configOf(m *edriv1.LinkConfig) (links.Config, error) {
 	encoded, err := proto.Marshal(m)
 	if err != nil {
@@ -45,7 +45,7 @@ func configOf(m *edriv1.LinkConfig) (links.Config, error) {
 	return c, nil
 }
 
-// checkDialled checks the config of a link that this side dials.
+// checkDialled validates the settings of a link for which this cluster opens the connections.
 func checkDialled(c *links.Config) error {
 	if len(c.To) == 0 || len(c.To) > maxAddresses {
 		return invalid("to: a link has 1 to %d addresses of the other cluster, not %d", maxAddresses, len(c.To))
@@ -66,7 +66,7 @@ func checkDialled(c *links.Config) error {
 	return checkShared(c)
 }
 
-// checkShared checks the settings that both sides have.
+// checkShared validates the settings that both clusters of a link store.
 func checkShared(c *links.Config) error {
 	lists := [][]string{c.Send, c.Receive, c.Ask, c.Answer, c.Share}
 	if len(slices.Concat(lists...)) == 0 {
@@ -143,7 +143,7 @@ func baseURL(address string, c *links.Config) (*url.URL, error) {
 	return u, nil
 }
 
-// usesSecrets returns the rights to the secrets that a config names.
+// usesSecrets returns the permissions that are needed to use the secrets, such as a token, that a link's settings name.
 func usesSecrets(c *links.Config) (rights []core.Right) {
 	for _, name := range []string{c.Token, c.CA, c.Cert, c.Key} {
 		if name != "" {
@@ -153,8 +153,8 @@ func usesSecrets(c *links.Config) (rights []core.Right) {
 	return rights
 }
 
-// rightsToDefine returns the rights that a caller needs to define a link. The right to append is checked later, for
-// each event.
+// rightsToDefine returns the permissions that a caller needs to define a link. The permission to append is checked
+// later, for each event.
 func rightsToDefine(name string, c *links.Config) []core.Right {
 	rights := append([]core.Right{links.Right(core.Define, name), links.Right(core.Connect, name)}, usesSecrets(c)...)
 	if len(c.Sends()) > 0 {

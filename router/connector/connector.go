@@ -17,7 +17,8 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// lookEvery is how often the leader checks the alarms and the retention pins of links, if there are links.
+// lookEvery is how often the leader updates the alarms of links, and checks whether a link has delayed retention for
+// too long. Without links, there are no checks.
 const lookEvery = time.Second
 
 // Node is the part of consensus.Node that the connector uses.
@@ -44,11 +45,12 @@ type Config struct {
 	Router   *router.Router // the state machine that stores the subscriptions
 	// KindOf returns the kind of a registered event type, else "".
 	KindOf func(typ string) string
-	// ClientAs returns a client of this cluster that has the present rights of a principal.
+	// ClientAs returns a client of this cluster that acts with the current permissions of a principal.
 	ClientAs func(principal string) (*client.Client, error)
 	// Secrets is the path of the node's secrets directory.
 	Secrets string
-	// Grants returns the present rights of a principal, and their edition. The empty principal is anonymous.
+	// Grants returns the current permissions of a principal. It also returns a version number, which rises whenever any
+	// permission is taken away. The empty principal is anonymous.
 	Grants func(principal string) (consensus.Grants, uint64)
 	Logger *slog.Logger // receives the log messages
 }
@@ -58,7 +60,7 @@ type Connector struct {
 	cfg          Config
 	watcher      *wake.Watcher
 	gate         *gate
-	joining      sync.Map // keyed by the ids of the clusters that are joining; see claim
+	joining      sync.Map // has the id of each cluster to which a new link is connecting; see claim
 	subscribed   sync.Map // maps a link's name to a revision; see hasSubscribed
 	newTransport func(*line) transport
 
@@ -103,8 +105,9 @@ func (c *Connector) reset(leads bool) {
 	}
 }
 
-// each calls run in a goroutine for every link for which wants returns true. If a link gets a new revision, the
-// goroutine is canceled, awaited and started again. The function returns when ctx and all goroutines have ended.
+// each starts the run callback in a goroutine for every link that the wants callback selects. If a link changes (see
+// links.Link.Revision), its goroutine is canceled, awaited and started again. The method returns when ctx and all
+// goroutines have ended.
 func (c *Connector) each(ctx context.Context, wants func(*links.Link) bool, run func(context.Context, *links.Link)) error {
 	type task struct {
 		revision uint64
@@ -151,7 +154,8 @@ func (c *Connector) all() ([]*links.Link, error) {
 	return links.All(v)
 }
 
-// maintain raises alarms, and releases the retention pins that have exceeded their limits.
+// maintain updates the alarms of links until ctx ends. It also lets retention delete unsent events that a link has held
+// beyond its MaxHoldAge or MaxHoldBytes.
 func (c *Connector) maintain(ctx context.Context) error {
 	for {
 		changed := c.cfg.Links.Changed()
@@ -176,7 +180,7 @@ func (c *Connector) maintain(ctx context.Context) error {
 	}
 }
 
-// release moves the pins that have blocked retention beyond their limits.
+// release lets retention delete the unsent events that a link has held beyond its MaxHoldAge or MaxHoldBytes.
 func (c *Connector) release(ctx context.Context, list []*links.Link) error {
 	holds, err := c.passedHolds(list)
 	if event.CodeOf(err) == event.CodeCompacted {
@@ -223,7 +227,7 @@ func (c *Connector) maker(l *links.Link) consensus.Caller {
 	return consensus.Caller{Principal: l.Actor, Grants: func() (consensus.Grants, uint64) { return c.cfg.Grants(l.Actor) }}
 }
 
-// needs returns an error if the caller lacks one of the rights.
+// needs returns an error if the caller lacks one of the permissions.
 func needs(caller consensus.Caller, rights ...core.Right) error {
 	if caller.Grants == nil {
 		return nil

@@ -12,42 +12,44 @@ import (
 )
 
 const (
-	// maxUnderWay is the number of slots for batches in flight. A batch uses one slot, plus one for every slotBytes
-	// of its size.
+	// maxUnderWay limits the batches that a link has sent but that are not committed yet. Each batch counts once, and
+	// once more for every slotBytes of its size.
 	maxUnderWay = 64
 	slotBytes   = 32 << 10
-	// conflictWait lets the batches of an earlier try end before the cursor is asked for again.
+	// conflictWait is the pause after the destination refused a batch for starting at the wrong position. Batches of an
+	// earlier attempt can finish meanwhile. The link then asks the destination where to continue.
 	conflictWait = 20 * time.Millisecond
-	// offerEvery is how often a refused event is offered again.
+	// offerEvery is how often a link retries an event that the destination cluster has refused.
 	offerEvery = 2 * time.Second
 )
 
-// source is the journal that a copier reads.
+// source is the journal from which a link copies events. It may be in this cluster or in the other cluster.
 type source interface {
-	// read gives yield consecutive batches after a position, until ctx ends or yield fails.
+	// read passes consecutive batches of events to the yield callback, starting after the given position. It returns
+	// when ctx ends or the callback fails.
 	read(ctx context.Context, after event.Position, yield func(*batch) error) error
 }
 
-// destination is the cluster to which a copier commits.
+// destination is the cluster to which a link copies events.
 type destination interface {
 	cursor(ctx context.Context) (event.Position, error)
 	// open returns a writer that lasts until ctx ends.
 	open(ctx context.Context) writer
 }
 
-// writer commits batches in their order. send and result may run at the same time.
+// writer commits batches in their order. The methods send and result may run at the same time.
 type writer interface {
 	send(*batch)
 	// result waits for the outcome of the oldest batch in flight. After an error, the writer cannot be used again.
 	result() error
 }
 
-// copier copies one direction of a link.
+// copier copies the events of a link in one direction.
 type copier struct {
 	source      source
 	destination destination
 	flow        *flow
-	// most is how many events the destination takes in one commit.
+	// The field most is the largest number of events that the destination accepts in one commit.
 	most int
 }
 
@@ -55,7 +57,7 @@ func newCopier(from source, to destination, f *flow) *copier {
 	return &copier{source: from, destination: to, flow: f, most: maxBatchEvents}
 }
 
-// run copies until ctx ends, or until a side fails.
+// run copies events until ctx ends, or until the source or the destination fails.
 func (c *copier) run(ctx context.Context) error {
 	for {
 		cursor, err := c.destination.cursor(ctx)
@@ -76,7 +78,8 @@ func (c *copier) run(ctx context.Context) error {
 	}
 }
 
-// stream copies with several batches under way. It returns the first batch that fails, or the source's error.
+// stream copies events, and sends each batch without waiting for the previous batch's result. It returns the first
+// batch that fails, or the source's error.
 func (c *copier) stream(ctx context.Context, after event.Position) (failed *batch, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -15,16 +15,18 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// demandPause is the shortest time between two looks at the subscriptions.
+// demandPause is the shortest time between two checks of which event types this cluster's subscriptions select.
 const demandPause = 100 * time.Millisecond
 
-// demand lists which of a link's shared types this cluster's subscriptions select. Both lists are sorted.
+// demand lists which of the event types in a link's Share setting this cluster's subscriptions select. Both lists are
+// sorted.
 type demand struct {
 	receive []string // the type patterns of the events to receive
 	answer  []string // the exact types of the requests to answer
 }
 
-// demandIn returns the demand for the types that match the patterns in share. kindOf is Config.KindOf.
+// demandIn returns the event types that this cluster's subscriptions select, as far as they match the patterns in the
+// argument share. kindOf is Config.KindOf.
 func demandIn(v *core.View, share []string, kindOf func(string) string) (demand, error) {
 	var d demand
 	for s, err := range router.Subscriptions(v, "", "") {
@@ -51,8 +53,9 @@ func demandIn(v *core.View, share []string, kindOf func(string) string) (demand,
 	return demand{slices.Compact(d.receive), slices.Compact(d.answer)}, nil
 }
 
-// follow calls take with a link's demand, and again after each change of a subscription, until ctx ends.
-// next is the first change that the demand may lack.
+// follow tells the take callback which of a link's shared event types this cluster's subscriptions select. It does so
+// again after each change of a subscription, until ctx ends. The callback's argument next is the first such change that
+// d may not include.
 func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d demand, next *forward.Change)) {
 	for ctx.Err() == nil {
 		next := c.cfg.Router.NextChange()
@@ -70,7 +73,7 @@ func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d deman
 }
 
 func (c *Connector) currentDemand(ctx context.Context, l *links.Link) (demand, error) {
-	// Catch up first, because a stale state may have outdated subscriptions.
+	// Wait until this node has applied all acknowledged writes, or it might read outdated subscriptions.
 	if err := c.fresh(ctx); err != nil {
 		return demand{}, err
 	}
@@ -79,7 +82,8 @@ func (c *Connector) currentDemand(ctx context.Context, l *links.Link) (demand, e
 	return demandIn(v, l.Config.Share, c.cfg.KindOf)
 }
 
-// receiveByDemand makes the copies of all links follow the demand until ctx ends. It runs on the leader.
+// receiveByDemand makes each link with a Share setting receive the event types that this cluster's subscriptions
+// currently select. It runs on the leader until ctx ends.
 func (c *Connector) receiveByDemand(ctx context.Context) error {
 	shares := func(l *links.Link) bool { return !l.Accepted && len(l.Config.Share) > 0 }
 	return c.each(ctx, shares, func(ctx context.Context, l *links.Link) {
@@ -94,8 +98,8 @@ func (c *Connector) receiveByDemand(ctx context.Context) error {
 	})
 }
 
-// demandedSource holds batches back while a change of a subscription may have outdated the demand.
-// Otherwise the cursor could pass the first events of a new demand.
+// demandedSource delays incoming batches after a subscription has changed, until the list of event types to receive is
+// updated. Otherwise the link could move past the first events of a newly subscribed type.
 type demandedSource struct {
 	source
 	demand *wanted
@@ -103,8 +107,8 @@ type demandedSource struct {
 
 func (s demandedSource) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
 	return s.source.read(ctx, after, func(b *batch) error {
-		// Wait for at most two updates of the demand. The second update began after the batch arrived, so it is
-		// recent enough. Later changes must not delay the batch forever.
+		// Wait for at most two updates of the list of event types to receive. The second update began after the batch
+		// arrived, so it is recent enough. Later changes must not delay the batch forever.
 		for range 2 {
 			for change := s.demand.nextChange.Load(); change.Applied() != 0 && change == s.demand.nextChange.Load(); {
 				if err := timing.Sleep(ctx, settleLook); err != nil {
@@ -116,8 +120,8 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 	})
 }
 
-// renew returns a want for each pattern, starting at since. If an old want covers the pattern, its start time is
-// kept.
+// renew builds the list of type patterns that a link receives, each with a start time. A pattern that the old list
+// covers keeps its start time. A new pattern starts at the argument since.
 func renew(old []want, patterns []string, since int64) (wants []want) {
 	for _, p := range patterns {
 		w, covered := want{p, since}, false
@@ -131,8 +135,8 @@ func renew(old []want, patterns []string, since int64) (wants []want) {
 	return wants
 }
 
-// adjustForClockSkew converts the start times of wants to the other side's clock, if that clock is far behind.
-// Otherwise the link would miss the first events of a newly wanted type.
+// adjustForClockSkew converts the start time of each wanted type pattern to the other cluster's clock, if that clock is
+// far behind. Otherwise the link would miss the first events of a newly wanted type.
 func adjustForClockSkew(wants []want, behind time.Duration) []want {
 	wants = slices.Clone(wants)
 	for i, w := range wants {

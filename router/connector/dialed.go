@@ -19,34 +19,36 @@ import (
 
 const (
 	greetEvery = 5 * time.Second
-	// contactWithin is the timeout for the handshake before copying starts. greetWithin is the timeout for later
-	// greetings, which compete with batches for bandwidth.
+	// contactWithin is the timeout for the handshake before copying starts. greetWithin is the timeout for the later
+	// status messages (greetings), which compete with batches for bandwidth.
 	contactWithin = 30 * time.Second
 	greetWithin   = 2 * time.Minute
-	// A stream that breaks after it has run for steadyAfter is restarted without reconnecting the whole link.
+	// If one direction of a link breaks after it has run for steadyAfter, only that direction is restarted.
 	steadyAfter = 20 * time.Second
-	provenAfter = time.Second // see dialedLink.copied
+	provenAfter = time.Second // how long a connection must last after a failed copy; see dialedLink.copied
 	// The delay between two connection attempts doubles from firstRetry up to lastRetry.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
 )
 
 var (
-	// errRevised ends a dialedLink whose link has a newer revision.
+	// errRevised stops a running link because its stored definition has changed or was deleted.
 	errRevised = errors.New("the link has changed")
 	errSelf    = event.Errorf(event.CodeInvalid, "the address is this cluster's, or that of a restored copy of it; give the link another cluster's address")
 )
 
-// dialedLink runs one revision of a link that this side dials.
+// dialedLink runs a link for which this cluster opens the connections. It is replaced when the link's definition
+// changes.
 type dialedLink struct {
 	*Connector
-	link  *links.Link // a snapshot of the row; its positions are not kept up to date
+	link  *links.Link // a copy of the stored link; its positions are not kept up to date
 	line  *line
 	state *state
-	// copied is true if the last connection failed after the handshake. The next connection then counts as connected
-	// only after provenAfter. Otherwise each retry would clear the alarm of a persistent fault.
+	// The field copied is true if the last connection failed after the handshake. The next connection then counts as
+	// connected only after provenAfter. Otherwise each retry would clear the alarm of a persistent fault.
 	copied bool
-	// behind is how far the other side's clock was behind at the last handshake, including the network delay.
+	// The field behind says how far the other cluster's clock was behind at the last handshake, including the network
+	// delay.
 	behind time.Duration
 }
 
@@ -58,7 +60,7 @@ func (c *Connector) runLink(ctx context.Context, l *links.Link) {
 	if restored := l.Epoch != c.cfg.Node.Epoch(); restored || l.Paused {
 		s.state.enter(statePaused, nil, l.Revision)
 		for !restored && len(l.Peer) > 0 {
-			// Tell the other side about the pause, so that it raises no alarm.
+			// Tell the other cluster about the pause, so that it raises no alarm.
 			if _, err := s.greet(ctx); err == nil || timing.Sleep(ctx, greetEvery) != nil {
 				break
 			}
@@ -85,7 +87,7 @@ func (c *Connector) runLink(ctx context.Context, l *links.Link) {
 	}
 }
 
-// contact performs the handshake with the other side, and then copies events until something fails.
+// contact performs the handshake with the other cluster, and then copies events until something fails.
 func (s *dialedLink) contact(ctx context.Context) error {
 	doubted := s.copied
 	s.copied = false
@@ -109,8 +111,9 @@ func (s *dialedLink) contact(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// copyWithRestarts copies one direction, and restarts its stream if it breaks. Proxies close a stream that is idle
-// for a minute. That must not interrupt the other direction, which may need longer than a minute for one event.
+// copyWithRestarts copies a link's events in one direction, and restarts the HTTP stream if it breaks. Proxies close a
+// stream that is idle for a minute. That must not interrupt the other direction, which may need longer than a minute
+// for one event.
 func (s *dialedLink) copyWithRestarts(ctx context.Context, direction func(context.Context) error) error {
 	for {
 		began := time.Now()
@@ -118,14 +121,15 @@ func (s *dialedLink) copyWithRestarts(ctx context.Context, direction func(contex
 		if ctx.Err() != nil || event.CodeOf(err) != event.CodeUnavailable || time.Since(began) < steadyAfter {
 			return err
 		}
-		// The greeting checks that the other side's journal has not been replaced meanwhile.
+		// Check that the other cluster's journal has not been replaced meanwhile.
 		if _, err := s.greet(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// current returns the link's row and this side's lineage.
+// current returns the stored link, and the list of this cluster's epochs. It returns errRevised if the link has
+// changed.
 func (s *dialedLink) current() (*links.Link, origin.Lineage, error) {
 	v := s.cfg.Node.View()
 	defer v.Close()
@@ -140,8 +144,8 @@ func (s *dialedLink) current() (*links.Link, origin.Lineage, error) {
 	return l, own, err
 }
 
-// join makes sure that both sides have the link, in their present epochs. If it changes this side's row, it
-// returns errRevised.
+// join performs a link's handshake. It makes sure that both clusters have stored the link with their current epochs. If
+// it changes the link in this cluster, it returns errRevised, and the link starts again.
 func (s *dialedLink) join(ctx context.Context) error {
 	l, own, err := s.current()
 	if err != nil {
@@ -193,8 +197,8 @@ func (s *dialedLink) join(ctx context.Context) error {
 	return errRevised
 }
 
-// prepareJoin decides whether a link may go on with the cluster that was found at its address, and completes
-// the greeting for that.
+// prepareJoin decides whether a link may continue with the cluster that was found at its address. If so, it completes
+// the handshake message g, which says where copying starts.
 func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage, found *edriv1.LinkWelcome) error {
 	epoch := peer.Current()
 	g.Epoch = epoch[:]
@@ -214,13 +218,15 @@ func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage
 	g.Cursor = proto.Uint64(uint64(min(l.Cursor, l.Peer.Shared(peer))))
 	g.Start = uint64(l.Held)
 	if restored {
-		// If the other side's backup is older than the link, it has none of the copied events.
+		// The other cluster may have been restored from a backup that is older than the link. It then has none of the
+		// copied events, so copying must start from the link's beginning.
 		g.Start = uint64(l.Start)
 	}
 	return nil
 }
 
-// claim keeps two new links from joining the same cluster at once.
+// claim keeps two new links from connecting to the same cluster at once. Call the returned function after the
+// handshake.
 func (c *Connector) claim(cluster event.Epoch, l *links.Link) (release func(), err error) {
 	if _, taken := c.joining.LoadOrStore(cluster, l); taken {
 		return nil, event.Errorf(event.CodeUnavailable, "another link is joining the same cluster")
@@ -248,7 +254,8 @@ func parseLineage(encoded []byte) (origin.Lineage, error) {
 	return l, nil
 }
 
-// greeting returns the greeting of a link that is joined.
+// greeting builds the message that tells the other cluster the link's settings, status and progress. It omits the
+// addresses and the names of secrets.
 func (s *dialedLink) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGreeting, error) {
 	v := s.cfg.Node.View()
 	defer v.Close()
@@ -265,7 +272,8 @@ func (s *dialedLink) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGr
 	return g, nil
 }
 
-// greet exchanges cursors with the other side. It then lets retention proceed up to the other side's cursor.
+// greet exchanges status messages with the other cluster, in which both say how far they have received. Retention may
+// then delete the events that the other cluster has received.
 func (s *dialedLink) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 	l, own, err := s.current()
 	if err != nil {
@@ -289,7 +297,7 @@ func (s *dialedLink) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 }
 
 // checkJournals stops a link if one side has lost events without starting a new epoch. Otherwise the link would
-// silently skip that side's next events.
+// silently skip that cluster's next events.
 func (s *dialedLink) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) error {
 	v := s.cfg.Node.View()
 	defer v.Close()
@@ -305,7 +313,8 @@ func (s *dialedLink) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) e
 		side, backlogStart(v, l, min(l.Held, event.Position(welcome.Cursor))))
 }
 
-// hold commits the other side's cursor, if the link protects events from retention for that side.
+// hold commits the position up to which the other cluster has received this cluster's events, so that retention may
+// delete them. It does nothing if the link protects no events from retention.
 func (c *Connector) hold(ctx context.Context, l *links.Link, held event.Position) error {
 	if held == l.Held || l.Pin == 0 {
 		return nil
@@ -334,12 +343,12 @@ func (s *dialedLink) send(ctx context.Context) error {
 	return newCopier(from, &remoteDestination{s.line, l.Epoch, s.greet}, s.state.sent).run(ctx)
 }
 
-// sends returns the selection of the events that leave over a link.
+// sends returns the filter for the events that this cluster sends over a link.
 func sends(l *links.Link) selection {
 	return selection{wantsOf(l.Config.Sends()), l.Config.StreamPrefix, l.Peer.Cluster()}
 }
 
-// receive copies events from the other side. It restarts whenever the set of wanted types changes.
+// receive copies events from the other cluster. It restarts whenever the set of wanted types changes.
 func (s *dialedLink) receive(ctx context.Context) error {
 	l := s.link
 	to := &receiver{node: s.cfg.Node, gate: s.gate, link: l.Name, prefix: l.Config.Prefix, caller: s.maker(l), peer: l.Peer.Current()}
@@ -354,7 +363,7 @@ func (s *dialedLink) receive(ctx context.Context) error {
 			end = func() { stop(); cancel() }
 			wants = slices.Concat(wants, adjustForClockSkew(d.wants, s.behind))
 			if !d.known {
-				<-until.Done() // Wait until the wanted types are known, or the cursor would move past wanted events.
+				<-until.Done() // Wait until the wanted types are known, or the link would skip wanted events.
 			}
 		}
 		err := until.Err()

@@ -10,15 +10,15 @@
 //	send     journal ─▶ copier ─▶ Push ═══▶ receiver ─▶ commit
 //	receive  commit ◀─ receiver ◀─ copier ◀═══ Pull ◀─ journal
 //
-// A batch holds the selected events of a range of positions, encoded as in the journal. The destination commits it
-// only if its cursor is at the start of the batch. So the copier needs no durable state: after any error, it asks for
-// the cursor and continues from there.
+// A batch holds the selected events of a range of positions, encoded as in the journal. The destination commits it only
+// if its cursor, the position up to which it has received events, is at the start of the batch. So the copier needs no
+// durable state: after any error, it asks for the cursor and continues from there.
 //
 // # Connecting
 //
-// The dialling side first asks who is at the address, and compares the answer with its row
-// (dialed.go). If the link is new or was resumed, both sides commit a join, the accepting side
-// first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
+// The dialling side first asks who is at the address, and compares the answer with its stored link (dialed.go). If the
+// link is new or was resumed, both sides commit a join, the accepting side first. Then the copiers run, and a greeting
+// every 5 s exchanges cursors and status.
 //
 // # Slow networks
 //

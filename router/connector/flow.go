@@ -12,8 +12,8 @@ import (
 const (
 	// The event rate is measured over a window of between rateSpan and twice rateSpan.
 	rateSpan = 2 * time.Second
-	// A source moves the cursor every moveEvery, even without selected events. If the cursor stays behind for
-	// overdueAfter, events must be waiting.
+	// A link advances its position once per moveEvery, even if it has no events to copy. So if the position stays
+	// behind for overdueAfter, events must be waiting.
 	overdueAfter = moveEvery + 3*time.Second
 	// byteTime is the extra time per byte that a batch gets before it counts as stalled. It corresponds to 24 kbit/s.
 	byteTime = time.Second / 3000
@@ -21,18 +21,19 @@ const (
 
 // flow holds the status of one direction of a link. It also passes an operator's skip requests to the copier.
 type flow struct {
-	skips chan skip // The copier reads skips only while an event is refused.
+	skips chan skip // an operator's requests to skip an event; read only while an event is refused
 
 	mu          sync.Mutex
 	begun       bool
 	cursor, end event.Position
 	waiting     entry     // position and stamp of the oldest event that is not committed; zero: none
-	moved       time.Time // when the cursor moved last, or an event began to wait
+	moved       time.Time // when the link last made progress, or an event began to wait
 	offers      []offer   // the batches with events that wait for their results, oldest first
-	// unreached is a last position that the other side reported and that the cursor had not reached. Its stamp is the
-	// time of the report.
+	// The field unreached holds an end of the source's journal, as reported by the other cluster before the link had
+	// copied that far. Its stamp is the time of the report.
 	unreached entry
-	// arriving counts the bytes received so far of the next batch. furthest is the highest such count over all tries.
+	// The field arriving counts the bytes of the next batch that were received so far. The field furthest is the
+	// highest such count over all attempts.
 	arriving, furthest int
 	events, bytes      uint64
 	older, newer       count
@@ -50,7 +51,7 @@ type count struct {
 	events uint64
 }
 
-// skip asks a copier to skip the refused event at a position.
+// skip is an operator's request to skip an event that the destination cluster refuses.
 type skip struct {
 	position uint64
 	done     chan error
@@ -67,7 +68,7 @@ func (f *flow) begin(cursor event.Position) {
 	}
 }
 
-// reaches records the last position of the other side's journal. now is this cluster's time.
+// reaches records the last position of the other cluster's journal. The argument now is this cluster's time.
 func (f *flow) reaches(end event.Position, now int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -148,14 +149,16 @@ func (f *flow) refuse(r *edriv1.LinkRefusal) {
 	f.refused = r
 }
 
-// refusal returns the currently refused event, or nil. It also returns when the refusal began or ended.
+// refusal returns the event that the destination cluster currently refuses, or nil. It also returns when the refusal
+// began or ended.
 func (f *flow) refusal() (*edriv1.LinkRefusal, time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.refused, f.refusedAt
 }
 
-// skip asks the copier to skip the refused event at a position, and waits for the result.
+// skip asks the copying goroutine to skip the event at a position, which the destination refuses. It waits for the
+// result.
 func (f *flow) skip(ctx context.Context, position uint64) error {
 	s := skip{position, make(chan error, 1)}
 	select {
@@ -176,8 +179,8 @@ func (f *flow) skip(ctx context.Context, position uint64) error {
 	}
 }
 
-// oldestLocked returns the oldest waiting event, and how long it has waited without the cursor moving. Until an
-// incoming batch is complete, the event is an estimate and the duration is a lower bound.
+// oldestLocked returns the oldest event that waits to be copied, and how long it has waited while the link made no
+// progress. Until an incoming batch is complete, the event is an estimate and the duration is a lower bound.
 func (f *flow) oldestLocked(now int64) (entry, time.Duration) {
 	stood, known := time.Since(f.moved), time.Duration(now-f.unreached.stamp)
 	switch {
@@ -189,8 +192,8 @@ func (f *flow) oldestLocked(now int64) (entry, time.Duration) {
 	return entry{}, 0
 }
 
-// stalled returns how long an event has waited without the cursor moving, or 0 if that is too short for an alarm. A
-// large batch gets more time. Restarting the transfer of a batch adds no time.
+// stalled returns how long an event has waited while the link made no progress, or 0 if that is too short for an alarm.
+// A large batch gets more time. Restarting the transfer of a batch adds no time.
 func (f *flow) stalled(now int64) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -204,7 +207,8 @@ func (f *flow) stalled(now int64) time.Duration {
 	return 0
 }
 
-// message returns the flow's status at the cluster time now. begun is false if no copier has run.
+// message returns the status of this direction of the link at the given cluster time. The result begun is false if
+// copying has never started.
 func (f *flow) message(now int64) (m *edriv1.LinkFlow, begun bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

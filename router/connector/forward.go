@@ -22,14 +22,15 @@ import (
 const (
 	// forwardPause is the wait before a request is sent again after a temporary error.
 	forwardPause = 500 * time.Millisecond
-	// slowClaim is how long a claim may take. A slower claim is repeated, because the remaining time that it returned
-	// is outdated.
+	// slowClaim is how long it may take to reserve (claim) a request for one cluster. The claim returns the time left
+	// until the request's deadline. After a slower claim that value is outdated, so the claim is repeated.
 	slowClaim = time.Second
 
 	givenUpType = "edri.request.given_up"
 )
 
-// giveBack ends a delivery without counting an attempt. The leader decides what becomes of the request.
+// giveBack returns a request to its subscription without counting an attempt. The leader decides what becomes of the
+// request.
 var giveBack = managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
 
 // requestSide is one of the two clusters between which a link forwards requests.
@@ -42,17 +43,18 @@ type requestSide struct {
 
 // forwarder takes the requests of a subscription in one cluster to another cluster.
 //
-// A request may have its effect at the other side as soon as it is sent. So the forwarder reports
-// a failure only if the other side has given the request up, or has confirmed its withdrawal.
-// Otherwise it tries until the deadline.
+// A request may have its effect in the other cluster as soon as it is sent. So the forwarder reports a failure only if
+// the other cluster has given the request up, or has confirmed that it will never execute the request. Otherwise it
+// tries until the deadline.
 type forwarder struct {
 	from, to requestSide
-	// streamPrefix and prefix are the link's settings.
+	// streamPrefix selects the streams whose requests are forwarded. The field prefix is put before their names in the
+	// other cluster.
 	streamPrefix, prefix string
 	older                *olderSide
 	// reach returns an error if the link cannot take requests now.
 	reach func(context.Context) error
-	// leave ends the membership, so that the requests go to other members.
+	// leave makes this node leave the subscription, so that the requests go to other members.
 	leave func(error)
 }
 
@@ -69,7 +71,7 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 	if err != nil {
 		return f.abandon(ctx, err)
 	}
-	// Compute the id now, because send may change the request's id.
+	// Compute the id now, because f.send may change the request's id.
 	responseID := forward.ResponseID(d.Generation, d.Position, r)
 	timed, cancel := context.WithTimeout(ctx, left)
 	defer cancel()
@@ -117,7 +119,8 @@ func (f *forwarder) lookLate(ctx context.Context, d *managers.Delivery, r *forwa
 	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
 }
 
-// goneResponse tells the caller that the other side has deleted the outcome of its request.
+// goneResponse builds the error response that tells a request's sender thin the other cluster has deleted the outcome
+// of its request.
 func goneResponse(d *managers.Delivery, detail string) event.Event {
 	correlation, ok := d.Extensions[event.AttrCorrelation]
 	if !ok {
@@ -133,7 +136,8 @@ func goneResponse(d *managers.Delivery, detail string) event.Event {
 	}
 }
 
-// begin claims a request. It returns the request for the other side, and the time that is left.
+// begin reserves (claims) a request for the destination cluster, so that no other cluster executes it. It returns the
+// request to forward, and the time left until its deadline.
 func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.Request, time.Duration, error) {
 	passed, err := origin.Parse(d.Origin, d.Route)
 	if err != nil {
@@ -145,7 +149,8 @@ func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.R
 	r := &forward.Request{Stream: f.prefix + d.Stream, Event: d.Event, Link: f.to.link, Origin: string(origin.Extend(nil, passed, f.from.id, d.Position))}
 	spans.Current(ctx).Set(&r.Event)
 	if !d.IsRecorded() {
-		// Both times come from the asking cluster's clock. That cluster ends the delivery at the deadline.
+		// The deadline and the stamp both come from the clock of the cluster that sent the request. That cluster ends
+		// the delivery at the deadline.
 		return r, d.Deadline.Sub(d.Stamp), nil
 	}
 	for tries := 1; ; tries++ {
@@ -158,7 +163,8 @@ func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.R
 	}
 }
 
-// abandon gives a request back after a failed claim or decline. After an unexpected error, the member also leaves.
+// abandon returns a request to its subscription, after the attempt to reserve or decline the request has failed. If the
+// error is unexpected, this node also leaves the subscription.
 func (f *forwarder) abandon(ctx context.Context, err error) managers.Settlement {
 	switch event.CodeOf(err) {
 	case event.CodeExists, event.CodeAlreadyAnswered, event.CodeStaleToken:
@@ -170,7 +176,8 @@ func (f *forwarder) abandon(ctx context.Context, err error) managers.Settlement 
 	return giveBack
 }
 
-// decline lets other clusters have a request that this link's other side will never begin.
+// decline reports that the destination cluster will never execute a request, so that other linked clusters may get the
+// request.
 func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.Settlement {
 	if !d.IsRecorded() {
 		return managers.Settlement{Verb: managers.Skip}
@@ -181,8 +188,8 @@ func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.
 	return giveBack
 }
 
-// send returns the response to a request. If it returns an error other than compacted before ctx ends,
-// the request has no effect at the other side and never will.
+// send forwards a request, and returns its response. If it returns an error other than event.CodeCompacted before ctx
+// ends, the request has no effect in the other cluster and never will.
 func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
 	f.older.notice(ctx, r.Key)
 	for renamed := false; ; {
@@ -197,7 +204,8 @@ func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorde
 		case r.Key == "":
 			return response, err
 		default:
-			// An earlier copy of the request may have arrived, or may still be in transit.
+			// An earlier copy of the request may have arrived, or may still be in transit. Withdraw the request, so
+			// that it cannot run after its failure was reported.
 			made, failed := f.to.Withdraw(ctx, r)
 			if failed == nil && made == 0 {
 				return response, err
@@ -223,8 +231,8 @@ func refusesRequest(code event.Code) bool {
 	return false
 }
 
-// rename gives a request another id, because the other side has another event with its source and id.
-// The same workflow or schedule at two sites makes such requests.
+// rename gives a request another id, because the other cluster has another event with its source and id. That happens
+// if two clusters run the same workflow or schedule.
 func rename(e event.Event, from string) event.Event {
 	if _, ok := e.Extensions[event.AttrCorrelation]; !ok {
 		e.Extensions = maps.Clone(e.Extensions) // The map is never nil, because it holds the request's kind.

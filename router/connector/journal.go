@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	// If no event is selected, an empty batch still moves the cursor after moveEvery, or after movePositions
-	// positions.
+	// If a link has no events to copy, it still sends an empty batch, so that the destination records its progress. It
+	// does so after the time moveEvery, or after it has passed movePositions events.
 	moveEvery     = 5 * time.Second
 	movePositions = 100_000
 	// gatherTime is a short delay that lets the events of a busy journal accumulate into one batch.
 	gatherTime = 2 * time.Millisecond
 )
 
-// journal is this node's journal as the source of a link.
+// journal reads the events that a link sends from this node's journal.
 type journal struct {
 	node    Node
 	watcher *wake.Watcher
@@ -70,8 +70,9 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 	}
 }
 
-// scan returns the next batch after a position. The range (after, looked] is known to have no selected event. size is
-// the expected size of the rows, and full is the size at which the batch ends.
+// scan returns the next batch of events to send after a position. The range (after, looked] is known to have no such
+// event. The argument size is the batch's expected size in bytes. The argument full is the size at which the batch
+// takes no more events.
 func (j *journal) scan(after, looked event.Position, size, full int) (*batch, error) {
 	v := j.node.View()
 	defer v.Close()
@@ -85,7 +86,8 @@ func (j *journal) scan(after, looked event.Position, size, full int) (*batch, er
 	}
 	records := v.Journal()
 	b := &batch{from: after, to: max(looked, records.Last()), end: records.Last(), stamp: records.Stamp()}
-	// Compare with after, not looked, because the watcher may already have moved past the purged events.
+	// Report purged events that were not sent. Compare with the start of the batch, because the search for new events
+	// may already have moved past the purged events.
 	if len(j.wants) > 0 && l.Purged > after {
 		b.gap = l.Purged
 	}
@@ -130,8 +132,8 @@ func (j *journal) scan(after, looked event.Position, size, full int) (*batch, er
 	return b, r.Err()
 }
 
-// allowed returns the link, if the caller may read over it now. The caller needs the right to all chosen
-// streams: a read that left hidden events out would move the cursor past them.
+// allowed returns the link, if the caller may read events over it now. The caller needs permission to read all selected
+// streams. If forbidden events were just left out, the link would move past them and never copy them.
 func (j *journal) allowed(v *core.View) (*links.Link, error) {
 	l, err := links.Get(v, j.link)
 	if err != nil {
@@ -147,8 +149,9 @@ func (j *journal) allowed(v *core.View) (*links.Link, error) {
 	return l, needs(j.caller, rights...)
 }
 
-// wasRolledBack reports whether the journal was rolled back without a new epoch, so that it lacks events before the
-// other side's cursor. stamp was sent with the cursor; see links.Link.Stamp.
+// wasRolledBack reports whether the journal was rolled back without a new epoch, so that it lacks events that the other
+// cluster has received. The argument cursor is the position up to which that cluster has received events. The argument
+// stamp was sent with it; see links.Link.Stamp.
 func wasRolledBack(v *core.View, cursor event.Position, stamp int64) (bool, error) {
 	if beyond := cursor > v.Journal().Last(); beyond || stamp == 0 {
 		return beyond, nil
@@ -157,8 +160,8 @@ func wasRolledBack(v *core.View, cursor event.Position, stamp int64) (bool, erro
 	return newer <= cursor && err == nil, err
 }
 
-// lostAfter returns the position up to which retention has deleted events that the link may send. It returns 0 if
-// that position is not greater than after.
+// lostAfter returns the position up to which retention has deleted events that the link may send. It returns 0 if that
+// position is not greater than the argument after.
 func lostAfter(v *core.View, l *links.Link, after event.Position) (event.Position, error) {
 	lost := v.Journal().First() - 1
 	if v.Journal().Ruled() > max(after, l.Ruled) {

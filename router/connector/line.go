@@ -38,20 +38,20 @@ const (
 	anyServer = "http://link.invalid"
 )
 
-// line is the HTTP transport for one revision of a link. It sends each call to one of the link's configured
-// addresses, and ignores the URL's host. The addresses that the other side advertises may be unreachable, or may
-// belong to another host here.
+// line is the HTTP transport of a link, until the link's definition changes. It sends each call to one of the link's
+// configured addresses, and ignores the URL's host. The addresses thin the other cluster advertises may be unreachable,
+// or may belong to another host here.
 type line struct {
 	link    *links.Link
 	maker   consensus.Caller
 	secrets secrets.Dir
 	token   func() (string, error) // nil if the link has no token
-	// Each direction has its own connection, so that neither greetings nor results wait behind batches.
+	// Each direction has its own connection, so that status messages and results do not wait behind batches of events.
 	calls, pulls, pushes transport
 	dialer               func(ctx context.Context, network, address string) (net.Conn, error)
 	conns                *silence.Group
-	// copies is true if these connections copy events. The other side then tolerates a longer silence than for
-	// members of subscriptions, whose loss it must detect sooner.
+	// The field copies is true if these connections copy events. The other cluster then tolerates a longer silence than
+	// for members of subscriptions, whose loss it must detect sooner.
 	copies bool
 	http   *http.Client
 	at     atomic.Uint32 // the index of the current address, modulo the number of addresses
@@ -127,7 +127,7 @@ func (n *line) transportOf(r *http.Request) transport {
 	return n.calls
 }
 
-// client returns a client of the other side. Close it before the line.
+// client returns a client of the other cluster, which uses n's connections. Close the client before you close n.
 func (n *line) client() (*client.Client, error) {
 	return client.New(client.Config{Servers: []string{anyServer}, HTTPClient: n.http, Logger: n.cfg.Logger})
 }
@@ -200,7 +200,7 @@ func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {
 	return r, nil
 }
 
-// shortReads makes net/http write short frames.
+// shortReads limits each read of a request body to frameBytes, so that net/http writes short HTTP/2 frames.
 type shortReads struct{ io.ReadCloser }
 
 func (s shortReads) Read(p []byte) (int, error) {

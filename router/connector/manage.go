@@ -18,17 +18,17 @@ import (
 )
 
 // The methods in this file implement the operators' procedures of edri.v1.Links. They run on the leader, and ctx
-// identifies the caller (consensus.AskedBy). Each method that has a caller parameter checks that caller's rights.
+// identifies the caller (consensus.AskedBy). Each method that has a caller parameter checks that caller's permissions.
 
 const (
 	// settleWithin is how long a call that changes a link waits for the link to reconnect.
 	settleWithin = 5 * time.Second
 	settleLook   = 5 * time.Millisecond
-	// leaveWithin is how long a deleted link tries to tell the other side.
+	// leaveWithin is how long this cluster tries to tell the other cluster that their link was deleted.
 	leaveWithin = 2 * time.Second
 )
 
-// Create makes a link, and waits for its first contact.
+// Create creates a link, and waits briefly for its first connection to the other cluster.
 func (c *Connector) Create(ctx context.Context, caller consensus.Caller, r *edriv1.CreateLinkRequest) (*edriv1.Link, error) {
 	if err := c.fresh(ctx); err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (c *Connector) Create(ctx context.Context, caller consensus.Caller, r *edri
 	return c.changed(r.Name)
 }
 
-// newSet checks a config, and the caller's rights to it.
+// newSet validates a link's settings and the caller's permissions. It returns the operation that stores the link.
 func (c *Connector) newSet(caller consensus.Caller, name string, m *edriv1.LinkConfig) (*links.Set, error) {
 	if err := needs(caller, links.Right(core.Define, name)); err != nil {
 		return nil, err
@@ -96,7 +96,8 @@ func (c *Connector) begin(set *links.Set, from *edriv1.Start) error {
 	return err
 }
 
-// positionBefore returns the position after which a copy begins. Without a start it begins now.
+// positionBefore returns the position after which a new link starts to copy. If the argument start is empty, the link
+// copies only future events.
 func positionBefore(v *core.View, start *edriv1.Start) (event.Position, error) {
 	journal := v.Journal()
 	switch position := event.Position(start.GetPosition()); {
@@ -113,7 +114,7 @@ func positionBefore(v *core.View, start *edriv1.Start) (event.Position, error) {
 	return journal.Last(), nil
 }
 
-// Update changes the config of a link. The caller becomes its maker.
+// Update changes the settings of a link. From then on, the link acts with the caller's permissions.
 func (c *Connector) Update(ctx context.Context, caller consensus.Caller, r *edriv1.UpdateLinkRequest) (*edriv1.Link, error) {
 	if err := c.fresh(ctx); err != nil {
 		return nil, err
@@ -142,7 +143,7 @@ func (c *Connector) Update(ctx context.Context, caller consensus.Caller, r *edri
 	return c.change(ctx, r.Name, set)
 }
 
-// merge changes some fields of a config.
+// merge copies the named fields from the argument changes into config.
 func merge(config, changes *edriv1.LinkConfig, fields []string) (*edriv1.LinkConfig, error) {
 	to, from := config.ProtoReflect(), changes.ProtoReflect()
 	for _, name := range fields {
@@ -187,7 +188,8 @@ func (c *Connector) Resume(ctx context.Context, name string) (*edriv1.Link, erro
 	return c.change(ctx, name, &links.Control{Name: name, Resume: true})
 }
 
-// Skip skips the refused event at a position. If position is 0, it skips whichever event is refused.
+// Skip makes a link skip the event at a position, which the destination cluster refuses. If the position is 0, the link
+// skips whichever event is refused.
 func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*edriv1.Link, error) {
 	if err := c.fresh(ctx); err != nil {
 		return nil, err
@@ -217,7 +219,8 @@ func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*ed
 	return nil, event.Errorf(event.CodeCheckFailed, "link %q does not stand at a refused event", name)
 }
 
-// auditSkip records who has skipped an event. The skip itself is a commit of the link, at either side.
+// auditSkip writes an audit event that says who has skipped an event. The link commits the skip itself separately, in
+// the destination cluster.
 func (c *Connector) auditSkip(ctx context.Context, name string) error {
 	v := c.cfg.Node.View()
 	known := v.Feature >= feature.NamedActs
@@ -228,7 +231,8 @@ func (c *Connector) auditSkip(ctx context.Context, name string) error {
 	return c.propose(ctx, &links.Control{Name: name, Skipped: true})
 }
 
-// Delete removes a link. If this side dials, it tries to remove the link at the other side too.
+// Delete removes a link. If this cluster opens the link's connections, Delete tries to remove the link in the other
+// cluster too.
 func (c *Connector) Delete(ctx context.Context, caller consensus.Caller, name string) error {
 	if err := c.fresh(ctx); err != nil {
 		return err
@@ -289,7 +293,7 @@ func (c *Connector) change(ctx context.Context, name string, o links.Op) (*edriv
 	if err := c.propose(ctx, o); err != nil {
 		return nil, err
 	}
-	_, _ = c.settle(ctx, name) // the status has the error
+	_, _ = c.settle(ctx, name) // the returned status includes any connection error
 	return c.changed(name)
 }
 
@@ -302,7 +306,7 @@ func (c *Connector) changed(name string) (*edriv1.Link, error) {
 	return m, nil
 }
 
-// settle waits a few seconds until a link's newest revision is connected, paused or has failed. It returns the link
+// settle waits a few seconds after a change, until the link is connected, is paused or has failed. It returns the link
 // and why it has failed, or nil and nil if no result is available in time.
 func (c *Connector) settle(ctx context.Context, name string) (*links.Link, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleWithin)

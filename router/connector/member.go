@@ -20,11 +20,13 @@ const (
 	// These limit how many requests of one link's subscription a node forwards concurrently.
 	askConcurrency    = 1024
 	answerConcurrency = 256
-	// memberGrace is how long a member that leaves waits for its responses.
+	// memberGrace is how long a node waits for the responses to forwarded requests when it leaves a link's
+	// subscription.
 	memberGrace = 300 * time.Millisecond
 	// longestRequest is more than the longest timeout of a request.
 	longestRequest = 31 * 24 * time.Hour
-	// probeEvery is how long a successful probe stays valid. probeWithin is the timeout of a probe.
+	// A probe checks that a link works before requests are forwarded. probeEvery is how long a successful probe stays
+	// valid. probeWithin is the timeout of a probe.
 	probeEvery  = time.Second
 	probeWithin = 10 * time.Second
 
@@ -32,21 +34,23 @@ const (
 	answerDescription = "Linked clusters answer these requests."
 )
 
-// errLinkDown marks the error of a failed probe. Members raise no alarm for it, because the link has its own alarm.
+// errLinkDown wraps the error of a failed check that the link works. The code that forwards requests raises no alarm
+// for this error, because the link has its own alarm.
 var errLinkDown = errors.New("the link takes no requests")
 
-// subscription returns the subscription of a link.
+// subscription returns the settings of a subscription through which a link gets the requests to forward.
 func subscription(name string, patterns []string, description string) event.Subscription {
 	return event.Subscription{
 		Name: name, Filter: forward.Requests(patterns...), Description: description, MaxInFlight: 100_000,
-		// If a site does not claim a request within this time, another site gets it.
+		// If a linked cluster does not reserve a request within this time, another cluster gets the request.
 		AckWait: 10 * time.Second,
-		// Broken connections count as attempts. After the last attempt, a claimed request waits for its deadline.
+		// Broken connections count as attempts. After the last attempt, a request that a cluster has reserved waits for
+		// its deadline.
 		MaxDeliver: 100, Backoff: []time.Duration{200 * time.Millisecond, time.Second},
 	}
 }
 
-// member is this node's part in one subscription of a link.
+// member consumes one of a link's subscriptions on this node, and forwards its requests.
 type member struct {
 	*requests
 	subscription event.Subscription
@@ -98,7 +102,7 @@ func (m *member) serve(ctx context.Context, older *olderSide) error {
 		return err
 	}
 	if !m.open {
-		<-ctx.Done() // The link is not open, so requests wait for its next revision.
+		<-ctx.Done() // The link is paused or not set up yet, so requests wait until the link changes.
 		return nil
 	}
 	if err := m.prober.reach(ctx); err != nil {
@@ -117,7 +121,8 @@ func (m *member) serve(ctx context.Context, older *olderSide) error {
 	return context.Cause(ctx)
 }
 
-// subscribe creates the subscription. It does not need earlier requests, which have already failed with no_responder.
+// subscribe creates the subscription. The subscription need not deliver earlier requests, because they have already
+// failed with no_responder.
 func (m *member) subscribe(ctx context.Context) error {
 	defer m.tried()
 	if m.made {
@@ -125,12 +130,13 @@ func (m *member) subscribe(ctx context.Context) error {
 	}
 	atHome := forward.IsAsk(m.subscription.Name)
 	if !atHome {
-		// The other side may have removed the link, and the subscription with it.
+		// The other cluster may have removed the link, and the subscription with it.
 		if err := m.prober.reach(ctx); err != nil {
 			return err
 		}
 	}
-	// Sites share the subscriptions at the other side, so no site replaces their settings.
+	// Replace existing settings only in this cluster. Several linked clusters may share a subscription in the other
+	// cluster.
 	err := m.from.Subscribe(ctx, m.subscription, atHome)
 	m.made = err == nil
 	return err
@@ -142,7 +148,7 @@ func (m *member) refused(d managers.Delivery, err error) {
 	}
 }
 
-// probe returns nil if both clusters work, and the link is open at the other side too.
+// probe returns nil if both clusters work, and the other cluster still has the link and has not paused it.
 func (c *Connector) probe(ctx context.Context, line *line, own origin.Lineage) error {
 	welcome, err := line.greet(ctx, &edriv1.LinkGreeting{Lineage: own.Append(nil)})
 	if err != nil {
@@ -157,8 +163,8 @@ func (c *Connector) probe(ctx context.Context, line *line, own origin.Lineage) e
 	return c.fresh(ctx)
 }
 
-// prober keeps the members of a link from claiming requests while the link is down. It probes only
-// when a member joins or has a request.
+// prober checks that a link works, so that this node reserves no requests that it cannot forward. It checks only when
+// the node joins one of the link's subscriptions or gets a request.
 type prober struct {
 	probe func(context.Context) error
 	turn  chan struct{} // a lock for the fields below, which can be awaited with a context
@@ -170,7 +176,7 @@ func newProber(probe func(context.Context) error) *prober {
 	return &prober{probe: probe, turn: make(chan struct{}, 1)}
 }
 
-// reach returns the outcome of a recent probe.
+// reach returns an error if the link is down. It reuses the result of a recent check if it can.
 func (p *prober) reach(ctx context.Context) error {
 	asked := time.Now()
 	select {

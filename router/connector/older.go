@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// olderSide raises an alarm while calls are forwarded to a cluster below feature.Calls. Such a cluster treats each
-// attempt as new work.
+// olderSide raises an alarm while requests of runs, or with idempotency keys, are forwarded to a cluster whose feature
+// level is below feature.Calls. Such a cluster treats each retry as new work.
 type olderSide struct {
 	link   string
 	status func(context.Context) (client.Status, error)

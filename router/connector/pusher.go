@@ -15,7 +15,8 @@ import (
 	"github.com/edri-io/edri/internal/format/duplex"
 )
 
-// pusher is the writer of a remoteDestination. Its stream begins with the first batch.
+// pusher sends batches of events to the other cluster, and receives their results. It opens its HTTP stream for the
+// first batch.
 type pusher struct {
 	*remoteDestination
 	ctx     context.Context
@@ -23,8 +24,8 @@ type pusher struct {
 	pace    *pace.Pace
 	wake    chan struct{}
 	next    chan *edriv1.LinkPush
-	writing bool          // true after take has returned a frame; only take uses it
-	written chan struct{} // signals that the frame has been written
+	writing bool          // true while a message from pusher.take is being written; only that method uses it
+	written chan struct{} // signals that a message has been written
 	results chan struct{} // results gets one value for each committed batch, and is closed when the stream ends.
 }
 
@@ -34,7 +35,7 @@ func (d *remoteDestination) open(ctx context.Context) writer {
 		remoteDestination: d, ctx: ctx, end: end, pace: pace.New(ctx, d.line.link.Config.Rate, nil),
 		wake: make(chan struct{}, 1), next: make(chan *edriv1.LinkPush, 1), written: make(chan struct{}, 1), results: make(chan struct{}, maxUnderWay),
 	}
-	go p.run() // until ctx ends
+	go p.run() // runs until ctx ends
 	return p
 }
 
@@ -48,7 +49,7 @@ func (p *pusher) run() {
 	stream := connect.NewClient[wire.Frame[edriv1.LinkPush], wire.Frame[edriv1.LinkPushed]](
 		abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions).CallBidiStream(p.ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
-	// The method result reports the error.
+	// pusher.result reports any error.
 	_ = duplex.Run(p.ctx, p.end, stream, duplex.User{Take: p.take, Wake: p.wake, Accept: p.accept})
 }
 
@@ -57,7 +58,7 @@ func (p *pusher) send(b *batch) {
 	l := p.line.link
 	m := b.message(l.Config.Rate > 0)
 	if p.pace.Wait(b.sent) != nil || p.ctx.Err() != nil {
-		return // The method result reports the error.
+		return // pusher.result reports the error.
 	}
 	p.next <- &edriv1.LinkPush{Name: l.PeerName, Epoch: p.epoch[:], Batches: []*edriv1.LinkBatch{m}}
 	wakeup.Send(p.wake)

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// receiver is this cluster as the destination of a link.
+// receiver commits the events that arrive over a link in this cluster.
 type receiver struct {
 	node   Node
 	gate   *gate
@@ -35,7 +35,7 @@ func (r *receiver) cursor(context.Context) (event.Position, error) {
 	return l.Cursor, nil
 }
 
-// submit commits a batch after the batches of earlier calls. done is called once, and must not block.
+// submit commits a batch after the batches of earlier calls. The done callback is called once, and must not block.
 func (r *receiver) submit(ctx context.Context, b *batch, done func(error)) {
 	if spans.On() {
 		done = r.inSpans(ctx, b, done)
@@ -62,7 +62,7 @@ func (r *receiver) open(ctx context.Context) writer {
 	return &submitter{ctx, r, make(chan chan error, maxUnderWay)}
 }
 
-// submitter is the writer of a receiver.
+// submitter implements the writer interface for batches that a link commits in this cluster.
 type submitter struct {
 	ctx      context.Context
 	receiver *receiver
@@ -87,12 +87,13 @@ func (s *submitter) result() error {
 const (
 	// maxCatchingUp limits how many backlog batches are being committed at the same time.
 	maxCatchingUp = 3
-	// maxYield limits the pause after a batch, as a multiple of the batch's duration. So batches get at least a tenth
-	// of the time.
+	// A link that copies a backlog pauses after each batch, to let other commits through. maxYield limits that pause,
+	// as a multiple of the batch's duration. So batches get at least a tenth of the time.
 	maxYield = 9
-	// maxPause bounds the pause after a batch that has waited for an election.
+	// maxPause is the longest pause after a batch. Without it, a batch that has waited for an election would cause a
+	// very long pause.
 	maxPause = time.Second
-	// Batches whose results arrive within roundTime are assumed to have been applied in the same round.
+	// Batches whose results arrive within roundTime are assumed to have been applied together.
 	roundTime = time.Millisecond
 )
 
@@ -105,8 +106,8 @@ type gate struct {
 
 	mu     sync.Mutex
 	inside int // the number of batches in flight
-	// answered counts the batches that got their results since the time round. waiting still includes them for a
-	// moment.
+	// The field answered counts the batches that got their results since the time in gate.round. The result of
+	// gate.waiting still includes these batches for a moment.
 	answered int
 	round    time.Time
 	left     time.Time // when the last backlog batch finished
@@ -117,7 +118,8 @@ func newGate(waiting func() int) *gate {
 	return &gate{waiting: waiting, turns: make(chan struct{}, maxCatchingUp)}
 }
 
-// enter waits for a batch's turn. Call leave when the batch has its result.
+// enter waits until a batch may be committed. Only batches of a backlog have to wait. Call the returned function when
+// the batch has its result.
 func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err error) {
 	if catchesUp {
 		if err := g.awaitTurn(ctx); err != nil {

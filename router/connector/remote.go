@@ -30,7 +30,7 @@ func (n *line) greet(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkW
 	return response.Msg, nil
 }
 
-// remoteSource is the other side's journal.
+// remoteSource reads the events that a link receives from the other cluster's journal.
 type remoteSource struct {
 	line  *line
 	epoch event.Epoch // this cluster's epoch
@@ -93,8 +93,8 @@ func (b countedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// check refuses a batch with an event that this side has not asked for. The permission check is not enough, because
-// the link's maker may be allowed to append other events.
+// check refuses a batch with an event that this cluster has not asked for. The permission check is not enough, because
+// the principal that defined the link may be allowed to append other events.
 func (s *remoteSource) check(b *batch) error {
 	if b.skipped != nil {
 		return errBatch
@@ -108,7 +108,7 @@ func (s *remoteSource) check(b *batch) error {
 	return nil
 }
 
-// remoteDestination is the other cluster as a destination.
+// remoteDestination sends a link's events to the other cluster, which commits them.
 type remoteDestination struct {
 	line  *line
 	epoch event.Epoch // this cluster's epoch
@@ -131,7 +131,8 @@ func decodeError(encoded []byte) error {
 	return e
 }
 
-// fromCall returns why a call has ended, as an *event.Error.
+// fromCall converts the error of a call to the other cluster into an *event.Error. A nil error means that the other
+// cluster closed the connection.
 func fromCall(err error) error {
 	var own *event.Error
 	var call *connect.Error

@@ -15,11 +15,11 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// retireWithin is how long a changed or deleted link tries to delete its subscriptions at the other side.
+// retireWithin is how long a changed or deleted link tries to delete its subscriptions in the other cluster.
 const retireWithin = 5 * time.Second
 
-// Run makes this node a member of the subscriptions of all links that this side dials, until ctx ends. Call it on
-// every node. It returns only storage errors.
+// Run forwards the requests of all links for which this cluster opens the connections, until ctx ends. Call it on every
+// node. It returns only storage errors.
 func (c *Connector) Run(ctx context.Context) error {
 	return c.each(ctx, forwards, func(revision context.Context, l *links.Link) {
 		if err := c.forward(ctx, revision, l); err != nil {
@@ -30,36 +30,40 @@ func (c *Connector) Run(ctx context.Context) error {
 
 func forwards(l *links.Link) bool { return !l.Accepted && len(asks(l))+len(l.Config.Answer) > 0 }
 
-// asks returns the patterns of the requests that a link takes to the other side. The router does not forward a
-// request if a local subscription names its type.
+// asks returns the type patterns of the requests that a link forwards to the other cluster. The router does not forward
+// a request if a local subscription names its type.
 func asks(l *links.Link) []string { return slices.Concat(l.Config.Ask, l.Config.Share) }
 
-// requests forwards the requests of one revision of a link, on one node.
+// requests forwards the requests of one link on one node. It is replaced when the link's definition changes.
 type requests struct {
 	*Connector
 	link        *links.Link
 	open        bool
 	here, there requestSide
 	prober      *prober
-	// starting counts the members that have not yet tried to create their subscriptions, plus 1 while more members
-	// may be added.
+	// The field starting counts the members that have not yet tried to create their subscriptions, plus 1 while more
+	// members may be added.
 	starting atomic.Int32
 }
 
-// started decrements r.starting. At 0, it marks the link's revision as subscribed.
+// started decrements r.starting. At 0, it records that this node has tried to create all of the link's subscriptions
+// (see hasSubscribed).
 func (r *requests) started() {
 	if r.starting.Add(-1) == 0 {
 		r.subscribed.Store(r.link.Name, r.link.Revision)
 	}
 }
 
-// hasSubscribed reports whether this node has made the subscriptions of a link's revision, or has failed to.
+// hasSubscribed reports whether this node has tried to create the subscriptions that the link's current definition
+// needs, with or without success.
 func (c *Connector) hasSubscribed(l *links.Link) bool {
 	revision, _ := c.subscribed.Load(l.Name)
 	return !forwards(l) || l.Paused || revision == l.Revision
 }
 
-// forward runs the members of a link until the context revision ends. The context life lasts as long as the node.
+// forward forwards a link's requests until the context named revision ends, as it does when the link changes. It then
+// deletes the subscriptions in the other cluster that are no longer needed. The context named life lasts as long as the
+// node.
 func (c *Connector) forward(life, revision context.Context, l *links.Link) error {
 	if c.awaitFresh(revision) != nil {
 		return nil
@@ -87,7 +91,7 @@ func (c *Connector) forward(life, revision context.Context, l *links.Link) error
 	return nil
 }
 
-// newRequests creates the clients for both clusters. The caller must call run, which closes them.
+// newRequests creates the clients for both clusters. The caller must call requests.run, which closes them.
 func (c *Connector) newRequests(line *line) (*requests, error) {
 	l, v := line.link, c.cfg.Node.View()
 	own, err := v.Lineage()
@@ -110,7 +114,8 @@ func (c *Connector) newRequests(line *line) (*requests, error) {
 	}, nil
 }
 
-// run runs the members until ctx ends, and closes the clients. It returns the patterns that it answered last.
+// run forwards requests in both directions until ctx ends, and closes the clients. It returns the type patterns of the
+// requests that this cluster was answering at the end.
 func (r *requests) run(ctx context.Context) (answered []string) {
 	var members, closing sync.WaitGroup
 	r.starting.Add(1)
@@ -125,13 +130,13 @@ func (r *requests) run(ctx context.Context) (answered []string) {
 		members.Go(func() { answered = r.answer(ctx) })
 	}
 	<-ctx.Done()
-	// Close the clients after a grace period. A member whose cluster is unreachable would keep trying to settle, and
-	// delay the next revision.
+	// Close the clients after a grace period. A member whose cluster is unreachable would keep trying to acknowledge
+	// its requests, and delay the restart of the changed link.
 	patience, over := context.WithTimeout(context.WithoutCancel(ctx), 2*memberGrace)
 	for _, side := range []requestSide{r.here, r.there} {
 		closing.Go(func() {
 			<-patience.Done()
-			_ = side.client.Close() // it always succeeds
+			_ = side.client.Close() // Close never fails
 		})
 	}
 	members.Wait()
@@ -155,8 +160,8 @@ func sideOf(c *client.Client, id event.Epoch, link string) requestSide {
 	return requestSide{id: id, link: link, Calls: c.Forwarding(), client: c}
 }
 
-// answer joins a subscription at the other side for each pattern that this side answers. It returns the last patterns
-// when ctx has ended and all members have left.
+// answer joins a subscription in the other cluster for each pattern of request types that this cluster answers. It
+// returns the last patterns when ctx has ended and all members have left.
 func (r *requests) answer(ctx context.Context) (patterns []string) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -193,7 +198,8 @@ func (r *requests) answer(ctx context.Context) (patterns []string) {
 	return patterns
 }
 
-// dropped returns the patterns that the link's newest revision does not answer.
+// dropped filters a list of request type patterns. It returns the patterns that this cluster no longer answers, because
+// the link was changed or deleted.
 func (r *requests) dropped(patterns []string) []string {
 	l, err := r.row(r.link.Name)
 	if event.CodeOf(err) == event.CodeNotFound {
@@ -205,8 +211,9 @@ func (r *requests) dropped(patterns []string) []string {
 	})
 }
 
-// retire deletes the subscription of a pattern at the other side, unless it has members. Its requests then fail
-// at once with no_responder. A site that is away makes the subscription again when it returns.
+// retire deletes the other cluster's subscription for a pattern of request types, unless the subscription has members.
+// Such requests then fail at once with no_responder. A disconnected cluster that still answers them creates the
+// subscription again when it reconnects.
 func (r *requests) retire(ctx context.Context, there *client.Client, pattern string) {
 	if ctx.Err() != nil {
 		return

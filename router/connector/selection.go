@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// want selects the events whose type matches pattern, and whose stamp is at least since.
+// A want is one filter of a link. It selects the events whose type matches want.pattern, and whose stamp is at least
+// want.since.
 type want struct {
 	pattern string
 	since   int64
@@ -21,19 +22,20 @@ func wantsOf(patterns []string) (wants []want) {
 	return wants
 }
 
-// selection chooses the events that go to one cluster.
+// selection is the filter for the events that a link copies to one cluster.
 type selection struct {
 	wants        []want
 	streamPrefix string
 	destination  event.Epoch // the cluster's id
 }
 
-// chooses reports whether a record with a header goes to the destination.
+// chooses reports whether the link copies the event r, whose parsed header is h.
 func (s *selection) chooses(r *log.Record, h *event.Header) bool {
 	return s.admits(r.Stream, h) && s.wantsType(h.Type, r.Stamp) && links.MayReach(r.Origin, s.destination)
 }
 
-// admits reports whether an event is a user's notification in one of the selected streams.
+// admits reports whether an event is in one of the selected streams, and is of a kind that links copy (see
+// links.IsCopied).
 func (s *selection) admits(stream string, h *event.Header) bool {
 	return links.IsCopied(stream, h) && strings.HasPrefix(stream, s.streamPrefix)
 }
@@ -47,7 +49,8 @@ func (s *selection) wantsType(typ []byte, stamp int64) bool {
 	return false
 }
 
-// query returns a query that finds all chosen events, and few others.
+// query returns a journal query that finds all events that the link copies. It may find other events too, so the caller
+// must filter the results.
 func (s *selection) query() log.Query { return links.QueryOf(s.streamPrefix, s.patterns()) }
 
 func (s *selection) patterns() []string {

@@ -16,7 +16,8 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// The methods of this file serve the connector of another cluster. They check the caller's rights.
+// The methods of this file answer the calls that another cluster makes over a link. They check the caller's
+// permissions.
 
 // Greet makes, confirms or removes the link with the caller's cluster. It runs on the leader, and ctx names
 // the caller (consensus.AskedBy).
@@ -59,7 +60,8 @@ func (c *Connector) Greet(ctx context.Context, caller consensus.Caller, g *edriv
 	return welcome, err
 }
 
-// answer returns the operation that a greeting asks for, nil if it changes nothing.
+// answer checks the other cluster's handshake or status message g. It returns the operation that updates the stored
+// link accordingly, or nil if nothing changes.
 func (c *Connector) answer(caller consensus.Caller, g *edriv1.LinkGreeting, peer origin.Lineage) (links.Op, error) {
 	v := c.cfg.Node.View()
 	defer v.Close()
@@ -103,8 +105,8 @@ func (c *Connector) answer(caller consensus.Caller, g *edriv1.LinkGreeting, peer
 	if err != nil {
 		return nil, err
 	}
-	// The other side chooses its cursor and how long events are held for it. Without a limit, it could fill this
-	// side's disk.
+	// The other cluster decides which events it has confirmed, and how long retention must keep the rest. Without a
+	// limit, it could fill this cluster's disks.
 	if needs(caller, links.Right(core.Define, name)) != nil {
 		join.Config.MaxHoldAge = min(join.Config.MaxHoldAge, event.DefaultMaxHoldAge)
 		join.Config.MaxHoldBytes = min(join.Config.MaxHoldBytes, event.DefaultMaxHoldBytes)
@@ -120,7 +122,8 @@ func (c *Connector) answer(caller consensus.Caller, g *edriv1.LinkGreeting, peer
 	return nil, nil
 }
 
-// nameFor returns the name of the link with a cluster. l is that link, nil if there is none yet.
+// nameFor returns the name of the existing link l. If l is nil, it chooses a name for a new link with the calling
+// cluster.
 func nameFor(v *core.View, l *links.Link, caller consensus.Caller, g *edriv1.LinkGreeting, cluster event.Epoch) (string, error) {
 	if l != nil {
 		return l.Name, nil
@@ -145,7 +148,7 @@ func nameFor(v *core.View, l *links.Link, caller consensus.Caller, g *edriv1.Lin
 	return name[:min(len(name), maxBase)] + "-" + id[len(id)-idDigits:], nil
 }
 
-// newJoin returns the operation that creates or updates this side's link from a greeting.
+// newJoin returns the operation that creates or updates this cluster's link from the other cluster's handshake message.
 func newJoin(v *core.View, name string, g *edriv1.LinkGreeting, peer origin.Lineage) (*links.Join, error) {
 	config, err := configOf(g.GetLink().GetConfig())
 	if err != nil {
@@ -170,7 +173,8 @@ func newJoin(v *core.View, name string, g *edriv1.LinkGreeting, peer origin.Line
 	return o, err
 }
 
-// accepted returns a link that the caller dials, and the caller's epoch.
+// accepted returns the named link, and the epoch of the calling cluster. It fails unless the caller may connect, and
+// the link is one that the other cluster dials.
 func (c *Connector) accepted(caller consensus.Caller, name string, epoch []byte) (*links.Link, event.Epoch, error) {
 	var peer event.Epoch
 	copy(peer[:], epoch)
@@ -184,7 +188,7 @@ func (c *Connector) accepted(caller consensus.Caller, name string, epoch []byte)
 	return l, peer, err
 }
 
-// Pull calls send with each batch for the caller's cluster, until ctx ends or something fails.
+// Pull passes each batch of events for the calling cluster to the send callback, until ctx ends or something fails.
 func (c *Connector) Pull(ctx context.Context, caller consensus.Caller, r *edriv1.LinkPull, send func(*edriv1.LinkBatch) error) error {
 	if len(r.Wants) > maxWants {
 		return event.TooLarge("wanted patterns", int64(len(r.Wants)), maxWants)
@@ -219,8 +223,8 @@ func (c *Connector) Pull(ctx context.Context, caller consensus.Caller, r *edriv1
 	return context.Cause(ctx)
 }
 
-// whileFresh returns when this node is cut off from its cluster, or ctx ends. Such a node gets no new events.
-// Behind a load balancer the other side would not notice, since other nodes answer its greetings.
+// whileFresh returns when this node is cut off from its cluster, or ctx ends. Such a node gets no new events. Behind a
+// load balancer the other cluster would not notice, since other nodes answer its status messages.
 func (c *Connector) whileFresh(ctx context.Context) error {
 	for timing.Sleep(ctx, contactWithin) == nil {
 		within, cancel := context.WithTimeout(ctx, contactWithin)
@@ -233,8 +237,8 @@ func (c *Connector) whileFresh(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Push commits a batch of the caller's cluster, after the batches of earlier calls. It calls done once with
-// the outcome. done must not block.
+// Push commits a batch of events from the calling cluster, after the batches of earlier calls. It runs the done
+// callback once with the outcome. The callback must not block.
 func (c *Connector) Push(ctx context.Context, caller consensus.Caller, name string, epoch []byte, m *edriv1.LinkBatch, done func(error)) {
 	l, peer, err := c.accepted(caller, name, epoch)
 	if err != nil {

@@ -28,15 +28,16 @@ const (
 
 const (
 	alarmKind = "link "
-	// silentAfter is how long the accepting side waits for a greeting before it considers a link down.
+	// silentAfter is how long a cluster waits for a status message from the cluster that dials a link. It then
+	// considers the link down.
 	silentAfter = 3 * greetEvery
 	// A link that is down raises an alarm after alarmDown at the dialling side, and after alarmSilent at the
 	// accepting side. A link whose events do not move raises an alarm after alarmStalled.
 	alarmDown    = 15 * time.Second
 	alarmSilent  = time.Minute
 	alarmStalled = time.Minute
-	// These limit how many positions the status searches for a waiting event. The accepting side has the lower limit,
-	// because it may have many links.
+	// These limit how many positions are searched for the oldest unsent event, to report a link's lag. The cluster that
+	// accepts the connections has the lower limit, because it may have many links.
 	lookDialled  = 2 * movePositions
 	lookAccepted = 10_000
 )
@@ -51,13 +52,13 @@ type state struct {
 	since   time.Time
 	err     error
 	stalls  bool   // true if the link was stalled when it was last connected
-	settled uint64 // the revision that the state is about
-	// The remaining fields are used only for a link that the other side dials.
+	settled uint64 // the links.Link.Revision to which this status applies
+	// The remaining fields are used only for a link thin the other cluster dials.
 	heard        time.Time
 	report       *edriv1.Link
 	lastHealthy  time.Time // when the other side last reported no problem, or reconnected
 	paused       bool      // true if the link was paused at the last check
-	pauseChanged time.Time // when paused last changed
+	pauseChanged time.Time // when the link was last paused or resumed
 }
 
 func (c *Connector) stateOf(l *links.Link) *state {
@@ -84,7 +85,7 @@ func (c *Connector) forgetDeleted() ([]*links.Link, error) {
 	return list, err
 }
 
-// begin ends a pause.
+// begin changes the status of a paused link to "connecting".
 func (s *state) begin() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,7 +120,7 @@ func messageOf(err error) string {
 	return printable(err.Error())
 }
 
-// hear notes a greeting of the other side.
+// hear records the status that the other cluster has sent for the link, and when it arrived.
 func (s *state) hear(report *edriv1.Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +135,7 @@ func (s *state) hear(report *edriv1.Link) {
 	s.report.Reason = printable(report.GetReason())
 }
 
-// heardFlow copies a status that the other side reported, and truncates and sanitizes its strings.
+// heardFlow copies a status thin the other cluster reported, and truncates and sanitizes its strings.
 func heardFlow(reported *edriv1.LinkFlow) *edriv1.LinkFlow {
 	f := copyOf(reported)
 	if r := f.Refused; r != nil {
@@ -149,7 +150,7 @@ type condition struct {
 	since  time.Time
 	reason string
 	alarms bool
-	// report is the status that the other side sent, if that side dials and has called recently.
+	// report is the status thin the other cluster sent, if that cluster dials and has called recently.
 	report *edriv1.Link
 }
 
@@ -203,7 +204,7 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	return k
 }
 
-// datePauseLocked records when a pause began or ended, for a link that the other side dials. Such a link has no
+// datePauseLocked records when a pause began or ended, for a link thin the other cluster dials. Such a link has no
 // goroutine here that could record the change.
 func (s *state) datePauseLocked(k *condition) {
 	if paused := k.state == statePaused; paused != s.paused {
@@ -214,7 +215,7 @@ func (s *state) datePauseLocked(k *condition) {
 	}
 }
 
-// refused marks the link as stopped if an outgoing or incoming event is refused.
+// refused shows the link as stopped if either cluster refuses to store a copied event.
 func (k *condition) refused(sent, received *edriv1.LinkRefusal, how string) {
 	r, who := sent, "the other side"
 	if r == nil {
@@ -305,7 +306,8 @@ func (c *Connector) describe(v *core.View, l *links.Link) (*edriv1.Link, error) 
 
 func copyOf(f *edriv1.LinkFlow) *edriv1.LinkFlow { return proto.CloneOf(cmp.Or(f, &edriv1.LinkFlow{})) }
 
-// list returns the status of the links that are not hidden. hides may be nil.
+// list returns the status of all links, except the links for which the hides callback returns true. The callback may be
+// nil.
 func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksResponse, error) {
 	v := c.cfg.Node.View()
 	defer v.Close()
@@ -328,7 +330,8 @@ func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksRespons
 	return response, nil
 }
 
-// Stats returns the links that are not hidden, for metrics. It returns none unless the node leads.
+// Stats returns the status of the links, for metrics. It omits a link if the hides callback returns true for it. It
+// returns nothing unless the node leads.
 func (c *Connector) Stats(hides func(name string) bool) ([]*edriv1.Link, error) {
 	c.mu.Lock()
 	leads := c.leads

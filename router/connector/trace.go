@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// inSpans begins a span for each event of a batch that has a trace, from its commit in the other cluster.
-// It returns a function that ends the spans and calls done.
+// inSpans starts a tracing span for each traced event of a batch. The span begins at the event's commit in the other
+// cluster. The returned function ends the spans, and then runs the done callback.
 func (r *receiver) inSpans(ctx context.Context, b *batch, done func(error)) func(error) {
 	var open []spans.Span
 	for entry := range b.entries() {

@@ -14,14 +14,15 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// A subscription that no link serves would keep its callers waiting, and would hold retention back. So the leader
-// deletes it. This is safe: a site that still answers creates the subscription again, and claims are stored with the
-// requests.
+// Links forward requests through subscriptions. If no link uses such a subscription any more, it keeps the requests'
+// senders waiting, and delays retention. So the leader deletes it. This is safe: a cluster that still answers creates
+// the subscription again, and each request itself records which cluster has reserved it.
 
 const (
-	// joinWithin is how long a new subscription may be without a member.
+	// joinWithin is how long a link's new subscription may have no member before the leader may delete it.
 	joinWithin = 2 * time.Second
-	// rejoinWithin is how long a connected site may take to be a member again.
+	// rejoinWithin is how long the leader keeps a subscription for a linked cluster that is connected but is not a
+	// member.
 	rejoinWithin = time.Minute
 )
 
@@ -31,7 +32,8 @@ type answerers struct {
 	seen     time.Time     // when a linked cluster was last a member, or when the leader first checked
 }
 
-// removeUnused deletes the subscriptions that no link serves, until ctx ends. It runs on the leader.
+// removeUnused deletes the subscriptions that links have created but no longer use, until ctx ends. It runs on the
+// leader.
 func (c *Connector) removeUnused(ctx context.Context) error {
 	var known map[uint64]*answerers // by the subscription's id
 	for {
@@ -84,14 +86,15 @@ func (c *Connector) linkedSubscriptions() (all []*links.Link, made []router.Subs
 	return all, made, err
 }
 
-// isServed reports whether a link serves a subscription, or may serve it again. It updates a.
+// isServed reports whether a link forwards a subscription's requests, or may do so again. It records the current
+// members in the argument a.
 func (c *Connector) isServed(s *event.Subscription, a *answerers, all []*links.Link) bool {
 	if name, ok := strings.CutPrefix(s.Name, forward.Ask("")); ok {
 		return slices.ContainsFunc(all, func(l *links.Link) bool { return l.Name == name && !l.Accepted && len(asks(l)) > 0 })
 	}
 	members, err := c.cfg.Router.ClustersOf(s.Name)
 	if err != nil {
-		return true // The dispatcher is starting or stopping, so the members are unknown.
+		return true // Delivery is starting or stopping on this node, so the members are unknown.
 	}
 	if len(members) > 0 {
 		a.clusters = members
@@ -104,14 +107,14 @@ func (c *Connector) isServed(s *event.Subscription, a *answerers, all []*links.L
 		slices.ContainsFunc(all, func(l *links.Link) bool { return offers(l, s) && a.awaits(l, c.conditionOf(l)) })
 }
 
-// offers reports whether the settings of a link let its other side answer the requests of a subscription.
+// offers reports whether the settings of a link let its other cluster answer the requests of a subscription.
 func offers(l *links.Link, s *event.Subscription) bool {
 	return l.Accepted && (len(forward.Intersect(l.Config.Share, forward.Types(&s.Filter))) > 0 ||
 		slices.ContainsFunc(l.Config.Ask, func(pattern string) bool { return forward.Answer(pattern) == s.Name }))
 }
 
-// awaits reports whether the other side of a link may return as a member. A disconnected site is no longer expected
-// after the link's max_hold_age.
+// awaits reports whether a linked cluster may still rejoin the subscription. A disconnected cluster is no longer
+// expected after the link's max_hold_age.
 func (a *answerers) awaits(l *links.Link, k condition) bool {
 	switch hold, _ := l.Config.Hold(); {
 	case a.clusters != nil && !slices.Contains(a.clusters, l.Peer.Cluster()):

@@ -8,18 +8,19 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// wanted lists the shared types that one link must receive. wants is immutable: a change replaces the whole value.
+// wanted lists the event types that a link must receive because local subscriptions select them (see
+// links.Config.Share). The list is immutable: a change replaces the whole struct.
 type wanted struct {
 	known   bool
 	wants   []want
 	changed context.Context // canceled when this value is replaced
 	replace context.CancelFunc
-	// nextChange is the first subscription change that wants may not include. It is not updated after this value is
-	// replaced.
+	// nextChange is the first subscription change that the list of types may not include. It is not updated after this
+	// value is replaced.
 	nextChange atomic.Pointer[forward.Change]
 }
 
-// demandOf returns the present demand of a link.
+// demandOf returns the event types that a link must currently receive because local subscriptions select them.
 func (c *Connector) demandOf(name string) *wanted {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -29,7 +30,8 @@ func (c *Connector) demandOf(name string) *wanted {
 	return c.demands[name]
 }
 
-// setDemand says, on the leader, which of its shared types a link receives.
+// setDemand sets the event types that a link must receive because local subscriptions select them. It is called on the
+// leader.
 func (c *Connector) setDemand(name string, wants []want) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,10 +10,10 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// lookPause is a short delay that lets several entries accumulate before the watcher checks again.
+// lookPause is a short delay before each check for new events, so that one check covers several commits.
 const lookPause = time.Millisecond
 
-// watchedNode is a node as the links' watcher sees it.
+// watchedNode adapts a Node for package wake, which wakes a link when there are new events for it.
 type watchedNode struct{ Node }
 
 // WaitBeyond implements wake.Node.
@@ -24,14 +24,14 @@ func (n watchedNode) WaitBeyond(ctx context.Context, position event.Position) er
 	return n.Await(ctx, false, position+1)
 }
 
-// wait blocks until a selected event may exist after a position, the journal reaches until, or the timeout passes. It
-// returns the position up to which there is no selected event.
+// wait blocks until there may be an event to send after the given position. It also returns when the journal reaches
+// the argument until, or after the timeout. The result is the position up to which there is nothing to send.
 func (j *journal) wait(ctx context.Context, after, until event.Position, patience time.Duration) (event.Position, error) {
 	woken := make(chan struct{})
 	s := &wake.Sleeper{Filter: wake.OfPatterns(j.streamPrefix, j.patterns()), Until: until, Wake: func() { close(woken) }}
 	s.Wants = func(r *log.Record) bool {
 		h, err := event.ScanHeader(r.Event)
-		return err != nil || j.chooses(r, &h) // the reader reports the error
+		return err != nil || j.chooses(r, &h) // on an error, wake journal.read, which reports it
 	}
 	if !j.watcher.Sleep(s, after) {
 		return after, nil

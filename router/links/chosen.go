@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// MatchesType reports whether a pattern of a link's config chooses a type.
+// MatchesType reports whether an event type matches a pattern. A pattern is a whole type, or a prefix followed by *.
 func MatchesType[T string | []byte](pattern string, typ T) bool {
 	if begin, open := strings.CutSuffix(pattern, "*"); open {
 		return len(typ) >= len(begin) && string(typ[:len(begin)]) == begin
@@ -16,18 +16,20 @@ func MatchesType[T string | []byte](pattern string, typ T) bool {
 	return string(typ) == pattern
 }
 
-// IsCopied reports whether an event is a notification that a user appended. Links copy no other events.
+// IsCopied reports whether an event was appended by a user, and is a notification (a plain event, unlike a request or a
+// response). Links copy no other events.
 func IsCopied(stream string, h *event.Header) bool {
 	return (h.Kind == nil || string(h.Kind) == event.KindNotification) && !MatchesType(event.OwnTypePrefix+"*", h.Type) && !IsReserved(stream)
 }
 
-// MayReach reports whether an event with the origin from may be copied to a cluster. It prevents loops and overly
-// long routes.
+// MayReach reports whether an event may be copied to a cluster. The argument from is the event's origin, which lists
+// the clusters that it has passed. The check prevents loops and overly long routes.
 func MayReach(from string, cluster event.Epoch) bool {
 	return from == "" || origin.Links(from) < origin.MaxLinks && !origin.Passed(from, cluster)
 }
 
-// QueryOf returns a query that finds all events of some patterns in the streams with a prefix, and few others.
+// QueryOf returns a journal query for the events that match the stream prefix and one of the type patterns. The query
+// may find other events too, so the caller must filter the results.
 func QueryOf(streamPrefix string, patterns []string) log.Query {
 	q := log.Query{StreamPrefix: streamPrefix}
 	common, whole := "", true

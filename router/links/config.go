@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Config has the settings of a link; see edri.v1.LinkConfig, whose encoding it has.
+// Config has the settings of a link. It is encoded as an edri.v1.LinkConfig, which describes the fields.
 type Config struct {
 	To                                []string      // addresses of the other cluster
 	Token, CA, Cert, Key              string        // names of the secrets with which the link authenticates
@@ -20,7 +20,7 @@ type Config struct {
 	MaxHoldBytes                      int64         // the same limit as MaxHoldAge, in bytes of history
 }
 
-// fields returns the fields in the order of their numbers, which begin at 1.
+// fields returns pointers to the settings, in the order of their protobuf field numbers, which begin at 1.
 func (c *Config) fields() []any {
 	return []any{
 		&c.To, &c.Token, &c.CA, &c.Cert, &c.Key, &c.Send, &c.Receive, &c.Ask, &c.Answer, &c.Share,
@@ -37,10 +37,10 @@ func DecodeConfig(b []byte) (c Config, err error) {
 	return c, err
 }
 
-// Sends returns the patterns of the events that the other side may get from this side.
+// Sends returns the type patterns of the events that the link may send to the other cluster.
 func (c *Config) Sends() []string { return slices.Concat(c.Send, c.Share) }
 
-// Hold returns the age and size limits up to which this side protects unsent events from retention.
+// Hold returns the age and size limits up to which this cluster protects unsent events from retention.
 func (c *Config) Hold() (time.Duration, uint64) {
 	return cmp.Or(c.MaxHoldAge, event.DefaultMaxHoldAge), uint64(cmp.Or(c.MaxHoldBytes, event.DefaultMaxHoldBytes))
 }

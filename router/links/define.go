@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// Set makes a link that this side dials, or replaces its config.
+// Set is the operation that creates a link or replaces its settings, in the cluster that opens the link's connections.
 type Set struct {
 	Name   string
 	Config Config
@@ -54,7 +54,7 @@ func set(tx *core.Tx, o *Set) ([]byte, error) {
 	return nil, revise(tx, l, max(l.Pin, l.Held+1))
 }
 
-// newLink returns the row for a new link. It fails if the cluster already has maxLinks links.
+// newLink returns a new Link, without storing it. It fails if the cluster already has maxLinks links.
 func newLink(tx *core.Tx, name string) (*Link, error) {
 	it := tx.Scan([]byte{kindLink}, []byte{kindLink + 1}, false)
 	defer it.Close()
@@ -72,7 +72,8 @@ func newLink(tx *core.Tx, name string) (*Link, error) {
 	return &Link{Name: name, Epoch: own.Current()}, err
 }
 
-// revise stores a link with a new revision, and protects the events from the position keep on from retention.
+// revise stores a changed link with a new Revision, and notifies the connector. The argument keep is the first position
+// that the link protects from retention.
 func revise(tx *core.Tx, l *Link, keep event.Position) error {
 	if err := movePin(tx, l, keep); err != nil {
 		return err
@@ -90,7 +91,8 @@ type Control struct {
 	Note                  string
 	// ID must match the link's ID, unless it is 0.
 	ID uint64
-	// Skipped only writes the audit event for a skip, and changes nothing else. It needs feature.NamedActs.
+	// If Skipped is true, the operation only writes an audit event, which says that an operator has skipped an event.
+	// It needs feature.NamedActs.
 	Skipped bool
 }
 
@@ -130,8 +132,8 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Resuming a link that is already open lets another principal take it over. Ending a pause must not do that,
-		// or any site could take another site's link.
+		// Resuming a link that is not paused clears its owner, so that another principal can take it over. Ending a
+		// pause must not do that, or any cluster could take over another cluster's link.
 		if l.Accepted && l.Open(own.Current()) {
 			l.Actor = ""
 		}

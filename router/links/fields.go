@@ -6,10 +6,11 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// Rows and operations are protobuf messages. Each lists its fields once, for both encode and decode.
-// A new field goes last.
+// Stored links and the operations on them are protobuf messages. Each type lists its fields once, for both encode and
+// decode. A new field goes last.
 
-// encode appends a message. The fields are pointers, in the order of their numbers from 1 on.
+// encode appends a protobuf message to dst. The fields are given as pointers, in the order of their field numbers from
+// 1 on.
 func encode(dst []byte, fields ...any) []byte {
 	for i, field := range fields {
 		number := uint32(i + 1)

@@ -9,13 +9,15 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Hold records the other side's cursor, or releases events that the link has held beyond its limits.
+// Hold is the operation that lets retention delete more of a link's events. Either it records how far the other cluster
+// has received them, or it gives up unsent events that exceed MaxHoldAge or MaxHoldBytes.
 type Hold struct {
 	Name string
 	// Revision must match the link's revision, or the operation has no effect.
 	Revision uint64
 	Held     event.Position
-	// Release is the first position to keep; 0: the position after Held.
+	// Release is the first position that the link still protects from retention. If it is 0, the position after Held is
+	// used.
 	Release event.Position
 }
 
@@ -39,8 +41,8 @@ func hold(tx *core.Tx, o *Hold) ([]byte, error) {
 	return nil, nil
 }
 
-// movePin protects the events from the position keep on from retention, if they still exist. A link that sends
-// nothing has no pin.
+// movePin sets the first position that the link protects from retention (its pin). That is the argument keep, or the
+// oldest existing event if that is later. A link that sends nothing protects no events.
 func movePin(tx *core.Tx, l *Link, keep event.Position) error {
 	if l.Pin != 0 {
 		tx.Unpin(l.Pin, []byte(l.Name))
@@ -53,7 +55,8 @@ func movePin(tx *core.Tx, l *Link, keep event.Position) error {
 	return tx.Pin(l.Pin, []byte(l.Name))
 }
 
-// holds implements core.StateMachine.Holds.
+// holds implements core.StateMachine.Holds. It returns the age and size up to which a link protects unsent events from
+// retention.
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	l, err := Get(v, string(p.Name))
 	if err == nil {
@@ -62,9 +65,9 @@ func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error
 	return age, bytes, err
 }
 
-// needs implements core.StateMachine.Needs. It compares only prefixes, and reads no events. So a retention rule that
-// overlaps the link waits until the link's hold limits are exceeded, and the connector can detect a gap from the rule
-// alone.
+// needs implements core.StateMachine.Needs. It returns the first position that a retention rule must keep for the link,
+// or 0. It compares only stream and type prefixes, and reads no events. So a rule that overlaps the link waits until
+// MaxHoldAge or MaxHoldBytes is exceeded, and the connector can detect lost events from the rule alone.
 func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	l, err := Get(v, string(p.Name))
 	if err != nil || !l.Config.Overlaps(q.StreamPrefix, q.TypePrefix) {
@@ -73,7 +76,7 @@ func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	return max(p.Position, q.From), nil
 }
 
-// owner implements core.StateMachine.Owner.
+// owner implements core.StateMachine.Owner. It names the link that protects events from retention with p.
 func owner(_ *core.View, p core.Pin) (core.Owner, error) {
 	return ownerOf(string(p.Name)), nil
 }

@@ -9,27 +9,31 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// Join binds a link to the present epochs of both sides. The accepting side commits it first.
+// Join is the operation that records a link's handshake, with the current epochs of both clusters. The cluster that
+// accepts the connection commits it first.
 type Join struct {
 	Name     string
 	ID       uint64
 	Accepted bool
 	Peer     origin.Lineage
 	PeerName string
-	// Cursor is where the cursor begins, if the link has none.
+	// Cursor is the position in the other cluster's journal after which this cluster starts to receive. It is used only
+	// in the link's first handshake.
 	Cursor event.Position
-	// Held is the other side's cursor. At the accepting side of a fresh link, it is where that cursor begins.
+	// Held is the position up to which the other cluster has received this cluster's events. If this cluster accepts a
+	// new link, Held is the position after which it starts to send.
 	Held event.Position
 
 	// Revision is set only at the dialling side. It is the link's revision when the handshake began.
 	Revision uint64
 
-	// These fields are set only at the accepting side. Fresh is true if the dialling side has never joined. Resume
-	// allows creating the link, or continuing it after an epoch has changed.
+	// These fields are set only in the cluster that accepts the connection. Fresh is true if the other cluster has
+	// never completed a handshake for the link. Resume allows creating the link, or continuing it after an epoch has
+	// changed.
 	Config                    Config
 	Fresh, Resume, PeerPaused bool
 	Ruled                     event.Position
-	// Keep is the first position that is still within the link's hold limits.
+	// Keep is the oldest position that the link may protect from retention, given its MaxHoldAge and MaxHoldBytes.
 	Keep event.Position
 }
 
@@ -82,7 +86,8 @@ func ErrSecond(first *Link) error {
 	return event.Errorf(event.CodeExists, "the two clusters have a link already, %q; change that link, or remove it first", first.Name)
 }
 
-// dialled returns the dialling side's row, unless somebody has changed it during the contact.
+// dialled returns the stored link in the cluster that opened the connection. It fails if the link was changed during
+// the handshake.
 func dialled(tx *core.Tx, o *Join) (*Link, error) {
 	l, err := getter(tx.Get).link(o.Name)
 	if err == nil && l.Revision != o.Revision {
@@ -91,7 +96,8 @@ func dialled(tx *core.Tx, o *Join) (*Link, error) {
 	return l, err
 }
 
-// accept returns the accepting side's row. l is the link with the same cluster, if there is one.
+// accept returns the new or updated link in the cluster that accepts the connection. l is the existing link with the
+// calling cluster, or nil.
 func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error) {
 	if l != nil {
 		samePeer := l.Peer.Current() == o.Peer.Current()
@@ -101,7 +107,7 @@ func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error)
 		case l.Paused:
 			return nil, errPaused(l)
 		case o.Fresh && o.ID > l.ID && samePeer:
-			// The other side removed the link while it was disconnected, and has created a new link.
+			// The other cluster removed the link while it was disconnected, and has created a new link.
 			if err := remove(tx, l); err != nil {
 				return nil, err
 			}

@@ -20,49 +20,58 @@ const (
 	maxNameBytes = 64
 )
 
-// Link is the row of a link.
+// Link is the stored state of a link: its settings, and how far it has copied.
 type Link struct {
 	Name string
-	// ID is the link's incarnation at the dialling side.
+	// ID distinguishes the link from deleted links with the same name. The cluster that opens the connections assigns
+	// it.
 	ID uint64
-	// Revision changes when the link is reconfigured, paused, resumed or joined, but not when it copies events.
+	// Revision changes when the link is reconfigured, paused or resumed, and when a handshake is committed (see Join).
+	// Copying events does not change it.
 	Revision uint64
 	Config   Config
-	// Accepted says that the other side dials.
+	// Accepted is true if the other cluster opens the link's connections.
 	Accepted bool
-	// Actor is the link's maker, or the principal as whom the other side calls. Empty: anonymous.
+	// Actor is the principal that defined the link. If Accepted is true, it is the principal that the other cluster
+	// authenticates as. It is empty for an anonymous caller.
 	Actor string
 
 	Paused bool
 	Note   string
-	// Resumed allows the next join to continue even if an epoch has changed.
+	// Resumed is set when an operator resumes the link. The next handshake may then succeed even if one of the clusters
+	// was restored.
 	Resumed bool
-	// Epoch is this side's epoch in which the link was made, resumed or joined.
+	// Epoch is the epoch that this cluster had when the link was created or resumed, or last committed a handshake.
 	Epoch event.Epoch
 
-	// Peer is the other side's lineage, empty before the first contact.
+	// Peer lists the epochs of the other cluster. It is empty before the first handshake.
 	Peer       origin.Lineage
 	PeerName   string
 	PeerPaused bool
 
-	// From is the edri.v1.Start for the other side's journal.
+	// From is an encoded edri.v1.Start. It says where in the other cluster's journal the link starts to copy.
 	From string
-	// Cursor and Gap are positions in the other side's journal. Events have been received up to Cursor, and losses
-	// have been reported up to Gap.
+	// Cursor and Gap are positions in the other cluster's journal. This cluster has received the events up to Cursor.
+	// Up to Gap, edri.link.gap events have reported the events that were deleted before the link could copy them.
 	Cursor, Gap event.Position
-	// Start is the initial value of the other side's cursor. Held is the last value that the other side reported.
+	// Start and Held are positions in this cluster's journal. The link began to send after Start. The other cluster
+	// last reported that it has received the events up to Held.
 	Start, Held event.Position
-	// Pin is the first position that the link keeps from retention; 0: none.
+	// Pin is the first position that the link protects from retention, or 0 if it protects no events.
 	Pin event.Position
-	// Ruled is the position up to which retention rules had deleted events before the link was created.
+	// Ruled is the position up to which retention rules (age limits for some streams or types) had deleted events
+	// before the link was created.
 	Ruled event.Position
-	// Stamp is at least the stamp of the other side's event at Cursor; 0: not known.
+	// Stamp is an upper bound for the commit time of the other cluster's event at Cursor, or 0 if unknown. It helps to
+	// detect that the other journal was rolled back.
 	Stamp int64
-	// Marks counts the link's mark rows, which detect duplicate copies; see marks.go.
+	// Marks counts the positions that the link stores to detect duplicate events, one for each path between clusters.
+	// See marks.go.
 	Marks uint64
 	// Purged is the position of the last event that the link may send and that a purge has deleted.
 	Purged event.Position
-	// Conflicts counts the copies that were skipped for a conflict since the link was last resumed.
+	// Conflicts counts the incoming events that were skipped because another event here has their source and id.
+	// Resuming the link resets the count.
 	Conflicts uint64
 	// PausedBy is the principal that paused the link. It is empty for an anonymous caller.
 	PausedBy string
@@ -76,11 +85,11 @@ func (l *Link) Number() uint64 {
 	return l.ID
 }
 
-// Open reports whether events and requests may cross the link in an epoch of this side.
+// Open reports whether events and requests may cross the link. The argument is this cluster's current epoch.
 func (l *Link) Open(epoch event.Epoch) bool { return len(l.Peer) > 0 && !l.Paused && l.Epoch == epoch }
 
-// Admits returns an error unless the principal may copy over the link. own and peer are the current epochs of the two
-// sides.
+// Admits returns an error unless the principal may copy over the link. The arguments own and peer are the current
+// epochs of the two sides.
 func (l *Link) Admits(principal string, own, peer event.Epoch) error {
 	switch {
 	case l.Actor != principal && (l.Actor != "" || !l.Accepted):
@@ -132,7 +141,7 @@ func linkKey(name string) []byte { return append([]byte{kindLink}, name...) }
 
 func peerKey(cluster event.Epoch) []byte { return append([]byte{kindPeer}, cluster[:]...) }
 
-// parseLink reads a row: 1 version | fields.
+// parseLink decodes a stored link. The stored layout is: one version byte, then the fields as a protobuf message.
 func parseLink(row []byte) (*Link, error) {
 	l := new(Link)
 	if len(row) == 0 || row[0] != rowVersion {
@@ -146,14 +155,14 @@ func parseLink(row []byte) (*Link, error) {
 
 func put(tx *core.Tx, l *Link) { tx.Put(linkKey(l.Name), encode([]byte{rowVersion}, l.fields()...)) }
 
-// getter reads the machine's table, in a transaction or a view.
+// getter reads a key from the table that stores the links. It reads from a transaction or from a read-only view.
 type getter func(key []byte) ([]byte, error)
 
 func in(v *core.View) getter {
 	return func(key []byte) ([]byte, error) { return v.Get(machineName, key) }
 }
 
-// find returns a link, nil if there is none.
+// find returns the named link, or nil if there is none.
 func (get getter) find(name string) (*Link, error) {
 	row, err := get(linkKey(name))
 	if row == nil || err != nil {
@@ -162,7 +171,7 @@ func (get getter) find(name string) (*Link, error) {
 	return parseLink(row)
 }
 
-// link returns a link, or not_found.
+// link returns the named link, or a not_found error.
 func (get getter) link(name string) (*Link, error) {
 	l, err := get.find(name)
 	if l == nil && err == nil {
@@ -171,7 +180,7 @@ func (get getter) link(name string) (*Link, error) {
 	return l, err
 }
 
-// with returns the link with a cluster, nil if there is none.
+// with returns the link to the given cluster, or nil if there is none.
 func (get getter) with(cluster event.Epoch) (*Link, error) {
 	name, err := get(peerKey(cluster))
 	if name == nil || err != nil {
@@ -180,7 +189,7 @@ func (get getter) with(cluster event.Epoch) (*Link, error) {
 	return get.find(string(name))
 }
 
-// Get returns a link, or *event.Error not_found.
+// Get returns the named link, or an *event.Error with the code not_found.
 func Get(v *core.View, name string) (*Link, error) { return in(v).link(name) }
 
 // With returns the link with another cluster, nil if there is none.

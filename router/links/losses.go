@@ -10,10 +10,12 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The other side learns of a loss from the event edri.link.gap, when its cursor reaches the deleted events. The
-// connector reads from the state what retention and its rules have deleted. A purge is recorded in Link.Purged.
+// Retention or a purge may delete events that a link has not sent yet. When the link reaches these positions, the other
+// cluster gets the event edri.link.gap. Package connector reads from the state what retention has deleted. A purge is
+// recorded in Link.Purged.
 
-// losses implements core.StateMachine.Losses.
+// losses implements core.StateMachine.Losses. It lists the links that may still need events that are about to be
+// deleted.
 func losses(s *core.Search) (list []core.Loss, _ error) {
 	if s.Only != nil {
 		return nil, nil // no link copies requests or their outcomes
@@ -25,8 +27,8 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 	for _, l := range all {
 		loss, err := l.count(s, l.Held)
 		if err == nil && loss.Events == 0 && s.By == core.ByPurge {
-			// The other side already has the events. Record the purge anyway, because that side asks for them again
-			// if it is restored.
+			// The other cluster already has the events. Record the purge anyway, because that cluster asks for them
+			// again if it is restored.
 			loss, err = l.count(s, max(l.Start, l.Purged))
 			loss.Events, loss.More = 0, false
 		}
@@ -43,7 +45,8 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 	return list, nil
 }
 
-// Backlog counts the events that wait for the other side. It starts after cursor or l.Held, whichever is greater.
+// Backlog counts the events that the link has yet to send. It starts after the given position or l.Held, whichever is
+// greater.
 func (l *Link) Backlog(v *core.View, cursor event.Position) (core.Loss, error) {
 	return l.count(&core.Search{View: v, Deletion: core.Deletion{To: v.Mark.Last}}, max(l.Held, cursor))
 }
@@ -66,7 +69,8 @@ func (l *Link) count(s *core.Search, after event.Position) (core.Loss, error) {
 	return loss, err
 }
 
-// lose implements core.StateMachine.Lose.
+// lose implements core.StateMachine.Lose. It records that a purge deletes events that the link may send, so that the
+// other cluster is told of the gap.
 func lose(tx *core.Tx, _ core.Deletion, loss core.Loss) error {
 	l, err := getter(tx.Get).find(string(loss.Key))
 	if l != nil && err == nil {
@@ -76,7 +80,8 @@ func lose(tx *core.Tx, _ core.Deletion, loss core.Loss) error {
 	return err
 }
 
-// unreached implements core.StateMachine.Unreached. The other side of a link may have copies, or the originals.
+// unreached implements core.StateMachine.Unreached. It lists the links whose other cluster may still have the deleted
+// events, as copies or as originals.
 func unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ error) {
 	all, err := All(v)
 	for _, l := range all {

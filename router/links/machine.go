@@ -36,13 +36,13 @@ func (m *Machine) StateMachine() core.StateMachine {
 	}
 }
 
-// Right returns the right to do something to a link.
+// Right returns the permission for an action, such as reading, on the named link.
 func Right(verb core.Verb, name string) core.Right {
 	return core.Right{Verb: verb, Object: core.Links, Name: name}
 }
 
-// Changed returns a channel that is closed when a link is made or deleted or gets a new revision, and when the node
-// replaces its state with a snapshot. Call it before you take the view.
+// Changed returns a channel that is closed when a link is made or deleted or gets a new Link.Revision, and when the
+// node replaces its state with a snapshot. Call it before you read the links, so that you miss no change.
 func (m *Machine) Changed() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,13 +56,13 @@ func (m *Machine) signal() {
 	m.changed = make(chan struct{})
 }
 
-// Op is an operation of the machine.
+// Op is an operation that changes the stored links.
 type Op interface {
 	number() uint32
 	fields() []any
 }
 
-// Encode returns an operation's number and its message.
+// Encode returns an operation's number and its encoded protobuf message.
 func Encode(o Op) (number uint32, body []byte) { return o.number(), encode(nil, o.fields()...) }
 
 func decodeAs[T any, P interface {

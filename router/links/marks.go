@@ -12,16 +12,17 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// maxMarks limits how many marks one link stores to detect duplicates. When it is exceeded, all existing marks are
-// deleted.
+// To detect duplicate events, a link stores the highest position that has arrived by each path between clusters.
+// maxMarks limits the number of these paths. When it is exceeded, the link deletes all of its stored positions.
 const maxMarks = 4096
 
 func markKey(link, way string) []byte {
 	return append(append(append([]byte{kindMark}, link...), 0), way...)
 }
 
-// mark detects duplicates in a batch. For each path between clusters, it stores the highest original position that
-// has arrived. It returns a copy of origins in which each duplicate has an empty origin.
+// mark detects duplicates in a batch. For each path between clusters, it stores the highest position that has arrived,
+// as counted in the event's first cluster. The argument origins has the path and position of each event. The result is
+// a copy of that list, with "" for each duplicate.
 func mark(tx *core.Tx, l *Link, origins []string) ([]string, error) {
 	origins = slices.Clone(origins)
 	for i := 0; i < len(origins); {
@@ -45,8 +46,9 @@ func mark(tx *core.Tx, l *Link, origins []string) ([]string, error) {
 	return origins, nil
 }
 
-// markOf returns the highest original position that has arrived by a path (origin.Way). For a new path, it reserves a
-// mark and returns 0.
+// markOf returns the highest position that has arrived by one path between clusters, as counted in the path's first
+// cluster. Events up to that position are duplicates. For a new path it returns 0, and counts the path toward the limit
+// maxMarks.
 func markOf(tx *core.Tx, l *Link, way string) (event.Position, error) {
 	switch row, err := tx.Get(markKey(l.Name, way)); {
 	case err != nil:

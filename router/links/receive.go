@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// These event types report copies that will never arrive. The events are appended to the stream links/NAME.
+// These event types report that a link will never copy some events. The reports are appended to the stream links/NAME.
 const (
 	streamPrefix = "links/"
 	typeGap      = "edri.link.gap"
@@ -21,7 +21,8 @@ const (
 // MaxReasonBytes limits the length of the reason for skipping an event.
 const MaxReasonBytes = 2000
 
-// Receive is edri.v1.Receive.
+// Receive is the operation that records how far a link has received. It comes first in the commit that appends the
+// copied events. See edri.v1.Receive.
 type Receive struct {
 	Link     string
 	Epoch    event.Epoch
@@ -106,7 +107,8 @@ func receive(tx *core.Tx, o *Receive) ([]byte, error) {
 	return nil, nil
 }
 
-// countConflict records in the state that a link has skipped a copy, so that every leader raises the alarm.
+// countConflict records in the state that a link has skipped an incoming event because its source and id are taken, so
+// that every leader raises the alarm.
 func countConflict(tx *core.Tx, name string) error {
 	if tx.Feature() < feature.CountedCopies {
 		return nil
@@ -120,7 +122,8 @@ func countConflict(tx *core.Tx, name string) error {
 	return nil
 }
 
-// tellLosses appends the events for a gap that is new, and for a skipped event.
+// tellLosses reports in the stream links/NAME which events will never arrive. Either the source cluster has deleted
+// them, or an operator has skipped them. Each deleted range is reported only once.
 func tellLosses(tx *core.Tx, l *Link, o *Receive) error {
 	if told := max(l.Gap, o.From); o.Gap > told {
 		l.Gap = o.Gap
@@ -135,7 +138,7 @@ func tellLosses(tx *core.Tx, l *Link, o *Receive) error {
 	return nil
 }
 
-// about begins the data of an event about a link.
+// about starts the JSON data of an event that reports on a link. It adds the link's name and the other cluster's id.
 func about(l *Link) *jsonwrite.Object {
 	return new(jsonwrite.Object).String("link", l.Name).String("cluster", l.Peer.Cluster().String())
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// open executes open_tunnel.
+// open executes the operation open_tunnel. It creates a tunnel, or attaches the caller to the existing tunnel with the
+// same key.
 func (m *machine) open(tx *core.Tx, o openOp) ([]byte, error) {
 	var h event.Header
 	if o.event != nil {
@@ -20,7 +21,7 @@ func (m *machine) open(tx *core.Tx, o openOp) ([]byte, error) {
 	t, err := rows(tx.Get).withKey(o.keyHash)
 	switch {
 	case err == nil:
-		tx.Excuse() // the event is not appended
+		tx.Excuse() // the tunnel exists, so the operation's opening event is not appended
 		return nil, attachCaller(tx, t, &o)
 	case o.event == nil || !isNoKey(err):
 		return nil, err
@@ -51,8 +52,8 @@ func (m *machine) open(tx *core.Tx, o openOp) ([]byte, error) {
 	return nil, nil
 }
 
-// attachCaller replaces a tunnel's caller. This also works after the tunnel has ended, so that the caller can read
-// the frames and the outcome.
+// attachCaller replaces a tunnel's caller. This also works after the tunnel has ended, so that the caller can read the
+// messages and the outcome.
 func attachCaller(tx *core.Tx, t *Tunnel, o *openOp) error {
 	s := &t.sides[caller]
 	switch {
@@ -72,7 +73,8 @@ func attachCaller(tx *core.Tx, t *Tunnel, o *openOp) error {
 	return nil
 }
 
-// replace gives a side a new ticket. An empty ticket means that nobody is attached.
+// replace changes who is attached as a tunnel's caller or handler. The ticket is the random secret that identifies the
+// new client. An empty ticket means that nobody is attached.
 func (s *side) replace(ticket string) {
 	if s.ticket != "" {
 		s.former = s.ticket
@@ -88,8 +90,9 @@ func (s *side) attach(tx *core.Tx, ticket []byte) {
 	s.principal, s.epoch = tx.Principal(), string(epoch[:])
 }
 
-// checkTicket returns stale_token unless the ticket is the side's current ticket. A restore may have lost frames that
-// an end has sent or received, so it ends all attachments.
+// checkTicket returns a stale_token error unless the ticket, a random secret, belongs to the tunnel's current caller or
+// handler. Tickets from before a restore are refused too, because the restore may have lost messages that were already
+// sent or received.
 func (t *Tunnel) checkTicket(side int, ticket []byte, epoch event.Epoch) *event.Error {
 	switch s := &t.sides[side]; {
 	case len(ticket) == 0 || s.ticket != string(ticket):
@@ -114,7 +117,7 @@ func hasEnded(t *Tunnel) *event.Error {
 	return event.Errorf(event.CodeAlreadyAnswered, "tunnel %d has ended", t.ID)
 }
 
-// attach executes attach_tunnel.
+// attach executes the operation attach_tunnel, which makes a member of a subscription the tunnel's handler.
 func (m *machine) attach(tx *core.Tx, o attachOp) ([]byte, error) {
 	t, err := rows(tx.Get).tunnel(o.position)
 	if err != nil {

@@ -8,16 +8,18 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The caller of a kept tunnel may stay away for days, and its principal may have several tokens or keys.
-// So the node that a caller joins records the credential in the row, and the leader watches it.
+// The caller of a kept (stored) tunnel may stay disconnected for days, and its principal may have several tokens or
+// keys. So the node to which the caller connects stores the caller's credential with the tunnel. The leader then checks
+// whether that credential is revoked.
 
-// callerJoin names one join of a tunnel's caller.
+// callerJoin identifies one connection of a caller to its tunnel.
 type callerJoin struct {
 	id                 event.Position
 	attachment, serial uint64
 }
 
-// recordOp is record_tunnel_callers: 1 the credential, 2 three uvarints for each join.
+// recordOp is the operation record_tunnel_callers, which stores the credential with which callers have connected. The
+// protobuf layout is: field 1 has the credential, and field 2 has three uvarints for each callerJoin.
 type recordOp struct {
 	credential string
 	joins      []callerJoin
@@ -57,8 +59,8 @@ func decodeRecord(b []byte) (recordOp, error) {
 	return o, r.Done(wire.ErrMalformed, "joins")
 }
 
-// recordCallers stores the credential with which callers have joined their tunnels. A delayed operation does not
-// overwrite the credential of a newer join.
+// recordCallers stores the credential with which callers have connected to their tunnels. A delayed operation does not
+// overwrite the credential of a newer connection.
 func recordCallers(tx *core.Tx, o recordOp) ([]byte, error) {
 	for _, j := range o.joins {
 		t, err := rows(tx.Get).tunnel(j.id)

@@ -1,5 +1,6 @@
-// Package tunnels is the state machine of tunnels, and each node's relay between their ends. The ends
-// themselves are in internal/frames, whose doc describes the packets.
+// Package tunnels is the state machine of tunnels, and each node's relay between their ends. The ends are the caller
+// and the handler, and a frame is one of their messages. A kept tunnel stores its frames as events, and a live tunnel
+// passes them on in memory. The code of the ends is in internal/frames, whose doc describes the packets.
 //
 // # The machine
 //
@@ -12,8 +13,8 @@
 //	  │  └─────────────┴─ kept or repeatable; else broken ──────┤
 //	  └─ no handler in time; given up; 7 days ──────────────────┘
 //
-// If a tunnel finds no slot, the leader suspends idle kept tunnels (lead_slots.go). A suspended tunnel is
-// waiting, but hands its delivery back only when the leader resumes it.
+// If a tunnel finds no worker with a free slot, the leader suspends idle kept tunnels (lead_slots.go). A suspended
+// tunnel is waiting, but hands its delivery back only when the leader resumes it.
 //
 // Each end attaches with a random ticket. Only the newest ticket of a side may write and join, so a handler or a
 // caller that was replaced gets stale_token. The commits of an attachment have rising batch numbers, so a repeated
@@ -54,9 +55,9 @@
 // The leader also proposes the loss of an end that stays disconnected. The relay keeps all of this in memory only. A
 // new leader reads the rows, and restarts the reconnect timeout of every end.
 //
-// An end whose rights are revoked is lost after 0.3 s. Its node checks the credential of its session, and tells
-// all nodes. That news can be lost, so the leader also checks the principal that has attached.
-// If a kept tunnel's caller is away, the leader checks the credential of its last join (credential.go).
+// An end whose permissions are revoked is lost after 0.3 s. Its node checks the credential of its session, and tells
+// all nodes. That news can be lost, so the leader also checks the principal that has attached. If a kept tunnel's
+// caller is away, the leader checks the credential of its last join (credential.go).
 //
 //	crash                                   then
 //	a node, a peer stream or a connection         both ends join again and resend what the other lacks

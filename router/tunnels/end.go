@@ -9,11 +9,12 @@ import (
 	"github.com/edri-io/edri/router"
 )
 
-// givenUp is the error document for a tunnel whose opening event gets no further attempt. It omits the failure
-// reasons, which only operators should see.
+// givenUp is the error that the caller gets if the subscription stops retrying a tunnel. It omits the reasons for the
+// handlers' failures, which only operators should see.
 const givenUp = `{"type":"` + event.ProblemGivenUp + `","title":"the tunnel was given up","status":500,"detail":"its handlers failed"}`
 
-// finish applies the outcome that a write reports, if any, and saves the tunnel.
+// finish saves the tunnel after a write. If the write reports an outcome, such as success or failure, finish first ends
+// the tunnel or detaches its handler.
 func (m *machine) finish(tx *core.Tx, t *Tunnel, e frames.Ending) error {
 	switch e.Verb {
 	case frames.Done:
@@ -64,7 +65,7 @@ func (m *machine) release(tx *core.Tx, t *Tunnel, why router.Return, reason stri
 	return nil
 }
 
-// close executes close_tunnel.
+// close executes the operation close_tunnel, with which an operator ends a tunnel.
 func (m *machine) close(tx *core.Tx, o closeOp) ([]byte, error) {
 	t, err := rows(tx.Get).tunnel(o.id)
 	switch {

@@ -14,15 +14,17 @@ const (
 	// These limit how long a handler or a caller may stay disconnected.
 	handlerTime = 10 * time.Second
 	callerTime  = 60 * time.Second
-	// revokedTime is how long an end whose credential was revoked has to reconnect with a newer credential.
+	// revokedTime is how long a tunnel's caller or handler whose credential was revoked has to reconnect with a newer
+	// credential.
 	revokedTime = 300 * time.Millisecond
-	// lookTime is the interval between checks of a delivery that was handed back. It is also the delay before the
-	// loss of an end is proposed again.
+	// lookTime is how often the leader checks whether a tunnel that has lost its handler will get another attempt. It
+	// is also the delay before the leader proposes again that a caller or handler is gone.
 	lookTime = time.Second
 	tickTime = 50 * time.Millisecond
-	// rightsTime is how often the leader checks the rights of the ends, and the handlers' slots.
+	// rightsTime is how often the leader checks the permissions of callers and handlers, and whether workers have room
+	// for the waiting tunnels.
 	rightsTime = 200 * time.Millisecond
-	// maxLosses is how many losses a tick proposes.
+	// maxLosses is how many callers and handlers the leader declares gone in one check.
 	maxLosses = 1000
 )
 
@@ -32,16 +34,16 @@ type Leader interface {
 	Enqueue(op uint32, body []byte, done func(*event.Error))
 }
 
-// Rights tells Lead who may stay attached.
+// Rights lets Tunnels.Lead check whether a caller or handler still has permission to use its tunnel.
 type Rights interface {
-	// Edition changes whenever somebody may have lost a right.
+	// Edition returns a number that changes whenever a principal may have lost a permission.
 	Edition() uint64
-	// Allows reports whether a principal still has a credential and a right. An empty principal is anonymous.
+	// Allows reports whether a principal still has a credential and a permission. An empty principal is anonymous.
 	Allows(principal string, r core.Right) bool
 }
 
-// Lead proposes the loss of ends that stay away or have lost their rights, until ctx ends. It also
-// suspends idle tunnels whose slots are needed. The leader runs it.
+// Lead runs on the leader until ctx ends. It commits that a tunnel's caller or handler is gone if that client stays
+// disconnected or has lost its permissions. It also suspends idle tunnels if their workers need room for other tunnels.
 func (ts *Tunnels) Lead(ctx context.Context, node Leader, rights Rights) error {
 	r := ts.relay
 	defer r.stopWatching()
@@ -74,7 +76,7 @@ func (ts *Tunnels) Lead(ctx context.Context, node Leader, rights Rights) error {
 	}
 }
 
-// watchAll loads the open tunnels on a new leader, and restarts the timeout of each absent end.
+// watchAll loads the open tunnels on a new leader, and restarts the timeout of each disconnected caller or handler.
 func (r *relay) watchAll(node Node) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,8 +96,9 @@ func (r *relay) watchAll(node Node) error {
 	return nil
 }
 
-// checkRights notes the sides whose principals have lost their rights. An end's own node sees that too, but
-// the end may be between two nodes, and its node may be dead or cut off. It reports whether there are tunnels.
+// checkRights flags the callers and handlers that have lost their permissions. The node to which such a client is
+// connected checks that too. But the client may be switching nodes, and its node may be dead or cut off. The result
+// reports whether any tunnels exist.
 func (r *relay) checkRights(rights Rights) bool {
 	edition := rights.Edition() + 1
 	r.mu.Lock()
@@ -126,12 +129,12 @@ func (r *relay) stopWatching() {
 	}
 }
 
-// absenceTimeout returns how long the end of a side may stay disconnected. It returns 0 if the end is connected, or
-// if no timeout applies.
+// absenceTimeout returns how long the tunnel's caller or handler may stay disconnected. It returns 0 if that client is
+// connected, or if no timeout applies.
 func (t *tunnel) absenceTimeout(side int) time.Duration {
 	switch {
 	case t.State == stateEnded || t.ends[side].isLocal():
-		// The rights of a local end are checked by its session.
+		// If the client is connected to this node, its Session checks its permissions.
 		return 0
 	case t.revoked[side] || t.denied[side]:
 		return revokedTime
@@ -150,14 +153,15 @@ func (t *tunnel) absenceTimeout(side int) time.Duration {
 	return 0
 }
 
-// tick proposes the loss of ends whose time is over. It reports whether another tick is needed.
+// tick proposes a commit for each caller or handler whose time to reconnect is over, which declares it gone. It reports
+// whether any timeouts are still running.
 func (r *relay) tick(node Leader, now time.Time) (again bool) {
 	var losses []loseOp
 	r.mu.Lock()
 	for t := range r.watched {
 		for side, due := range t.due {
 			if !due.IsZero() && !now.Before(due) && len(losses) < maxLosses {
-				t.due[side] = now.Add(lookTime) // in case the proposal is lost
+				t.due[side] = now.Add(lookTime) // retry later, in case the proposal is lost
 				losses = append(losses, loseOp{t.ID, side == handler, t.sides[side].attachment, t.absence(side)})
 			}
 		}
@@ -178,7 +182,8 @@ func (r *relay) tick(node Leader, now time.Time) (again bool) {
 	return again
 }
 
-// absence returns why an end is lost. It is empty for a tunnel that waits for its next handler.
+// absence returns the reason why the leader declares a tunnel's caller or handler gone. It returns "" for a tunnel that
+// waits for its next handler.
 func (t *tunnel) absence(side int) string {
 	who := [...]string{caller: "caller", handler: "handler"}[side]
 	switch {
@@ -190,8 +195,8 @@ func (t *tunnel) absence(side int) string {
 	return "the tunnel's " + who + " was gone for " + t.absenceTimeout(side).String()
 }
 
-// awaitsAttempt reports whether the delivery that a tunnel has handed back is still pending. If the
-// state cannot be read, the router meets the same error and ends the node.
+// awaitsAttempt reports whether the subscription will still offer a tunnel to another handler. It returns true if the
+// state cannot be read, because the router then gets the same error and stops the node.
 func awaitsAttempt(node Node, id event.Position) bool {
 	v := node.View()
 	defer v.Close()

@@ -17,15 +17,17 @@ import (
 )
 
 const (
-	// idleTime is how long a tunnel must be without a caller and a commit before it may be suspended.
+	// idleTime is how long a tunnel must have no connected caller and no commit before the leader may suspend it. A
+	// suspended tunnel loses its handler, which makes room for another tunnel.
 	idleTime = 5 * time.Second
 	// suspendedTime is how long a tunnel may stay suspended before it is closed. Otherwise suspended tunnels would
 	// accumulate until maxOpen is reached.
 	suspendedTime = time.Hour
-	// When slots are needed, 1/spareShare of a member's idle tunnels are suspended at once, so that the next callers
-	// find free slots.
+	// If a worker has no room for new tunnels, the leader suspends 1/spareShare of its idle tunnels at once. So the
+	// next callers find room too.
 	spareShare = 10
-	// A tunnel that finds no slot for fullTime raises an alarm, which then lasts for alarmTime.
+	// If no worker has room for a tunnel for the duration fullTime, the leader raises an alarm that lasts for
+	// alarmTime.
 	fullTime  = 10 * time.Second
 	alarmTime = time.Minute
 	fullAlarm = "tunnels of " // The subscription's name follows this prefix.
@@ -39,22 +41,24 @@ type alarmer interface {
 	ClearAlarms(kind string, keep []string)
 }
 
-// slots suspends idle kept tunnels when other tunnels find no free slot at a worker. Only the leader's loop uses it.
+// slots makes room for new tunnels at workers that serve their maximum number of tunnels. It suspends idle tunnels
+// whose messages are stored, because another handler can continue them later. Only the leader's loop uses it.
 type slots struct {
 	relay *relay
 	node  Leader
-	// relieved has, for waiting tunnels, the time of the last refusal for which a slot was freed.
+	// The map relieved keeps the leader from making room twice for the same refusal. For each waiting tunnel, it has
+	// the time of the last refusal for which room was made.
 	relieved map[event.Position]int64
-	// retries lists the refused tunnels to retry at the next check. By then the suspended handlers have freed their
-	// slots.
+	// retries lists the tunnels that a full worker has refused, to be retried at the next check. By then the handlers
+	// of the suspended tunnels have stopped, so there is room.
 	retries []refusal
 	alarms  map[string]time.Time // the end time of each alarm, by subject
 }
 
-// tunnelSnapshot is a snapshot of a tunnel, taken during a check of the slots.
+// tunnelSnapshot is a tunnel's state at the moment when the leader checks which tunnels to suspend or resume.
 type tunnelSnapshot struct {
 	*Tunnel
-	quiet      time.Duration // the time since the row or an end last changed
+	quiet      time.Duration // the time since the stored tunnel or its connections last changed
 	callerAway bool
 }
 
@@ -72,12 +76,12 @@ func (t tunnelSnapshot) isIdle() bool {
 	return t.State == stateAttached && t.awaitsCaller() && t.quiet >= idleTime
 }
 
-// survey lists the tunnels that one check of the slots must handle.
+// survey lists the tunnels that the leader must consider when it makes room at the workers.
 type survey struct {
 	waiting []tunnelSnapshot // tunnels that wait for a handler
 	due     []tunnelSnapshot // suspended tunnels that must be resumed or closed
 	served  map[string]bool  // the subscriptions with attached tunnels
-	freed   map[string]int   // see relay.freed; only of subscriptions with suspended tunnels
+	freed   map[string]int   // the number of recently ended tunnels, for each subscription with suspended tunnels
 }
 
 func (r *relay) survey(now time.Time) survey {
@@ -100,7 +104,7 @@ func (r *relay) survey(now time.Time) survey {
 	return s
 }
 
-// longestIdle returns the tunnels of a subscription for which chosen is true. The longest-idle tunnel comes first.
+// longestIdle returns the tunnels of a subscription that the callback selects. The longest-idle tunnel comes first.
 func (r *relay) longestIdle(subscription string, now time.Time, chosen func(tunnelSnapshot) bool) (list []tunnelSnapshot) {
 	r.mu.Lock()
 	for _, t := range r.tunnels {
@@ -113,7 +117,8 @@ func (r *relay) longestIdle(subscription string, now time.Time, chosen func(tunn
 	return list
 }
 
-// look suspends, resumes and ends tunnels. It returns only storage errors.
+// look suspends idle tunnels if workers need room. It also resumes suspended tunnels, or ends them after suspendedTime.
+// It returns only storage errors.
 func (s *slots) look(now time.Time) error {
 	for _, r := range s.retries {
 		s.retry(r)
@@ -140,7 +145,8 @@ func (s *slots) look(now time.Time) error {
 			s.makeRoom(subscription, list, before, now)
 		}
 	}
-	// Give spare slots back to suspended tunnels, because their handlers may have work to do even without a caller.
+	// If workers have room again, resume suspended tunnels, because their handlers may have work to do even without a
+	// caller.
 	for subscription, freed := range found.freed {
 		if spare := freed - len(refused[subscription]); spare > 0 {
 			list := s.relay.longestIdle(subscription, now, func(t tunnelSnapshot) bool { return t.suspended })
@@ -153,7 +159,7 @@ func (s *slots) look(now time.Time) error {
 	return nil
 }
 
-// refusal is a tunnel whose last attempt has found no slot.
+// refusal describes a tunnel whose last attempt failed because the worker had no room for another tunnel.
 type refusal struct {
 	tunnelSnapshot
 	by    string // the subscription that refused the tunnel
@@ -163,8 +169,8 @@ type refusal struct {
 	isDead bool
 }
 
-// refusals returns the tunnels that found no free slot, by subscription. It also reports whether the feature level
-// allows suspending tunnels.
+// refusals returns the tunnels that a worker refused for lack of room, by subscription. It also reports whether the
+// feature level allows suspending tunnels.
 func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspend bool, _ error) {
 	if len(found.waiting) == 0 {
 		return nil, false, nil
@@ -184,7 +190,7 @@ func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspen
 	return refused, v.Feature >= feature.SuspendTunnels, nil
 }
 
-// refusedBy returns the waiting tunnels that a subscription has refused.
+// refusedBy returns the waiting tunnels that a subscription's workers have refused for lack of room.
 func refusedBy(v *core.View, name string, waiting []tunnelSnapshot) (list []refusal, _ error) {
 	subscription, ok, err := router.SubscriptionOf(v, name)
 	if !ok || err != nil {
@@ -202,8 +208,8 @@ func refusedBy(v *core.View, name string, waiting []tunnelSnapshot) (list []refu
 	return list, nil
 }
 
-// makeRoom suspends idle tunnels for the refusals that no earlier check has handled. It does so at each member,
-// because any member may get the next attempt.
+// makeRoom suspends idle tunnels to make room for the tunnels that full workers have refused. It skips refusals that an
+// earlier check has handled. It makes room at each member, because any member may get the next attempt.
 func (s *slots) makeRoom(subscription string, list []refusal, before map[event.Position]int64, now time.Time) {
 	var unhandled []refusal
 	for _, r := range list {
@@ -233,7 +239,8 @@ func (s *slots) makeRoom(subscription string, list []refusal, before map[event.P
 	}
 }
 
-// retry asks for the next attempt now. Both operations take a subscription and a position.
+// retry makes the subscription deliver a refused tunnel again at once. Redrive and ChangePending have the same fields:
+// a subscription and a position.
 func (s *slots) retry(r refusal) {
 	body := wire.AppendUint(wire.AppendBytes(nil, 1, r.by), 2, uint64(r.ID))
 	if r.isDead {

@@ -8,11 +8,12 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A tunnel belongs to the stream of its opening event. Purging that event also deletes the tunnel's frames, its
-// problem and its failure reasons. Only a live tunnel with a handler continues, because it stores no frames.
+// A tunnel belongs to the stream of its opening event. Purging that event also deletes the tunnel's messages, its
+// handler's error and its failure reasons. The tunnel continues only if it has a handler and stores no messages (a live
+// tunnel).
 
-// losses implements core.StateMachine.Losses. A purge may affect any number of tunnels, so apply gets a single loss
-// with the range of their ids.
+// losses implements core.StateMachine.Losses. It lists the tunnels that need events that are about to be deleted. A
+// purge may affect any number of tunnels, so purgeAll gets a single item with the range of their ids.
 func losses(s *core.Search) (list []core.Loss, _ error) {
 	if s.Only != nil {
 		return nil, nil // no tunnel needs requests or their outcomes
@@ -50,7 +51,8 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 	return list, nil
 }
 
-// loss counts the opening event and the frames. An end that reads a purged frame gets an error (relay_kept.go).
+// loss counts how many of the tunnel's events a deletion would remove: its opening event and its stored messages. A
+// caller or handler that reads a purged message gets an error (relay_kept.go).
 func (t *Tunnel) loss(s *core.Search, hasFrames bool) (l core.Loss, err error) {
 	if l.Owner, err = owner(s.View, core.Pin{Position: t.ID}); err != nil {
 		return l, err
@@ -64,8 +66,8 @@ func (t *Tunnel) loss(s *core.Search, hasFrames bool) (l core.Loss, err error) {
 	return l, err
 }
 
-// writtenStreams returns the streams that have frames of the tunnel. It leaves out a side that wrote nothing, because
-// a user may have created a stream with that name before the name was reserved.
+// writtenStreams returns the streams that store the tunnel's messages. It leaves out a caller or handler that wrote
+// nothing, because a user may have created a stream with that name before the name was reserved.
 func (t *Tunnel) writtenStreams() (streams []string) {
 	for side := range t.sides {
 		if t.sides[side].written.Frames > 0 {
@@ -75,7 +77,7 @@ func (t *Tunnel) writtenStreams() (streams []string) {
 	return streams
 }
 
-// purgeAll implements core.StateMachine.Lose.
+// purgeAll implements core.StateMachine.Lose. It purges the data of all tunnels whose opening events are being purged.
 func (m *machine) purgeAll(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	list, err := openedIn(tx, d.Stream, l.From, l.To)
 	if err != nil {

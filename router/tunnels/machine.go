@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// Apply depends on these limits: change them only with the feature level.
+// All nodes must use the same values when they execute a commit. Change these limits only with a new feature level.
 const (
 	maxAge         = 7 * 24 * time.Hour
 	keptAfterEnd   = time.Hour
@@ -51,7 +51,8 @@ func (m *machine) stateMachine() core.StateMachine {
 // Name implements timers.Owner.
 func (m *machine) Name() string { return machineName }
 
-// Fire implements timers.Owner. The payload is the key of the tunnel's row.
+// Fire implements timers.Owner. It ends a tunnel whose time is up, or deletes a tunnel that ended an hour ago. The
+// payload is the key under which the tunnel is stored.
 func (m *machine) Fire(tx *core.Tx, _ timers.Timer, payload []byte) error {
 	row, err := tx.Get(payload)
 	if err != nil {
@@ -71,14 +72,15 @@ func (m *machine) Fire(tx *core.Tx, _ timers.Timer, payload []byte) error {
 	return m.end(tx, t)
 }
 
-// save writes a tunnel's row and tells the leader. The tunnel must not change afterwards.
+// save stores a tunnel, and passes it to the node's in-memory state (see relay.observe). The caller must not modify t
+// afterwards.
 func save(tx *core.Tx, t *Tunnel) {
 	t.changes++
 	tx.Put(idKey(kindTunnel, t.ID), t.encode())
 	tx.Note(t)
 }
 
-// wakeAt replaces a tunnel's timer.
+// wakeAt sets a tunnel's only timer to the given time, at which Fire is called.
 func (m *machine) wakeAt(tx *core.Tx, t *Tunnel, due uint64) {
 	if t.timer != 0 {
 		m.timers.Cancel(tx, timers.Timer{Due: int64(t.due), Number: t.timer})
@@ -104,7 +106,7 @@ func (m *machine) end(tx *core.Tx, t *Tunnel) error {
 	return err
 }
 
-// forget deletes a tunnel, and purges its frames.
+// forget deletes a tunnel, and purges its stored messages.
 func forget(tx *core.Tx, t *Tunnel) error {
 	tx.Delete(idKey(kindTunnel, t.ID))
 	tx.Delete(keyKey(t.keyHash))
@@ -116,7 +118,7 @@ func forget(tx *core.Tx, t *Tunnel) error {
 	unneeded := tx.Position()
 	it := tx.Scan([]byte{kindTunnel}, []byte{kindTunnel + 1}, false)
 	if it.Next() {
-		// No remaining tunnel has frames before the oldest tunnel's opening event.
+		// The remaining tunnels have no messages before the opening event of the oldest of them.
 		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:]))
 	}
 	err := it.Err()
@@ -130,7 +132,8 @@ func forget(tx *core.Tx, t *Tunnel) error {
 	return tx.EndStreams(event.TunnelStreamPrefix, unneeded, t.stream(caller), t.stream(handler))
 }
 
-// forgotten is the note of a tunnel whose row is deleted. The note of any other change is the *Tunnel.
+// forgotten tells relay.observe that the tunnel with this id was deleted. For any other change, relay.observe gets the
+// *Tunnel.
 type forgotten event.Position
 
 // countOpen changes the number of open tunnels, and returns it.

@@ -6,10 +6,11 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// pinName is the name of the retention pin at each tunnel's opening event.
+// pinName is the name of the record (pin) that keeps retention from deleting a tunnel's opening event and later events.
 var pinName = []byte{kindTunnel}
 
-// needs implements core.StateMachine.Needs. A tunnel needs its opening event and its frames.
+// needs implements core.StateMachine.Needs. It returns the position of the first event that matches q and that
+// retention must keep for the tunnel, or 0. A tunnel needs its opening event and its stored messages.
 func needs(v *core.View, p core.Pin, q log.Query) (first event.Position, _ error) {
 	t, err := Get(v, p.Position)
 	if err != nil {
@@ -38,7 +39,7 @@ func needs(v *core.View, p core.Pin, q log.Query) (first event.Position, _ error
 	return first, nil
 }
 
-// firstOf returns the first event that a query selects, or 0.
+// firstOf returns the position of the first event that a query selects, or 0.
 func firstOf(v *core.View, q log.Query) (event.Position, error) {
 	if q.From = max(q.From, v.Journal().Begin(q)); q.From > q.To {
 		return 0, nil

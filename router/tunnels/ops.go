@@ -12,13 +12,14 @@ import (
 )
 
 const (
-	// defaultTimeout must never change, because the results of log entries depend on it.
+	// defaultTimeout is how long a new tunnel waits for a handler. It must never change, because old Raft entries must
+	// give the same results when they are applied again.
 	defaultTimeout  = 30 * time.Second
 	maxProblemBytes = 8 << 10
 	maxMemberBytes  = 1 << 10
 )
 
-// openOp is an edri.v1.OpenTunnel.
+// openOp is a decoded edri.v1.OpenTunnel, with which a caller opens a tunnel or returns to it.
 type openOp struct {
 	keyHash, ticket  []byte
 	stream, event    []byte
@@ -97,7 +98,7 @@ func checkTicket(ticket []byte) error {
 	return nil
 }
 
-// attachOp is an edri.v1.AttachTunnel.
+// attachOp is a decoded edri.v1.AttachTunnel, with which a member becomes a tunnel's handler.
 type attachOp struct {
 	subscription, member string
 	position             event.Position
@@ -126,7 +127,7 @@ func decodeAttach(b []byte) (attachOp, error) {
 	return o, f.Err()
 }
 
-// settle returns the edri.v1.Settle that acknowledges the delivery.
+// settle returns the edri.v1.Settle that acknowledges the delivery of the tunnel's opening event.
 func (o *attachOp) settle() []byte {
 	b := wire.AppendUint(wire.AppendBytes(nil, 1, o.subscription), 2, uint64(o.position))
 	return wire.AppendBytes(b, 3, o.token)
@@ -164,7 +165,7 @@ func checkWrite(w frames.Write) error {
 	return checkTicket(w.Ticket)
 }
 
-// closeOp is an edri.v1.CloseTunnel.
+// closeOp is a decoded edri.v1.CloseTunnel, with which an operator ends a tunnel.
 type closeOp struct {
 	id     event.Position
 	reason string
@@ -186,8 +187,9 @@ func decodeClose(b []byte) (closeOp, error) {
 	return o, f.Err()
 }
 
-// loseOp is the leader's report that an end stayed away. For the handler of a waiting tunnel it
-// says that no further attempt will come. It has no effect if the side has another attachment.
+// loseOp is the leader's report that a tunnel's caller or handler stayed disconnected for too long. If the tunnel is
+// waiting for a handler, a report about the handler means that no further attempt will come. It has no effect if that
+// caller or handler has been replaced meanwhile. The protobuf fields are:
 //
 //	1 id, 2 is handler, 3 attachment, 4 reason
 type loseOp struct {

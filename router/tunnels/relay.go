@@ -16,40 +16,45 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// Node is the part of a consensus.Node that the relay uses.
+// Node is the part of a consensus.Node that this package needs to pass messages between callers and handlers.
 type Node interface {
 	View() *core.View
 	Await(ctx context.Context, linearizable bool, min event.Position) error
 }
 
-// Tunnels is the state machine of tunnels, and the node's relay between their ends.
+// Tunnels stores the state of all tunnels, and passes messages between their callers and handlers on this node.
 type Tunnels struct {
-	// IsKept says whether a type is registered as a kept tunnel; nil: no type is registered. Set it before
-	// the first commit.
+	// IsKept reports whether an event type is registered, and whether its tunnels are kept, which means that their
+	// messages are stored. If IsKept is nil, no type is registered. Set it before the first commit.
 	IsKept func(typ string) (kept, registered bool)
 
 	machine *machine
 	relay   *relay
 }
 
-// relay holds a node's in-memory state of tunnels, and passes packets between their ends.
+// relay holds a node's in-memory state of tunnels, and passes packets between their callers and handlers.
 type relay struct {
 	logger *slog.Logger
-	wake   chan struct{} // wakes the leader's loop when an end may be absent
+	wake   chan struct{} // wakes the leader's loop when a caller or handler may have disconnected
 	lost   atomic.Uint64
 
-	// mu guards the fields below, and all sessions, peer streams, tunnels and ends. Apply waits for it.
+	// mu guards the fields below, and all values of the types Session, PeerStream, tunnel and end. Applying a commit
+	// may have to wait for this lock.
 	mu sync.Mutex
-	// tunnels has the tunnels that an end has joined, on any node. The leader also has all open tunnels.
+	// tunnels has the tunnels whose caller or handler is connected, on any node. The leader also has all open tunnels.
 	tunnels map[event.Position]*tunnel
-	// watched has the tunnels that wait for an end. It is nil unless this node leads.
+	// The set watched has the tunnels with a running timeout for an absent caller or handler. It is nil unless this
+	// node leads.
 	watched map[*tunnel]struct{}
-	// freed counts, per subscription, the attached tunnels that have ended since the leader last checked the slots.
+	// The map freed counts, per subscription, the tunnels that have ended and so made room at a worker since the
+	// leader's last check.
 	freed map[string]int
-	// local has the ends of this node's own clients, by the numbers under which peer streams announce them.
+	// The map local has the callers and handlers that are connected to this node. The key is the number by which the
+	// other nodes know them.
 	local   map[uint64]*end
 	numbers uint64
-	// early holds the ends that other nodes have announced before this node has applied their attach operation.
+	// The map early has callers and handlers that other nodes have announced. They wait here until this node has
+	// applied the commit that attached them to their tunnel.
 	early       map[event.Position][]*end
 	peerStreams map[*PeerStream]struct{}
 	queued      int // the total bytes in the queues of all sessions
@@ -57,7 +62,8 @@ type relay struct {
 	relayed, dropped uint64
 }
 
-// New returns the machine, whose timers are in t and whose opening events r delivers.
+// New returns the Tunnels of a node. They store their timers in t. The router r delivers each tunnel's opening event to
+// a handler.
 func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
 	m := &machine{timers: t, router: r, routing: r.StateMachine(), maxOpen: maxOpen}
 	t.Register(m)
@@ -77,8 +83,9 @@ func (ts *Tunnels) StateMachine() core.StateMachine {
 	return s
 }
 
-// admit runs the router's admission checks. An opening event is checked like a request, and an attach like a
-// settlement. If the event type is registered, the tunnel's kept flag must match the registration.
+// admit runs the router's checks before an operation is proposed. An opening event is checked like a request, and a
+// handler's attach operation like an acknowledgement. If the event type is registered, the tunnel and the registration
+// must agree on whether messages are stored (kept).
 func (ts *Tunnels) admit(op uint32, body []byte) *event.Error {
 	if op == ops.AttachTunnel {
 		o, _ := decodeAttach(body) // The body has already been validated.
@@ -116,7 +123,8 @@ func (r *relay) observe(_ uint64, notes []any) {
 	}
 }
 
-// replaced reads the rows again, because a snapshot brings no notes.
+// replaced reloads the tunnels in memory after the node has installed a Raft snapshot. The changes in a snapshot are
+// not reported to relay.observe.
 func (r *relay) replaced(v *core.View) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -133,17 +141,18 @@ func (r *relay) replaced(v *core.View) error {
 	return nil
 }
 
-// Stats are the figures of a node's relay.
+// Stats holds the metrics of a node's tunnels.
 type Stats struct {
-	// Live and Kept count the open tunnels; they are 0 on a follower. QueuedBytes is the data that waits to be sent
-	// to clients and other nodes.
+	// Live counts the open tunnels that pass messages in memory, and Kept the open tunnels that store them. Both are 0
+	// on a follower. QueuedBytes is the data that waits to be sent to clients and other nodes.
 	Live, Kept, QueuedBytes int
-	// These count from the node's start: the data of live frames, packets that found a queue full, and
-	// ends that stayed away too long.
+	// These counters start with the node. RelayedBytes counts the message data passed on in memory. DroppedPackets
+	// counts the packets that found a queue full. LostEnds counts the callers and handlers that stayed disconnected too
+	// long.
 	RelayedBytes, DroppedPackets, LostEnds uint64
 }
 
-// Stats returns the present figures.
+// Stats returns the current metrics of this node's tunnels.
 func (ts *Tunnels) Stats() Stats {
 	r := ts.relay
 	r.mu.Lock()

@@ -11,10 +11,11 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// maxRecorded is how many callers one operation records.
+// maxRecorded is the largest number of tunnels for which one operation stores the caller's credential.
 const maxRecorded = 1000
 
-// Credentials is an optional part of Rights.
+// Credentials is an interface that a Rights value may also implement, so that the leader can detect revoked tokens and
+// keys.
 type Credentials interface {
 	// Revoked reports whether a credential that was passed to RecordCallers has been revoked.
 	Revoked(credential string) bool
@@ -25,25 +26,27 @@ type Proposer interface {
 	Propose(ctx context.Context, op uint32, body []byte) error
 }
 
-// recorder proposes the credential of one session.
+// recorder stores a client's credential with the tunnels that the client calls, so that the leader notices if the
+// credential is revoked.
 type recorder struct {
 	lifetime   context.Context
 	credential string
 	proposer   Proposer
 
-	// The relay's mu guards the rest.
+	// relay.mu guards the fields below.
 	waiting map[event.Position]callerJoin
 	running bool
 }
 
-// RecordCallers makes the session record its credential in the kept tunnels that it joins as the caller.
-// An empty credential cannot be revoked. A record is retried until lifetime ends, also after Close.
-// Call RecordCallers before Handle.
+// RecordCallers makes the session store its credential with each kept (stored) tunnel to which it connects as the
+// caller. The leader can then end the tunnel if the credential is revoked. An empty credential cannot be revoked. A
+// failed commit is retried until the given context ends, also after Close. Call RecordCallers before Handle.
 func (s *Session) RecordCallers(lifetime context.Context, credential string, proposer Proposer) {
 	s.recorder = &recorder{lifetime: lifetime, credential: credential, proposer: proposer, waiting: map[event.Position]callerJoin{}}
 }
 
-// recordLocked records the credential of an end that has joined, if the row needs it.
+// recordLocked starts to store the credential of a caller that has just connected. It does so only for an open tunnel
+// that stores its messages, and whose recorded credential differs.
 func (s *Session) recordLocked(t *tunnel, e *end) {
 	rec := s.recorder
 	if rec == nil || !t.Kept || t.State == stateEnded || t.ends[caller] != e || t.sides[caller].credential == rec.credential {
@@ -62,7 +65,7 @@ func (s *Session) recordLocked(t *tunnel, e *end) {
 	}
 }
 
-// run proposes the waiting joins until none is left.
+// run commits the credential for the tunnels in rec.waiting, until none is left.
 func (rec *recorder) run(r *relay) {
 	for joins := rec.take(r); len(joins) > 0; joins = rec.take(r) {
 		for part := range slices.Chunk(joins, maxRecorded) {
@@ -85,7 +88,7 @@ func (rec *recorder) take(r *relay) []callerJoin {
 	return joins
 }
 
-// checkCredentialLocked notes on the leader that the recorded credential of a tunnel's caller is revoked.
+// checkCredentialLocked checks on the leader whether the recorded credential of a tunnel's caller is revoked.
 func (r *relay) checkCredentialLocked(t *tunnel, rights Rights) {
 	credentials, ok := rights.(Credentials)
 	recorded := t.sides[caller].credential

@@ -8,19 +8,19 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// reading tracks how far one end of a kept tunnel has read the other side's frames.
+// reading tracks how far a tunnel's caller or handler has read the other side's stored messages (frames).
 type reading struct {
-	// sent is the number of the last frame that the end has or was sent. position is that frame's journal position,
-	// or 0 if unknown.
+	// The field sent is the number of the last message that the client has or was sent. The field position is that
+	// message's position in the journal, or 0 if unknown.
 	sent     uint64
 	position event.Position
-	// room is the window that the end has requested, in units of Frame.Cost. It is 0 if no batch is requested.
+	// The field room is how much data the client has requested, in units of Frame.Cost. It is 0 if no request is open.
 	room   int
-	listed bool // true if the end is in Session.readable
+	listed bool // true if this caller or handler is in Session.readable
 }
 
-// askLocked handles an end's request for a batch of frames. It ignores the request if the previous batch has not
-// arrived yet, because the end will ask again.
+// askLocked handles a client's request for a batch of a tunnel's stored messages. It ignores the request if the
+// previous batch has not arrived yet, because the client will ask again.
 func (e *end) askLocked(a *frames.Ack) {
 	if a.Have < e.sent || e.listed {
 		return
@@ -32,7 +32,8 @@ func (e *end) askLocked(a *frames.Ack) {
 	e.offerLocked()
 }
 
-// offerLocked adds the end to Session.readable if it has requested frames, and the other side has written new frames.
+// offerLocked schedules the sending of stored messages to a tunnel's caller or handler. It does so if that client has
+// requested messages, and the other side has written new messages.
 func (e *end) offerLocked() {
 	if s := e.session; e.room > 0 && !e.listed && e.tunnel.sides[1-e.side].written.Frames > e.sent && s.err == nil {
 		e.listed, s.readable = true, append(s.readable, e)
@@ -40,7 +41,8 @@ func (e *end) offerLocked() {
 	}
 }
 
-// sendKept sends one message with stored frames for some of the ends in s.readable.
+// sendKept reads stored tunnel messages from the journal for some of the callers and handlers in s.readable. It passes
+// them to the send callback as one batch.
 func (s *Session) sendKept(send func([]byte) error) error {
 	e, row, at := s.nextReadable()
 	if e == nil {
@@ -49,7 +51,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 	m := spareMessages.Get().(*message)
 	defer m.release()
 	for e != nil {
-		v := s.node.View() // This view is at least as new as row.
+		v := s.node.View() // This view has at least the messages that the variable row counts.
 		var err error
 		m.bytes, err = at.read(m.bytes, v, row.stream(1-e.side), e.channel)
 		v.Close()
@@ -61,7 +63,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 		}
 		e, row, at = s.nextReadable()
 	}
-	wakeup.Send(s.ready) // s.readable may have more ends.
+	wakeup.Send(s.ready) // s.readable may have more readers.
 	if len(m.bytes) == 0 {
 		return nil
 	}
@@ -81,7 +83,8 @@ func (s *Session) nextReadable() (*end, *Tunnel, reading) {
 	return nil, nil, reading{}
 }
 
-// finishRead records how far a read got. If the frames were purged, only this end fails, and the session continues.
+// finishRead records how far a tunnel's stored messages were read for the caller or handler e. If the messages were
+// purged, only e fails, and the session's other tunnels continue.
 func (s *Session) finishRead(e *end, at reading, err error) error {
 	s.relay.mu.Lock()
 	defer s.relay.mu.Unlock()
@@ -96,7 +99,8 @@ func (s *Session) finishRead(e *end, at reading, err error) error {
 	return nil
 }
 
-// read appends packets with the next frames until the requested window is full. It fails if it finds no frame.
+// read appends a tunnel's next stored messages to dst, until the amount that the client requested is reached. It fails
+// if it finds no message.
 func (at *reading) read(dst []byte, v *core.View, stream string, channel uint64) ([]byte, error) {
 	head, err := v.Stream(stream)
 	if err != nil {

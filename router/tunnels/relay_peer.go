@@ -8,20 +8,21 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// PeerStream is this node's stream to another node. It announces the ends of this node's clients, and brings
-// the other node's packets for them. The far side is a Session, in which the announced ends are joined.
-// An announcement is a join without a ticket, whose round is the number of the attachment.
+// PeerStream is this node's connection to another node for tunnels. It announces the callers and handlers that are
+// connected to this node, and receives the other node's packets for them. The other node serves the connection as a
+// Session. An announcement is a join packet without a Ticket, whose Round field holds side.attachment.
 type PeerStream struct {
 	relay  *relay
 	member string // the other node's id; empty: not known
 	ready  chan struct{}
-	// changed holds the local ends that have joined or left since the last Take. The value is true if the end's
-	// rights were revoked. The relay's mu guards the map.
+	// The map changed has this node's callers and handlers that have connected or left since the last call of Take. The
+	// value is true if the client's permissions were revoked. relay.mu guards the map.
 	changed map[uint64]bool
 }
 
-// PeerStreamTo begins a peer stream to a node. serverID must be the id that ConnectMember gets for that node. The
-// stream first announces all local ends.
+// PeerStreamTo returns a new PeerStream, which carries tunnel traffic from another node. serverID must be the id that
+// ConnectMember gets for that node. The stream first announces all callers and handlers that are connected to this
+// node.
 func (ts *Tunnels) PeerStreamTo(serverID string) *PeerStream {
 	r := ts.relay
 	r.mu.Lock()
@@ -41,10 +42,11 @@ func (k *PeerStream) Close() {
 	delete(k.relay.peerStreams, k)
 }
 
-// Ready returns a channel that receives a value when Take may have announcements.
+// Ready returns a channel that receives a value when Take may have something to send to the other node.
 func (k *PeerStream) Ready() <-chan struct{} { return k.ready }
 
-// Take appends an edri.v1.TunnelPackets with announcements to dst, or nothing.
+// Take appends an edri.v1.TunnelPackets to dst, which tells the other node which callers and handlers have connected or
+// left. It appends nothing if there are no changes.
 func (k *PeerStream) Take(dst []byte) []byte {
 	k.relay.mu.Lock()
 	defer k.relay.mu.Unlock()
@@ -62,7 +64,8 @@ func (k *PeerStream) Take(dst []byte) []byte {
 	return dst
 }
 
-// Accept takes an edri.v1.TunnelPackets from the other node. It does not keep the message, and never waits.
+// Accept passes the packets in an edri.v1.TunnelPackets from the other node to this node's clients. It does not keep
+// the message, and never waits.
 func (k *PeerStream) Accept(message []byte) error {
 	return frames.EachPacket(message, func(p *frames.Packet) error {
 		k.relay.mu.Lock()
@@ -71,7 +74,7 @@ func (k *PeerStream) Accept(message []byte) error {
 		case e == nil || e.tunnel.Kept || e.tunnel.State == stateEnded:
 		case p.What == frames.IsState:
 			if k.leadsToLocked(e.tunnel.ends[1-e.side]) {
-				e.tellLocked() // the other end resumes, so this end must too
+				e.tellLocked() // the tunnel's other side was told to resume, so tell this side too
 			}
 		case p.Round == e.tunnel.round():
 			e.pushLocked(p)
@@ -80,7 +83,8 @@ func (k *PeerStream) Accept(message []byte) error {
 	})
 }
 
-// leadsToLocked reports whether an end has joined at the other node, as far as this node knows.
+// leadsToLocked reports whether the caller or handler e is connected to the node that k leads to, as far as this node
+// knows.
 func (k *PeerStream) leadsToLocked(e *end) bool {
 	return e != nil && !e.isLocal() && (k.member == "" || k.member == e.session.member)
 }
@@ -92,8 +96,9 @@ func (r *relay) announceLocked(number uint64, revoked bool) {
 	}
 }
 
-// announcedLocked handles another node's announcement of an end. If this node has not applied the attach yet, the end
-// waits in relay.early. So a peer stream never needs to ask the leader.
+// announcedLocked handles another node's announcement that a caller or handler has connected there. If this node has
+// not yet applied the commit that attached that client, the announcement waits in relay.early. So this node never needs
+// to ask the leader.
 func (s *Session) announcedLocked(p *frames.Packet) error {
 	r := s.relay
 	t, err := r.loadLocked(s.node, p.Join.Tunnel)
@@ -109,7 +114,8 @@ func (s *Session) announcedLocked(p *frames.Packet) error {
 	return nil
 }
 
-// connectEarlyLocked connects announced ends to their tunnel, once this node has applied their attach operations.
+// connectEarlyLocked adds callers and handlers that other nodes have announced to their tunnel, once this node has
+// applied the commits that attached them.
 func (r *relay) connectEarlyLocked(t *tunnel) {
 	if len(r.early[t.ID]) == 0 {
 		return
@@ -130,8 +136,9 @@ func (r *relay) connectEarlyLocked(t *tunnel) {
 	}
 }
 
-// PeerStream is PeerStreamTo without an id. Prefer PeerStreamTo: with more than two nodes, this stream can mistake an
-// outdated state packet for a current one, which stops a live tunnel until an end joins again.
+// PeerStream is like PeerStreamTo, but without the other node's id. Prefer PeerStreamTo: with more than two nodes, this
+// stream can mistake an outdated state packet for a current one, which stops a live (in-memory) tunnel until its caller
+// or handler reconnects.
 func (ts *Tunnels) PeerStream() *PeerStream { return ts.PeerStreamTo("") }
 
 // Trunk is another name of PeerStream.

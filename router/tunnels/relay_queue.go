@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	// Live packets are dropped while a session has maxQueued bytes waiting. While all sessions together
-	// have maxAllQueued, each may have only one window.
+	// Packets of live (in-memory) tunnels are dropped while a session has maxQueued bytes waiting. While all sessions
+	// together have maxAllQueued bytes waiting, each session may queue only frames.MaxWindow bytes.
 	maxQueued    = 32 << 20
 	maxAllQueued = 256 << 20
 	// resumeTime is how often a session that has dropped packets checks whether its queue has room again.
 	resumeTime = 20 * time.Millisecond
-	// While throttleStateBytes bytes of state packets are queued, the session reads no packets from its client. Above
-	// maxStateBytes, the session is closed.
+	// State packets tell a client the status of its tunnels, and are never dropped. While throttleStateBytes bytes of
+	// them are queued, the session reads no packets from its client. Above maxStateBytes, the session is closed.
 	throttleStateBytes = 1 << 20
 	maxStateBytes      = 64 << 20
-	// messageBytes is the size at which a message of packets is full.
+	// messageBytes is the size at which no more packets are added to one network message.
 	messageBytes = 256 << 10
 )
 
-// queue has the packets that wait for a session's client, as messages.
+// queue holds the packets that wait to be sent to a session's client, grouped into network messages.
 type queue struct {
 	messages   []*message
 	bytes      int
 	stateBytes int // the bytes of queued state packets
 }
 
-// message is an edri.v1.TunnelPackets.
+// message is a group of packets that are sent together, encoded as an edri.v1.TunnelPackets.
 type message struct {
 	bytes      []byte
 	stateBytes int
@@ -62,7 +62,7 @@ func (s *Session) appendLocked(p *frames.Packet) {
 	wakeup.Send(s.ready)
 }
 
-// roomLocked returns how many bytes of live packets the queue still takes.
+// roomLocked returns how many more bytes the session may queue before it drops packets.
 func (s *Session) roomLocked() int {
 	if s.relay.queued >= maxAllQueued {
 		return frames.MaxWindow - s.bytes
@@ -70,7 +70,7 @@ func (s *Session) roomLocked() int {
 	return maxQueued - s.bytes
 }
 
-// tellLocked queues a state packet. Such packets must not be dropped.
+// tellLocked queues a packet that tells the client a tunnel's status. Such packets must not be dropped.
 func (s *Session) tellLocked(p *frames.Packet) {
 	if s.stateBytes > maxStateBytes {
 		s.failLocked(event.Errorf(event.CodeOverloaded, "the client does not read the stream of its tunnels"))
@@ -97,7 +97,8 @@ func (s *Session) awaitReader(ctx context.Context) error {
 	}
 }
 
-// pushLocked queues a live tunnel's packet for the end, or drops it.
+// pushLocked queues a packet for a tunnel's caller or handler. It drops the packet if the queue is full. Session.resume
+// later has the data sent again.
 func (e *end) pushLocked(p *frames.Packet) {
 	s := e.session
 	if !e.stalled && s.roomLocked() <= 0 {
@@ -115,7 +116,8 @@ func (e *end) pushLocked(p *frames.Packet) {
 	s.relay.relayed += uint64(len(p.Frame.Data))
 }
 
-// resume lets stalled ends go on, the oldest first, as far as the queue has room for their windows.
+// resume restarts the tunnels whose packets were dropped because the session's queue was full, oldest first. Each
+// tunnel needs frames.MaxWindow bytes of room in the queue.
 func (s *Session) resume() {
 	s.relay.mu.Lock()
 	defer s.relay.mu.Unlock()
@@ -141,8 +143,8 @@ func (s *Session) failLocked(err error) {
 	}
 }
 
-// Flush sends one message of waiting packets and one of kept frames, if there are any. send must not
-// keep a message. An error ends the session.
+// Flush passes up to two messages to the send callback: one with queued packets, and one with tunnel data from the
+// journal. The callback must not keep a message. An error ends the session.
 func (s *Session) Flush(send func(message []byte) error) error {
 	m, err := s.take()
 	if m != nil {

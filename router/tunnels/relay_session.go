@@ -10,38 +10,39 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// Session is a stream from a client, or the far side of another node's PeerStream. One goroutine calls Handle,
-// and one calls Flush.
+// Session serves one connection that carries tunnel packets. The connection comes from a client, or from another node's
+// PeerStream. One goroutine calls Handle, and one calls Flush.
 type Session struct {
 	relay *relay
 	node  Node
-	// needs and revoked check a client's rights. member is set only for another node's session, and is that node's
-	// id.
+	// The callbacks needs and revoked check a client's permissions. The field member is set only for another node's
+	// session, and is that node's id.
 	needs   func(core.Right) error
 	revoked func() bool
 	member  string
 	// recorder is nil unless RecordCallers was called.
 	recorder *recorder
-	// ready is signaled when something was queued. taken is signaled when state packets have left the queue.
+	// The channel ready is signaled when something was queued. The channel taken is signaled when packets with a
+	// tunnel's status have left the queue.
 	ready, taken chan struct{}
 
-	// The relay's mu guards the rest.
-	ends map[uint64]*end // by channel
+	// relay.mu guards the fields below.
+	ends map[uint64]*end // the session's callers and handlers, by the channel number in their packets
 	queue
-	// stalled has the ends for which a packet was dropped, and readable the ends of kept tunnels for
-	// which there are frames.
+	// The list stalled has the callers and handlers for which a packet was dropped. The list readable has the callers
+	// and handlers for which stored messages are ready to be sent.
 	stalled, readable []*end
 	err               error
 }
 
-// end is the caller or the handler of a tunnel, after it has joined on this node or another node.
+// An end is the caller or the handler of a tunnel, after it has connected to this node or another node.
 type end struct {
 	session *Session // nil after the end has left
 	channel uint64
 	id      event.Position
 	tunnel  *tunnel // nil while the end waits in relay.early
 	side    int
-	// attachment and serial say which of two ends of a side is newer.
+	// If two connections claim the same side of a tunnel, the numbers attachment and serial show which is newer.
 	attachment, serial uint64
 	number             uint64 // the key in relay.local, or 0 if the end is on another node
 	stalled            bool
@@ -50,8 +51,9 @@ type end struct {
 
 func (e *end) isLocal() bool { return e != nil && e.number != 0 }
 
-// Connect begins a client's session. needs returns an error if the client lacks a right. revoked reports whether the
-// client's credential was revoked. If so, an end that leaves has only a short time to return with a new credential.
+// Connect begins a client's session. The needs callback returns an error if the client lacks a permission. The revoked
+// callback reports whether the client's credential was revoked. If so, a caller or handler that disconnects has only a
+// short time to return with a new credential.
 func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func() bool) *Session {
 	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), taken: make(chan struct{}, 1), ends: map[uint64]*end{}}
 }
@@ -66,7 +68,8 @@ func (ts *Tunnels) ConnectMember(node Node, serverID string) *Session {
 // Ready returns a channel that receives a value when Flush has work to do.
 func (s *Session) Ready() <-chan struct{} { return s.ready }
 
-// Handle takes an edri.v1.TunnelPackets, and does not keep it. An error ends the session.
+// Handle processes the packets in an incoming edri.v1.TunnelPackets. It keeps no reference to the message. An error
+// ends the session.
 func (s *Session) Handle(ctx context.Context, message []byte) error {
 	if err := s.awaitReader(ctx); err != nil {
 		return err
@@ -89,7 +92,7 @@ func (s *Session) Handle(ctx context.Context, message []byte) error {
 	})
 }
 
-// errBehind says that an attach may be applied on another node, and not yet here.
+// errBehind means that this node may not yet have applied the commit that attached the client to its tunnel.
 var errBehind = errors.New("the node must catch up")
 
 func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
@@ -105,7 +108,7 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 	case p.What == frames.IsState:
 		return event.Errorf(event.CodeInvalid, "only a node sends the state of a tunnel")
 	case e == nil:
-		// The end was evicted, and its client does not know yet.
+		// This node has removed the client from the tunnel, and the client does not know that yet. Ignore the packet.
 	case p.What == frames.IsLeave:
 		e.leaveLocked(p.Revoked && s.member != "" || s.revoked())
 	case s.member != "":
@@ -153,8 +156,8 @@ func (s *Session) epoch() event.Epoch {
 	return v.Epoch
 }
 
-// connectEndLocked connects an end to its side of the tunnel, unless a newer end has that side. Call watchLocked
-// afterwards.
+// connectEndLocked makes e the tunnel's caller or handler, unless a newer connection already has that role. Call
+// watchLocked afterwards.
 func (r *relay) connectEndLocked(t *tunnel, e *end) {
 	old := t.ends[e.side]
 	if e.attachment < t.sides[e.side].attachment || old != nil && old.serial > e.serial {
@@ -162,7 +165,7 @@ func (r *relay) connectEndLocked(t *tunnel, e *end) {
 		return
 	}
 	if old != nil {
-		old.detachLocked(false) // The old end's client has abandoned that stream.
+		old.detachLocked(false) // The client has abandoned its old connection.
 	}
 	e.tunnel, t.ends[e.side], t.revoked[e.side] = t, e, false
 	if e.session.member == "" {
@@ -179,7 +182,8 @@ func (r *relay) connectEndLocked(t *tunnel, e *end) {
 	}
 }
 
-// forwardLocked passes a live tunnel's frame or ack on to the other end.
+// forwardLocked passes a message or an acknowledgement from a tunnel's caller to its handler, or the reverse, without
+// storing it.
 func (e *end) forwardLocked(p *frames.Packet) {
 	t := e.tunnel
 	if p.Round != t.round() || t.State == stateEnded {
@@ -212,7 +216,7 @@ func (e *end) detachLocked(revoked bool) {
 	}
 }
 
-// leaveLocked detaches an end, and starts the timeout within which it may reconnect.
+// leaveLocked disconnects a caller or handler from its tunnel, and starts the timeout within which it may reconnect.
 func (e *end) leaveLocked(revoked bool) {
 	r := e.session.relay
 	e.detachLocked(revoked)
@@ -222,7 +226,8 @@ func (e *end) leaveLocked(revoked bool) {
 	}
 }
 
-// evictLocked detaches an end. If the end is local, its client gets the reason. Call watchLocked afterwards.
+// evictLocked removes a caller or handler from its tunnel. If that client is connected to this node, it gets the
+// reason. Call watchLocked afterwards.
 func (e *end) evictLocked(why *event.Error) {
 	if e.isLocal() {
 		e.session.refuseLocked(e.channel, why)
@@ -234,7 +239,7 @@ func (s *Session) refuseLocked(channel uint64, why *event.Error) {
 	s.tellLocked(&frames.Packet{Channel: channel, What: frames.IsState, State: frames.State{Ended: true, Error: why}})
 }
 
-// Recheck evicts the ends for which the client has lost the right.
+// Recheck disconnects the client from each tunnel for which it no longer has permission.
 func (s *Session) Recheck() {
 	s.relay.mu.Lock()
 	defer s.relay.mu.Unlock()
@@ -246,7 +251,7 @@ func (s *Session) Recheck() {
 	}
 }
 
-// Close ends the session. Its ends may return on another session.
+// Close ends the session. Its callers and handlers may reconnect to their tunnels in another session.
 func (s *Session) Close() {
 	r, revoked := s.relay, s.revoked()
 	r.mu.Lock()

@@ -8,31 +8,33 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// tunnel is a tunnel in a node's memory.
+// tunnel is a node's in-memory state of a tunnel: the stored Tunnel, with its connections and timeouts.
 type tunnel struct {
 	*Tunnel
-	ends [2]*end // indexed by side; nil if that side has not joined
-	// due is when the leader acts on each side's absence. It is zero if no timeout is running.
+	ends [2]*end // the caller and the handler; nil while not connected
+	// The field due has the times at which the leader declares an absent caller or handler gone. A time is zero if no
+	// timeout is running.
 	due [2]time.Time
-	// touched is when the row or an end has changed last.
+	// The field touched is the time at which the stored tunnel or its connections last changed.
 	touched time.Time
-	// revoked is true for a side whose own node found that its rights were revoked. Every node records this, because
-	// it may become the leader.
+	// The field revoked is true for a caller or handler whose own node found that its permissions were revoked. Every
+	// node records this, because it may become the leader.
 	revoked [2]bool
-	// denied is true for a side whose principal lacks the required right. checked is Rights.Edition at the last
-	// check, plus 1. Only the leader sets these fields.
+	// The field denied is true for a caller or handler whose principal lacks the required permission. The field checked
+	// is Rights.Edition at the last check, plus 1. Only the leader sets these fields.
 	denied  [2]bool
 	checked uint64
 	// credentialRevoked is true if the caller's recorded credential was revoked. Only the leader sets it.
 	credentialRevoked bool
 
-	// taken is the last ack of a live tunnel's handler, for Write; nil: none has come in this round.
+	// The field taken is the handler's last acknowledgement of messages that were passed in memory. Tunnels.Write waits
+	// for it. It is nil if none has arrived since the handler connected or either side was replaced.
 	taken *frames.Ack
-	// moved is closed when taken or the row changes; nil: nobody waits.
+	// The channel moved is closed when the field taken or the stored tunnel changes. It is nil if no goroutine waits.
 	moved chan struct{}
 }
 
-// updateLocked replaces a tunnel's row in memory, unless the given row is not newer.
+// updateLocked updates a tunnel in memory from its stored state. It ignores a state that is not newer.
 func (r *relay) updateLocked(row *Tunnel) {
 	t := r.tunnels[row.ID]
 	switch {
@@ -95,7 +97,8 @@ func (t *tunnel) signalLocked() {
 	}
 }
 
-// tellLocked sends the state to the ends that have joined, unless both are on other nodes.
+// tellLocked sends the tunnel's status to its connected caller and handler. It does nothing if neither is connected to
+// this node.
 func (t *tunnel) tellLocked() {
 	if !t.ends[caller].isLocal() && !t.ends[handler].isLocal() {
 		return
@@ -134,8 +137,8 @@ func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
 	return t, nil
 }
 
-// watchLocked starts or stops the leader's timeouts for the absent ends of a tunnel. It also removes the tunnel from
-// memory if this node no longer needs it.
+// watchLocked starts or stops the leader's timeouts for a tunnel's disconnected caller or handler. It also removes the
+// tunnel from memory if this node no longer needs it.
 func (r *relay) watchLocked(t *tunnel) {
 	t.touched = time.Now()
 	for side := range t.due {

@@ -8,8 +8,9 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// Write sends one frame of input to the handler of a live tunnel, and waits until the handler has taken it.
-// If the handler has joined on another node, Write returns that node's id instead: only it sees the acks.
+// Write sends one message to the handler of a live (in-memory) tunnel, and waits until the handler has taken it. If the
+// handler is connected to another node, Write returns that node's id instead, because only that node sees the handler's
+// acknowledgements.
 func (ts *Tunnels) Write(ctx context.Context, node Node, id event.Position, f frames.Frame) (elsewhere string, _ error) {
 	w := writing{frame: f}
 	for {
@@ -22,7 +23,7 @@ func (ts *Tunnels) Write(ctx context.Context, node Node, id event.Position, f fr
 		select {
 		case <-moved:
 		case <-time.After(lookTime):
-			w.sentTo = nil // the frame may have been dropped
+			w.sentTo = nil // send the message again, because it may have been dropped
 		case <-ctx.Done():
 			return "", ctx.Err()
 		}
@@ -36,7 +37,8 @@ type writing struct {
 	elsewhere string
 }
 
-// tryLocked returns a channel to wait for, or the outcome of Write.
+// tryLocked sends the message of a Write call if it can, and checks whether the handler has taken it. It returns a
+// channel to wait on before the next try, or a nil channel if Write is finished.
 func (w *writing) tryLocked(r *relay, node Node, id event.Position) (<-chan struct{}, error) {
 	t, err := r.loadLocked(node, id)
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// rightsToOpen returns the rights to append the opening event. A caller that attaches again needs the right to
-// the tunnel's stream. Apply asks for that right, since it may find a tunnel that the node did not see.
+// rightsToOpen returns the permissions that are needed to append a tunnel's opening event. A caller that returns to an
+// existing tunnel needs permission for that tunnel's stream. That permission is checked when the commit is applied,
+// because the commit may find a tunnel that this node has not seen.
 func rightsToOpen(v *core.View, o openOp) ([]core.Right, error) {
 	rights := core.Appends(o.stream, o.event)
 	if o.event == nil {
@@ -34,8 +35,8 @@ func rightsToAttach(o attachOp) []core.Right {
 	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: o.subscription}}
 }
 
-// rightsToWrite returns the right that a writer needs for its side of the tunnel. Apply checks the ticket or key, which
-// proves that the writer owns that side.
+// rightsToWrite returns the permission that a writer needs for its side of the tunnel. The writer's secret (its ticket
+// or key) proves that it owns that side, and is checked when the commit is applied.
 func rightsToWrite(v *core.View, w frames.Write) ([]core.Right, error) {
 	if v == nil {
 		return nil, nil
@@ -45,7 +46,8 @@ func rightsToWrite(v *core.View, w frames.Write) ([]core.Right, error) {
 		return nil, err
 	}
 	if w.Handler && t.sides[handler].former == string(w.Ticket) {
-		return nil, nil // apply answers stale_token, whichever subscription has the tunnel now
+		// This handler was replaced, so its commit fails with stale_token, whichever subscription has the tunnel now.
+		return nil, nil
 	}
 	return []core.Right{t.right(sideOf(w.Handler))}, nil
 }
@@ -61,14 +63,14 @@ func rightsToClose(v *core.View, o closeOp) ([]core.Right, error) {
 	return core.Found(t.closeRight()), nil
 }
 
-// closeRight returns the right to close a tunnel. If no handler has attached yet, the right must cover all
+// closeRight returns the permission to close a tunnel. If no handler has attached yet, the permission must cover all
 // subscriptions.
 func (t *Tunnel) closeRight() core.Right {
 	return core.Right{Verb: core.Control, Object: core.Subscriptions, Name: cmp.Or(t.Subscription, "*"), Of: "tunnel " + t.ID.String()}
 }
 
-// owner implements core.StateMachine.Owner.
+// owner implements core.StateMachine.Owner. It names the tunnel that protects events from retention with p.
 func owner(_ *core.View, p core.Pin) (core.Owner, error) {
-	// The name reveals only a position, which any caller with the right to read the retention status may see.
+	// The name reveals only a position, which any caller with the permission to read the retention status may see.
 	return core.Owner{Kind: event.KindTunnel, Name: p.Position.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}, nil
 }

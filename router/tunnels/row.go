@@ -27,14 +27,14 @@ const (
 
 var errRow = fmt.Errorf("%w: row of a tunnel", store.ErrCorrupt)
 
-// These are the states of a tunnel. The strings are stored in rows.
+// These are the states of a tunnel. The strings are stored on disk.
 const (
 	stateWaiting  = "waiting"
 	stateAttached = "attached"
 	stateEnded    = "ended"
 )
 
-// The sides of a tunnel, as indexes.
+// These constants index the arrays that have one element for each side of a tunnel.
 const (
 	caller  = 0
 	handler = 1
@@ -47,8 +47,9 @@ func sideOf(isHandler bool) int {
 	return caller
 }
 
-// Tunnel is the row of a tunnel. The encoding has a version byte, the numbers as uvarints, the flags as one uvarint,
-// and the length-prefixed strings. The caller's serial and credential follow if they were recorded.
+// Tunnel is the stored state of a tunnel. The stored layout is: a version byte, the numbers as uvarints, the flags as
+// one uvarint, and the length-prefixed strings. The caller's side.serial and side.credential follow if they were
+// recorded.
 type Tunnel struct {
 	ID           event.Position
 	Type, Stream string // the type and the stream of the opening event
@@ -60,39 +61,42 @@ type Tunnel struct {
 	// Subscription, Member and Attempt describe the most recent handler.
 	Subscription, Member string
 	Attempt              uint64
-	// Lost counts the handlers that failed, stopped or were lost. Reason explains the most recent of these cases.
+	// Lost counts the handlers that failed, stopped or stayed disconnected. Reason explains the most recent of these
+	// cases.
 	Lost   uint64
 	Reason string
 	Mark   frames.Mark
-	// Problem is the handler's problem as JSON, if the tunnel ended with one.
+	// Problem is the handler's error as a JSON document, if the tunnel ended with such an error.
 	Problem string
 
 	sides         [2]side
 	repeatable    bool
-	suspended     bool // true if the tunnel has no handler, and has not handed its delivery back
+	suspended     bool // true if the leader has detached the handler, and no new handler is sought yet
 	keyHash       string
 	code, message string // the error with which the tunnel ended
-	changes       uint64 // counts the writes of the row
+	changes       uint64 // counts how often the tunnel was saved
 	due, timer    uint64
 }
 
-// side is the caller's or the handler's part of a row.
+// side is the stored state of a tunnel's caller or handler.
 type side struct {
-	// attachment rises when an end attaches, and when a handler goes.
+	// The counter attachment rises when a new caller or handler takes this side, and when a handler is detached.
 	attachment uint64
-	// former is the previous ticket. It is kept so that a delayed repeat of the previous attach is rejected.
+	// The ticket is a random secret that identifies the attached client. The field former is the previous ticket. It is
+	// stored so that a delayed retry of the previous client's attach operation is rejected.
 	ticket, former string
-	// principal is the identity that attached with the ticket. epoch is the cluster's epoch at that time.
+	// The field principal is the identity of the attached client. The field epoch is the cluster's epoch when that
+	// client attached.
 	principal, epoch string
 	batch            uint64
 	written          frames.Direction
-	// credential is the token or key with which a kept tunnel's caller has joined. serial is the serial number of
-	// that join.
+	// The field credential identifies the token or key with which the caller of a kept (stored) tunnel has connected.
+	// The field serial is the number of that connection.
 	credential string
 	serial     uint64
 }
 
-// Written returns what the caller and the handler of a kept tunnel have written.
+// Written returns how much the caller and the handler have written, if the tunnel stores its messages.
 func (t *Tunnel) Written() (in, out frames.Direction) {
 	return t.sides[caller].written, t.sides[handler].written
 }
@@ -108,10 +112,11 @@ func (t *Tunnel) Err() *event.Error {
 	return &event.Error{Code: event.Code(t.code), Message: t.message}
 }
 
-// round returns a number that changes whenever an end is replaced.
+// round returns a number that changes whenever the tunnel's caller or handler is replaced. Packets carry this number,
+// so that outdated packets can be dropped.
 func (t *Tunnel) round() uint64 { return t.sides[caller].attachment + t.sides[handler].attachment }
 
-// right returns the right that the end of a side needs.
+// right returns the permission that the tunnel's caller or handler needs.
 func (t *Tunnel) right(side int) core.Right {
 	of := "tunnel " + t.ID.String()
 	if side == handler {
@@ -120,14 +125,14 @@ func (t *Tunnel) right(side int) core.Right {
 	return core.Right{Verb: core.Append, Object: core.Streams, Name: t.Stream, Of: of}
 }
 
-// stream returns the stream of the frames that a side of a kept tunnel writes.
+// stream returns the name of the stream that stores the messages of the tunnel's caller or handler.
 func (t *Tunnel) stream(side int) string {
 	return event.TunnelStreamPrefix + t.ID.String() + [...]string{caller: "/in", handler: "/out"}[side]
 }
 
 func (t *Tunnel) setTimer(timer timers.Timer) { t.due, t.timer = uint64(timer.Due), timer.Number }
 
-// columns lists the fields in the order of the row.
+// columns returns pointers to the tunnel's fields, in the order in which they are stored.
 func (t *Tunnel) columns() (numbers [21]*uint64, flags [5]*bool, texts [18]*string) {
 	c, h := &t.sides[caller], &t.sides[handler]
 	return [...]*uint64{
@@ -164,7 +169,7 @@ func (t *Tunnel) encode() []byte {
 	return b
 }
 
-// parseTunnel returns a tunnel that does not alias the row.
+// parseTunnel decodes a stored tunnel. The result shares no memory with the input.
 func parseTunnel(row []byte) (*Tunnel, error) {
 	t := new(Tunnel)
 	numbers, flags, texts := t.columns()
@@ -193,14 +198,14 @@ func idKey(kind byte, id event.Position) []byte {
 
 func keyKey[T string | []byte](hash T) []byte { return append([]byte{kindKey}, hash...) }
 
-// rows reads the machine's table, in a transaction or a view.
+// rows reads a key from the table that stores the tunnels. It reads from a transaction or from a read-only view.
 type rows func(key []byte) ([]byte, error)
 
 func rowsOf(v *core.View) rows {
 	return func(key []byte) ([]byte, error) { return v.Get(machineName, key) }
 }
 
-// tunnel returns a tunnel, or *event.Error not_found.
+// tunnel returns the tunnel with the given id, or an *event.Error with the code not_found.
 func (get rows) tunnel(id event.Position) (*Tunnel, error) {
 	row, err := get(idKey(kindTunnel, id))
 	if err != nil {
@@ -231,19 +236,22 @@ func (get rows) withKey(hash []byte) (*Tunnel, error) {
 	return get.tunnel(id)
 }
 
-// delivery returns a copy of the delivery that a tunnel's last handler took over.
+// delivery returns a copy of the router's record of delivering a tunnel's opening event to its last handler. The router
+// needs that record to offer the tunnel to another handler.
 func (get rows) delivery(id event.Position) ([]byte, error) {
 	row, err := get(idKey(kindDelivery, id))
 	return bytes.Clone(row), err
 }
 
-// Get returns a tunnel, or *event.Error not_found.
+// Get returns the tunnel with the given id, or an *event.Error with the code not_found.
 func Get(v *core.View, id event.Position) (*Tunnel, error) { return rowsOf(v).tunnel(id) }
 
-// WithKey returns the tunnel whose key has this SHA-256, or *event.Error not_found.
+// WithKey looks up a tunnel by the SHA-256 of its key, which is the caller's secret name for it. If there is none, it
+// returns an *event.Error with the code not_found.
 func WithKey(v *core.View, hash []byte) (*Tunnel, error) { return rowsOf(v).withKey(hash) }
 
-// List yields the tunnels with an id above after, in the order of their ids. It stops after the first error.
+// List yields the tunnels whose ids are greater than the given position, in the order of their ids. It stops after the
+// first error.
 func List(v *core.View, after event.Position) iter.Seq2[*Tunnel, error] {
 	return func(yield func(*Tunnel, error) bool) {
 		it := v.Scan(machineName, append(idKey(kindTunnel, after), 0), []byte{kindTunnel + 1}, false)

@@ -9,8 +9,9 @@ import (
 
 const reasonSuspended = "suspended: its caller was away, and another tunnel needed its slot"
 
-// suspendOp takes a kept tunnel from its handler, or with resume asks for a new handler. A tunnel stays with
-// its handler if its row has changed since the leader saw it.
+// suspendOp detaches the handler from a kept (stored) tunnel, to make room at the worker. It has no effect if the
+// tunnel has changed since the leader saw it. If the field resume is true, the operation asks for a new handler
+// instead.
 type suspendOp struct {
 	id      event.Position
 	changes uint64
@@ -39,7 +40,8 @@ func decodeSuspend(b []byte) (suspendOp, error) {
 	return o, f.Err()
 }
 
-// suspend executes suspend_tunnel. A suspended tunnel keeps its delivery, so no member gets it.
+// suspend executes the operation suspend_tunnel (see suspendOp). The router does not offer a suspended tunnel to any
+// member.
 func (m *machine) suspend(tx *core.Tx, o suspendOp) ([]byte, error) {
 	t, err := rows(tx.Get).tunnel(o.id)
 	switch {
@@ -56,8 +58,8 @@ func (m *machine) suspend(tx *core.Tx, o suspendOp) ([]byte, error) {
 	return nil, nil
 }
 
-// resume hands the delivery back to the router, and resets its attempt count. The reset is needed because each resume
-// may waste an attempt on a member without a free slot.
+// resume lets the router offer a suspended tunnel to a handler again, and resets the count of attempts. The reset is
+// needed because each resume may waste an attempt on a worker that has no room.
 func (m *machine) resume(tx *core.Tx, t *Tunnel) error {
 	taken, err := rows(tx.Get).delivery(t.ID)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 const frameSource = "/edri/tunnels"
 
-// frameTypes are the types of the events that have frames, by the frames' kinds.
+// frameTypes maps each kind of tunnel message to the type of the event that stores it.
 var frameTypes = [...]string{
 	schema.MessageBytes: "edri.tunnel.message",
 	schema.MessageText:  "edri.tunnel.message",
@@ -21,7 +21,8 @@ var frameTypes = [...]string{
 	frames.KindClose:    "edri.tunnel.closed",
 }
 
-// write executes write_tunnel.
+// write executes the operation write_tunnel, which commits the messages, progress or outcome of a tunnel's caller or
+// handler.
 func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
 	t, err := rows(tx.Get).tunnel(w.Tunnel)
 	if err != nil {
@@ -58,7 +59,8 @@ func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
 	return nil, m.finish(tx, t, w.Ending)
 }
 
-// appendFrames appends the frames that a side has not written before.
+// appendFrames stores the messages (frames) of a tunnel's caller or handler as events. It skips messages that are
+// already stored.
 func appendFrames(tx *core.Tx, t *Tunnel, side int, list []frames.Frame) error {
 	if len(list) == 0 {
 		return nil
@@ -67,7 +69,8 @@ func appendFrames(tx *core.Tx, t *Tunnel, side int, list []frames.Frame) error {
 		return event.Errorf(event.CodeInvalid, "tunnel %d is live: its frames are not committed", t.ID)
 	}
 	written, stream := &t.sides[side].written, t.stream(side)
-	// Event ids must be unpredictable. Otherwise a client could block a frame by using its id first.
+	// Event ids must be unpredictable. Otherwise a client could block a tunnel's message by appending another event
+	// with its id first.
 	secret := sha256.Sum256([]byte(t.keyHash + stream))
 	for i := range list {
 		f := &list[i]
@@ -102,7 +105,8 @@ func gap(t *Tunnel, number, last uint64) *event.Error {
 	return event.Errorf(event.CodeInvalid, "frame %d of tunnel %d is out of order: send frame %d first", number, t.ID, last+1)
 }
 
-// frameOf returns the frame that an event has. Its data aliases the event.
+// frameOf decodes a tunnel message from the event that stores it. The result's data shares memory with the encoded
+// event.
 func frameOf(revision event.Revision, encoded []byte) (frames.Frame, error) {
 	h, err := event.ScanHeader(encoded)
 	f := frames.FrameOf(string(h.DataContentType), h.Data)

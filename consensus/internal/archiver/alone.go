@@ -11,7 +11,8 @@ import (
 
 var errGap = errors.New("the archive has a gap, which only a leader can repair")
 
-// aloneLoop uploads the applied entries while the node knows no leader. The majority may never come back.
+// aloneLoop uploads the applied Raft entries to the archive while this node knows no leader. If the other nodes never
+// come back, no leader will upload these entries.
 func (a *Archiver) aloneLoop(ctx context.Context) {
 	var wasAlone, warned bool
 	for pause(ctx, max(a.cfg.Lag/2, filesInterval)) {
@@ -31,7 +32,7 @@ func (a *Archiver) aloneLoop(ctx context.Context) {
 func (a *Archiver) UploadAlone(ctx context.Context) error {
 	meta, known := a.cfg.State().Meta(), a.Progress()
 	if known.Base == "" {
-		known.Index = 0 // entries without a base cannot be restored
+		known.Index = 0 // a restore cannot use Raft entries without a base backup
 	}
 	if !a.mayWrite() || known.Stopped {
 		return nil
@@ -75,11 +76,12 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 	return nil
 }
 
-// Uploaded is like Released, but also counts the entries that UploadAlone has uploaded or found in the archive.
+// Uploaded returns the Raft index up to which the archive needs no entries from this node. Unlike Released, it includes
+// the entries that UploadAlone has uploaded or found in the archive.
 func (a *Archiver) Uploaded() uint64 { return max(a.Released(), a.uploadedAlone.Load()) }
 
-// listChainAfter is like listChain, but skips the objects up to the index uploaded, which a leader has reported. If
-// uploaded is 0, it skips nothing.
+// listChainAfter finds how far the archive's Raft entries reach without a gap, as listChain does. The argument uploaded
+// is an index that a leader has reported as archived, or 0. The listing skips the objects up to that index.
 func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Name, error) {
 	if uploaded > 0 {
 		t.chain.restart(uploaded)
@@ -87,7 +89,7 @@ func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Nam
 		if err != nil || newest.Index <= t.chain.last().Index {
 			return newest, err
 		}
-		// Entries are missing, but a later base may have replaced them.
+		// Raft entries are missing. List everything, because a later base backup may have made them unnecessary.
 	}
 	newest, err := t.listChain(ctx)
 	if err == nil && newest.Index == 0 {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// pollInterval is how often the node's role and its applied index are looked at.
+	// pollInterval is how often the archiver checks whether the node leads, and whether it has applied new entries.
 	pollInterval = 100 * time.Millisecond
 	// patience is how long a fault must last before it raises an alarm.
 	patience = time.Minute
@@ -32,9 +32,10 @@ type Config struct {
 	Store objects.Store
 	Keys  *encryption.Keys // nil: new objects are not encrypted
 	Lag   time.Duration    // how long entries are collected before they are uploaded
-	// SegmentBytes is the size of a full segment. A base backup includes the active segment, so it may be this large.
+	// SegmentBytes is the size of a full segment (one file of the journal). A base backup includes the segment that is
+	// still being written, so the backup may be this large.
 	SegmentBytes int64
-	CheckBudget  int64 // see keeper.Archive.Budget
+	CheckBudget  int64 // bytes per day for verifying old objects; see keeper.Archive.Budget
 	Logger       *slog.Logger
 }
 
@@ -43,7 +44,7 @@ type Archiver struct {
 	cfg    Config
 	stored objects.Store // cfg.Store without decryption
 	kept   *keeper.Archive
-	term   atomic.Pointer[Term] // nil unless the node leads and may write
+	term   atomic.Pointer[Term] // the running uploads; nil unless the node leads and may write
 
 	uploadedBytes, failures, gaps atomic.Uint64
 	uploadedAlone                 atomic.Uint64 // the index that UploadAlone has reached
@@ -66,7 +67,7 @@ func New(cfg Config) *Archiver {
 // KeyID returns the id of the key with which this node encrypts, or zero.
 func (a *Archiver) KeyID() encryption.KeyID { return a.cfg.Keys.Current() }
 
-// Run works until ctx ends.
+// Run uploads to the archive whenever this node is responsible for that. It returns when ctx ends.
 func (a *Archiver) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -106,13 +107,14 @@ func (a *Archiver) Drain(ctx context.Context) {
 	}
 }
 
-// mayWrite reads in the state whether this cluster may write to the archive.
+// mayWrite reports whether the replicated state allows this cluster to write to the archive. It also raises or clears
+// the alarm about a restored cluster.
 func (a *Archiver) mayWrite() bool {
 	v := a.cfg.View()
 	defer v.Close()
 	settings, err := v.Archive()
 	if err != nil {
-		return true // a Term meets the same error before it writes, and reports it
+		return true // the uploader (Term) gets the same error before it writes, and reports it
 	}
 	var idle Phase
 	var alarm string
@@ -133,7 +135,8 @@ func (a *Archiver) mayWrite() bool {
 	return idle == ""
 }
 
-// lateness returns the text of the leader's alarm about late writes, or "".
+// lateness returns the text of the leader's alarm that the archive lags too far behind. It returns "" if no alarm is
+// needed.
 func (a *Archiver) lateness() string {
 	s := a.Status()
 	a.mu.Lock()

@@ -20,8 +20,8 @@ const (
 
 var errErasure = errors.New("an erasure has begun")
 
-// uploadBaseIfDue uploads a base backup once a day, unless nothing was written. It also uploads a base after a gap, an
-// erasure, a change of the encryption key, or many entries.
+// uploadBaseIfDue uploads a base backup once a day, unless nothing was written. It also uploads a base backup after a
+// gap in the archived Raft entries, an erasure, a change of the encryption key, or many entries.
 func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	erasure, err := t.lastErasure()
 	if err != nil || t.State().Erased() < erasure { // the node's files still have erased events
@@ -29,7 +29,8 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	}
 	last, outgrown := t.chain.newestBase(t.SegmentBytes)
 	old := t.State().Meta().Stamp-last.Stamp >= int64(baseInterval)
-	wanted := t.baseWanted.Swap(false) // a request that arrives during the upload needs another base
+	// Clear the flag before the upload, so that a call of WantBase during the upload causes another base backup.
+	wanted := t.baseWanted.Swap(false)
 	if !outgrown && !old && last.Erasure >= erasure && last.Key == t.Keys.Current() && !wanted {
 		return nil
 	}
@@ -40,17 +41,17 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	return err
 }
 
-// takeBase uploads a base and the segments that it needs. It gives up without an error if another
-// erasure begins, since a base follows that erasure.
+// takeBase uploads a base backup and the journal segments that it needs. If another erasure begins, takeBase gives up
+// without an error, because that erasure will cause a new base backup.
 func (t *Term) takeBase(ctx context.Context, erasure event.Position) error {
 	if err := t.dropLostRows(ctx); err != nil {
 		return err
 	}
-	// Upload the segments first, because the base must include each segment that is not archived.
+	// Upload the journal segments first. Otherwise the base backup would have to contain a copy of them.
 	t.try(ctx, &t.segments, t.uploadSegments)
 
-	// Cancel the upload if an erasure begins. The erasure cannot finish while the staged files exist, and it must not
-	// wait for a slow archive.
+	// Cancel the upload if an erasure begins. The erasure cannot finish while the backup's temporary copies of the data
+	// exist, and it must not wait for a slow archive.
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -70,8 +71,8 @@ func (t *Term) takeBase(ctx context.Context, erasure event.Position) error {
 }
 
 func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
-	// Upload the pending entries first. An object that holds erased events must end before the base's index. Otherwise
-	// it would be kept for as long as the base.
+	// Upload the pending Raft entries first, because they may hold erased events. Their object must end before the
+	// index of the base backup. Otherwise the archive would keep that object for as long as the backup.
 	if err := t.awaitEntries(ctx, t.State().Meta().Index); err != nil {
 		return err
 	}
@@ -83,7 +84,8 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	if err := t.checkErasure(erasure); err != nil {
 		return err
 	}
-	if err := t.awaitEntries(ctx, staged.Index); err != nil { // invariant 2 in doc.go
+	// Archive all earlier Raft entries before the base backup (invariant 2 in doc.go).
+	if err := t.awaitEntries(ctx, staged.Index); err != nil {
 		return err
 	}
 	spool, err := t.Spool()
@@ -107,7 +109,8 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
 	afterGap := t.chain.setBase(file)
 	if afterGap {
-		// The alarm about late writes ends now, so the keeper must find and report the gap.
+		// The archive lacks some Raft entries, but the new base backup ends the alarm about its lag. Make package
+		// keeper list the archive, so that it raises an alarm about the gap.
 		t.archiver.kept.Doubt()
 	}
 	t.publish()
@@ -115,8 +118,8 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	return nil
 }
 
-// stageBase stages an incremental backup. Its manifest refers to each archived segment as if that segment were an
-// earlier backup.
+// stageBase copies the files for an incremental backup to a temporary directory. The backup's manifest refers to each
+// archived segment as if that segment were an earlier backup.
 func (t *Term) stageBase(ctx context.Context) (Staged, error) {
 	rows, err := t.validRows()
 	if err != nil {
@@ -138,7 +141,8 @@ func (t *Term) lastErasure() (event.Position, error) {
 	return erasure.Position, err
 }
 
-// checkErasure returns errErasure if there is a later erasure than the known one.
+// checkErasure returns errErasure if a new erasure has begun. The argument known is the position of the last erasure
+// that the caller has seen.
 func (t *Term) checkErasure(known event.Position) error {
 	last, err := t.lastErasure()
 	if err == nil && last != known {

@@ -6,16 +6,16 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// chain tracks the newest base backup, and the newest sequence of uploaded entries that has no gap. The chain can be
-// restored if the base's index is at least start. Lock order: Archiver.mu, then mu.
+// chain tracks the newest base backup, and the newest sequence of uploaded Raft entries that has no gap. The chain can
+// be restored if the base's index is at least chain.start. Lock order: Archiver.mu, then mu.
 type chain struct {
 	mu    sync.Mutex
 	start uint64 // the index before the chain's first entry
 	// end is the chain's last entry. The chain has all writes up to the time end.Stamp.
 	end     archive.Point
-	current bool // nothing was applied after end
+	current bool // true if the node has applied no entry after chain.end
 
-	base      archive.File // zero: there is none
+	base      archive.File // the newest base backup; zero if there is none
 	sinceBase int64        // bytes of the entries after base
 }
 
@@ -28,7 +28,7 @@ func (c *chain) begin(base archive.File) {
 	c.sinceBase = 0
 }
 
-// restart begins a new chain after an index.
+// restart begins a new sequence of uploaded Raft entries, which starts after the given index.
 func (c *chain) restart(after uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -36,7 +36,8 @@ func (c *chain) restart(after uint64) {
 	c.end.Index = after
 }
 
-// add extends the chain with a file of entries that follows or overlaps its end. It ignores a file after a gap.
+// add records an uploaded file of Raft entries. It ignores the file if there is a gap between the known entries and the
+// file.
 func (c *chain) add(entries archive.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,8 +50,8 @@ func (c *chain) add(entries archive.File) {
 	c.sinceBase += entries.Size
 }
 
-// observe records the node's applied index at the time now. If the chain reaches that index, it has all writes up to
-// that time.
+// observe records which Raft index the node had applied at the given time. If the uploads have reached that index, the
+// archive has all writes up to that time.
 func (c *chain) observe(applied uint64, now int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -76,8 +77,8 @@ func (c *chain) setBase(base archive.File) (afterGap bool) {
 	return afterGap
 }
 
-// newestBase returns the newest base backup. outgrown reports whether another base is needed, because the chain cannot
-// be restored or would take too long to replay.
+// newestBase returns the newest base backup. The result outgrown is true if another base backup is needed, because the
+// later Raft entries have a gap or would take too long to replay.
 func (c *chain) newestBase(leastSize int64) (base archive.File, outgrown bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,7 +12,8 @@ import (
 
 const (
 	// An upload starts without waiting for Config.Lag once entriesBytes of entries are pending. An object may hold
-	// twice as much, so that it can end at the applied index, where the state hash is known.
+	// twice as much, so that it can end at the last applied entry. The object can then record the hash of the state,
+	// which is known only for that entry.
 	entriesBytes = 8 << 20
 	// The timeout for an upload of entries is putTimeout, plus one second for each slowestBytes. So a single dead
 	// connection cannot delay the upload by a minute.
@@ -67,8 +68,8 @@ func endOf(meta core.Meta) *archive.End {
 	return &archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}}
 }
 
-// putEntries uploads one object with the entries that follow after, at most up to the index last. If known is not nil,
-// it describes the state at that index.
+// putEntries uploads one object with Raft entries. The first entry is after.Index+1, and the argument last is the
+// highest index to include. The argument known describes the state at that index, or is nil.
 func (t *Term) putEntries(ctx context.Context, w *archive.EntriesWriter, after archive.Point, last uint64, known *archive.End) (archive.File, error) {
 	spool, err := t.Spool()
 	if err != nil {
@@ -117,12 +118,12 @@ func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to i
 	return w.Finish(end)
 }
 
-// stampOf returns the time of a command, and 0 for other entries.
+// stampOf returns the commit time of a Raft entry. It returns 0 for an entry that holds no command.
 func stampOf(e archive.Entry) int64 {
 	if e.Type != archive.CommandEntry {
 		return 0
 	}
-	command, _ := core.DecodeEntry(e.Data) // it was applied, so it decodes
+	command, _ := core.DecodeEntry(e.Data) // the node has applied this entry, so decoding cannot fail
 	return command.Stamp
 }
 

@@ -11,20 +11,21 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// This file connects package keeper with the node and with the uploads.
+// This file runs package keeper, which verifies the archive and deletes its old objects, beside the uploads.
 
 const (
 	lossAlarm  = "archive: loss"
 	keepAlarm  = "archive: check"
 	keeperNote = "keeper"
-	// UndoNote is the name under which the replicated state stores keeper.State.Undo.
+	// UndoNote is the name under which the replicated state stores the archive's previous retention period
+	// (keeper.State.Undo).
 	UndoNote = "undo"
-	// Every lagsPerGuard times Config.Lag, the leader checks whether another cluster writes to the archive. With the
-	// default lag, that is once a minute.
+	// The leader checks at an interval of lagsPerGuard * Config.Lag whether another cluster writes to the archive. With
+	// the default lag, that is once a minute.
 	lagsPerGuard = 12
 )
 
-// Report describes the archive. It lists the archive, unless brief is true.
+// Report returns the status of the archive. If the argument brief is true, it does not list the archive's objects.
 func (a *Archiver) Report(ctx context.Context, brief bool) (keeper.Report, error) {
 	var uploaded archive.Point
 	if t := a.term.Load(); t != nil {
@@ -68,7 +69,8 @@ func KeeperState(v *core.View) (keeper.State, error) {
 	return s, errors.Join(errs[:]...)
 }
 
-// beginKeeping makes the Term's keeper. It stops the Term if another cluster writes to the archive.
+// beginKeeping creates t.keeper, which verifies the archive and deletes old objects. It stops this leader's uploads if
+// another cluster writes to the archive.
 func (t *Term) beginKeeping(ctx context.Context) (err error) {
 	began := time.Now()
 	t.keeper, err = keeper.New(t.archiver.kept, keeper.Leader{
@@ -96,8 +98,8 @@ func (t *Term) beginKeeping(ctx context.Context) (err error) {
 	return t.stopForRival(t.keeper.Guard(ctx))
 }
 
-// keepLoop runs the keeper. A longer step is followed by a longer pause, so that the daily check does not slow down
-// clients.
+// keepLoop verifies the archive and deletes old objects, a little at a time. The longer one pass takes, the longer is
+// the pause after it, so that the daily check does not slow down clients.
 func (t *Term) keepLoop(ctx context.Context) {
 	for {
 		began := time.Now()
@@ -117,7 +119,7 @@ func (t *Term) stopForRival(err error) error {
 	return err
 }
 
-// refill uploads entries again that the archive has lost. It reports false if no member has them.
+// refill uploads Raft entries again that the archive has lost. It reports false if no node has these entries any more.
 func (t *Term) refill(ctx context.Context, after archive.Point, last uint64) (bool, error) {
 	var w archive.EntriesWriter
 	for after.Index < last {

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// checkKeys fails if this node cannot decrypt a base of the cluster, or of a cluster from which it was restored.
+// checkKeys fails if this node cannot decrypt a base backup of the cluster, or of a cluster from which it was restored.
 // So a node with a forgotten or replaced key file writes and deletes nothing.
 func (t *Term) checkKeys(ctx context.Context) error {
 	v := t.View()
@@ -29,8 +29,9 @@ func (t *Term) checkKeys(ctx context.Context) error {
 	return t.explainKey(t.archiver.kept.CheckKeys(ctx, slices.Concat(settings.Earlier, []event.Epoch{t.Epoch})))
 }
 
-// putBarrier writes an archive.Barrier if this node encrypts and the archive has an unencrypted base. Call it before
-// any encrypted upload.
+// putBarrier writes an archive.Barrier if this node encrypts and the archive has an unencrypted base backup. That
+// object stops older releases, which ignore encrypted objects, from restoring outdated data. Call putBarrier before any
+// encrypted upload.
 func (t *Term) putBarrier(ctx context.Context) error {
 	v := t.View()
 	settings, err := v.Archive()

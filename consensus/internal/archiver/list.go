@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// listPages lists the objects of one kind in order, starting at the index from, and calls use for each page. It skips
-// objects in cold storage.
+// listPages lists the objects of one kind in order, starting at the given Raft index. It passes each page of the
+// listing to the use callback. It skips objects in cold storage.
 func (t *Term) listPages(ctx context.Context, epoch event.Epoch, kind archive.Kind, from uint64, use func([]objects.Object)) error {
 	folder := fmt.Sprintf("%s/%s", epoch, kind)
 	pager := objects.Pager{Store: t.Store, Folder: folder, After: fmt.Sprintf("%s/%020d", folder, from)}
@@ -26,15 +26,15 @@ func (t *Term) listPages(ctx context.Context, epoch event.Epoch, kind archive.Ki
 	}
 }
 
-// listKind returns a catalog with only the segments, or only the bases.
+// listKind lists one kind of the archive's objects: either the journal segments or the base backups.
 func (t *Term) listKind(ctx context.Context, epoch event.Epoch, kind archive.Kind) (*archive.Catalog, error) {
 	var list []objects.Object
 	err := t.listPages(ctx, epoch, kind, 0, func(page []objects.Object) { list = append(list, page...) })
 	return archive.CatalogOf(epoch, list), err
 }
 
-// findChain builds t.chain from the archive's listing. It stops the Term if a cluster with a different history wrote
-// the newest file.
+// findChain lists the archive to learn where the uploads must continue, and stores that in t.chain. It stops the
+// uploads if a cluster with a different history wrote the newest file.
 func (t *Term) findChain(ctx context.Context) error {
 	newest, err := t.listChain(ctx)
 	if err != nil {
@@ -50,8 +50,8 @@ func (t *Term) findChain(ctx context.Context) error {
 	return err
 }
 
-// listChain builds t.chain from the newest base and the entries after it, and returns the name of the newest file. If
-// there is no base, the chain starts at the applied index and the name is zero.
+// listChain stores in t.chain the archive's newest base backup, and how far the Raft entries after it reach. It returns
+// the name of the newest file. Without a base backup, t.chain starts at the applied index and the name is zero.
 func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
 	catalog, err := t.listKind(ctx, t.Epoch, archive.Base)
 	if err != nil {
@@ -67,8 +67,8 @@ func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
 	return t.extendChain(ctx, base.Name)
 }
 
-// extendChain adds the archive's entries after the chain's end. It returns the name of their last file, or the argument
-// newest if there are no such entries.
+// extendChain lists the archived Raft entries that t.chain does not know yet, and adds them. It returns the name of the
+// last listed file, or the argument newest if there is no such file.
 func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Name, error) {
 	err := t.listPages(ctx, t.Epoch, archive.Entries, t.chain.last().Index+1, func(page []objects.Object) {
 		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
@@ -80,8 +80,8 @@ func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Na
 }
 
 // isForeign reports whether a file belongs to a different history: this cluster has no entry at the file's index, or
-// that entry is newer than the file. This happens if the disks were reset to an earlier state. Continuing the chain
-// would then mix two histories.
+// that entry is newer than the file. This happens if the disks were reset to an earlier state. Further uploads would
+// then mix two histories.
 func (t *Term) isForeign(ctx context.Context, name archive.Name) (bool, error) {
 	switch applied := t.State().Meta().Index; {
 	case name.Index == 0:
@@ -94,7 +94,7 @@ func (t *Term) isForeign(ctx context.Context, name archive.Name) (bool, error) {
 	entries, err := t.Entries(ctx, name.Index, name.Index)
 	switch {
 	case errors.Is(err, ErrEntryGone):
-		return false, nil // a node deletes an entry only after its upload, or when it accepts a gap
+		return false, nil // A node deletes a Raft entry only after its upload, or when it accepts a gap in the archive.
 	case err != nil:
 		return false, err
 	}
@@ -113,7 +113,7 @@ func (t *Term) discard(ctx context.Context, name archive.Name) {
 		}
 	})
 	if err != nil || len(archive.CatalogOf(name.Epoch, pieces).Bases) > 0 {
-		return // keep a complete base, even if the store's last response was lost
+		return // keep a complete base backup, even if the upload's last response was lost
 	}
 	for _, piece := range slices.Backward(pieces) {
 		if t.Store.Delete(ctx, piece.Name) != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// ErrEntryGone says that no member's log has an entry any more.
+// ErrEntryGone means that all nodes have deleted the requested entry from their Raft logs.
 var ErrEntryGone = errors.New("no member has the entry")
 
 // Node has the functions of the node that an Archiver needs. Any goroutine may call them.
@@ -27,12 +27,13 @@ type Node struct {
 	// Propose proposes a commit and waits until the node has applied it. It proposes only in the given term.
 	Propose func(ctx context.Context, term uint64, build func(waiter uint64) []byte) error
 
-	// Entries returns one or more entries from the range first to last, starting at first. The node must have applied
-	// last.
+	// Entries returns one or more consecutive Raft entries from the start of the index range [first, last]. The node
+	// must have applied the whole range.
 	Entries func(ctx context.Context, first, last uint64) ([]archive.Entry, error)
 	// BytesAfter estimates the size of the entries after an index in the node's own log.
 	BytesAfter func(index uint64) int64
-	// Stage copies and checks the files of a backup without the segments in have.
+	// Stage copies the files of a backup to a temporary directory, and checks them. It omits the journal segments whose
+	// digests are keys of the map.
 	Stage func(ctx context.Context, have map[[32]byte]backup.Ancestor) (Staged, error)
 	// Spool returns a temporary file that vanishes when it is closed.
 	Spool func() (*os.File, error)
@@ -40,7 +41,7 @@ type Node struct {
 	Alarm func(subject, text string)
 }
 
-// Staged is a backup that waits in the staging directory.
+// Staged is a backup whose files wait in a temporary directory for their upload.
 type Staged struct {
 	Index    uint64
 	Position event.Position

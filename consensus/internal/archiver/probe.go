@@ -18,7 +18,7 @@ const (
 
 var errOtherKey = errors.New("the leader uses another key, or no key")
 
-// probeLoop periodically reads one byte of the leader's newest base, to check that this node can access the same
+// probeLoop periodically reads one byte of the leader's newest base backup, to check that this node can access the same
 // archive. Equal settings do not prove that: a folder may not be shared, or a secret may be wrong. The probe also lets
 // an idle leader notice a fault.
 func (a *Archiver) probeLoop(ctx context.Context) {
@@ -32,7 +32,7 @@ func (a *Archiver) probeLoop(ctx context.Context) {
 			a.cfg.Alarm(probeAlarm, "")
 		case missing && t != nil:
 			a.cfg.Logger.Error("the archive has lost its newest base", "error", err)
-			t.end() // the next Term lists the archive, and fills it again
+			t.end() // the uploader restarts, lists the archive and uploads the missing data
 		case time.Since(lastGood) < patience || ctx.Err() != nil: // a shared folder may show a file late
 		case missing:
 			a.cfg.Alarm(probeAlarm, fmt.Sprintf("the archive of %s lacks the leader's objects; give all nodes the same bucket, or a folder that they share", a.cfg.ID))

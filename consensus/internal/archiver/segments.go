@@ -11,7 +11,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// uploadSegments uploads the compressed segments that have no valid copy in the archive (see validRows), oldest first.
+// uploadSegments uploads the compressed journal segments that have no valid copy in the archive (see validRows), oldest
+// first.
 func (t *Term) uploadSegments(ctx context.Context) error {
 	journal := t.State().Journal()
 	archived, err := t.validRows()
@@ -52,7 +53,7 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 	erased := journal.ErasedBytes(info.First)
 	content, err := journal.OpenSealed(info.First, info.Digest)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return nil // retention has deleted it
+		return nil // retention has deleted the segment
 	}
 	if err != nil {
 		return err
@@ -86,8 +87,8 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 	return t.Commit(ctx, func(waiter uint64) []byte { return core.ArchiveSegmentCommit(row, waiter) })
 }
 
-// dropLostRows deletes the state's records of segments that the archive lacks, so that no base refers to them. The
-// objects may be lost, or the setting may now name a different archive.
+// dropLostRows deletes the state's records of segments that the archive lacks, so that no base backup refers to them.
+// The objects may be lost, or the node's configuration may now name a different archive.
 func (t *Term) dropLostRows(ctx context.Context) error {
 	rows, err := t.validRows()
 	if err != nil {

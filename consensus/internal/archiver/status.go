@@ -12,10 +12,10 @@ import (
 // Phase says whether a cluster writes to its archive.
 type Phase string
 
-// The phases.
+// These are the values of Phase.
 const (
 	Off      Phase = "off"      // the node has no archive
-	Waiting  Phase = "waiting"  // waits for the feature level, or for the first base
+	Waiting  Phase = "waiting"  // the feature level is too low, or there is no base backup yet
 	Writing  Phase = "writing"  // uploads are running or being retried
 	Restored Phase = "restored" // the cluster only reads until a person resumes the archive
 	Stopped  Phase = "stopped"  // another cluster has taken over
@@ -27,11 +27,11 @@ type Progress struct {
 	// Until is the cluster's time up to which all writes can be restored; 0: not known.
 	Until   int64
 	Current bool   // nothing was written since Until
-	Base    string // the last object of the newest base
+	Base    string // name of the last object of the newest base backup
 	Stopped bool   // see Term.Stop
 
 	Key encryption.KeyID // key of new objects; zero if they are not encrypted
-	Gap bool             // entries after Base are lost, so later writes need another base
+	Gap bool             // entries after Base are lost, so a new base backup is needed
 }
 
 // Append appends the encoded Progress to dst.
@@ -97,7 +97,7 @@ func (a *Archiver) Status() Status {
 		return s
 	case s.Stopped:
 		s.Phase = Stopped
-		s.Problem = "" // any problem dates from before the stop
+		s.Problem = "" // an earlier upload error no longer matters
 	case s.Until == 0:
 		s.Phase = Waiting
 	}

@@ -18,7 +18,8 @@ type step struct {
 	next    time.Time              // earliest time of the next attempt
 }
 
-// try calls work, unless the step is still waiting after a failure. It reports whether work ran and succeeded.
+// try runs the work callback, unless the task s must still wait after a failure. It reports whether the callback ran
+// and succeeded.
 func (t *Term) try(ctx context.Context, s *step, work func(context.Context) error) bool {
 	if time.Now().Before(s.next) {
 		return false

@@ -52,12 +52,14 @@ func newTerm(ctx context.Context, a *Archiver, number uint64) (*Term, context.Co
 	return t, ctx
 }
 
-// Commit returns when the node has applied a commit. It fails if the leadership has ended.
+// Commit proposes the commit that the build callback returns, and waits until the node has applied it. It fails if the
+// node no longer leads in this term.
 func (t *Term) Commit(ctx context.Context, build func(waiter uint64) []byte) error {
 	return t.Propose(ctx, t.Number, build)
 }
 
-// Raise raises an alarm until Clear or the end of the Term. The text begins with "the archive".
+// Raise raises an alarm, which lasts until Clear is called or the Term ends. The alarm's text must begin with "the
+// archive".
 func (t *Term) Raise(subject, text string) {
 	t.alarms.Store(subject, true)
 	t.Alarm(subject, text)
@@ -102,7 +104,7 @@ func (t *Term) work(ctx context.Context) {
 	running.Wait()
 }
 
-// begin finds where earlier leaders have left off.
+// begin checks that this leader may write to the archive, and finds where the uploads of earlier leaders ended.
 func (t *Term) begin(ctx context.Context) error {
 	if err := t.own(ctx); err != nil {
 		return err
@@ -138,7 +140,8 @@ func (t *Term) own(ctx context.Context) error {
 	return t.Commit(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(nil, waiter) })
 }
 
-// filesLoop uploads segments and bases in turn. It skips these large uploads while the small uploads of entries fail.
+// filesLoop uploads journal segments and base backups in turn. It skips these large uploads while the small uploads of
+// Raft entries fail.
 func (t *Term) filesLoop(ctx context.Context) {
 	for {
 		if t.entries.problem() == "" {
@@ -152,7 +155,8 @@ func (t *Term) filesLoop(ctx context.Context) {
 	}
 }
 
-// checkSteps raises an alarm if one of the steps keeps failing. Call it from the goroutine that runs these steps.
+// checkSteps raises an alarm if one of the given archive tasks keeps failing, and clears the alarm otherwise. Call it
+// from the goroutine that runs these tasks.
 func (t *Term) checkSteps(subject string, steps ...*step) {
 	for _, s := range steps {
 		if s.problem() != "" && time.Since(s.since) >= patience {
@@ -167,7 +171,7 @@ func (t *Term) problem() string {
 	return cmp.Or(t.entries.problem(), t.tending.problem(), t.bases.problem(), t.segments.problem(), t.deleting.problem())
 }
 
-// publish copies the chain's progress to the status and to the node's pulse.
+// publish updates the upload progress that this node shows in its status and sends to the other nodes.
 func (t *Term) publish() {
 	t.archiver.update(func(p *Progress) {
 		t.chain.describe(p)
@@ -175,6 +179,6 @@ func (t *Term) publish() {
 	})
 }
 
-// nameTerm returns the Raft term to put in the name of a base or of a file of entries. A deposed leader may have
-// applied entries of a later term, and isForeign requires that no entry has a higher term than its file's name.
+// nameTerm returns the Raft term to put in the name of a base backup or of a file of Raft entries. A deposed leader may
+// have applied entries of a later term, and isForeign requires that no entry has a higher term than its file's name.
 func (t *Term) nameTerm() uint64 { return max(t.Number, t.State().Meta().Term) }

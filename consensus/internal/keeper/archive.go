@@ -30,7 +30,8 @@ type Archive struct {
 	// defaultBudget.
 	Budget int64
 
-	manifests    sync.Map // maps a base's archive.ID to the []segmentName that it refers to
+	// manifests caches the journal segments that each base backup refers to. It maps archive.ID to []segmentName.
+	manifests    sync.Map
 	summaries    sync.Map // maps an event.Epoch to the cached *listing of its older entries
 	deletions    atomic.Uint64
 	surveyWanted atomic.Bool // the Keeper must list the whole archive in its next step; see Doubt
@@ -42,14 +43,14 @@ type Report struct {
 	Objects, Bytes uint64
 	Checked        int64    // when the last round of checks ended; 0 if none has
 	ErasedUntil    int64    // estimated time when erased events leave the archive; 0 if it has none
-	Faults         []string // at most maxReportedFaults
+	Faults         []string // descriptions of lost or corrupt data; at most maxReportedFaults
 	Warnings       []string
 	// After the retention period was shortened, the old period PreviousKeep still applies until UndoUntil.
 	PreviousKeep time.Duration
 	UndoUntil    int64
 }
 
-// Range is a span of an epoch that can be restored.
+// Range is a period within one epoch. The archive can restore the cluster to any point of that period.
 type Range struct {
 	Epoch string
 	archive.Span
@@ -61,12 +62,13 @@ const versionsWarning = "the bucket has versioning, so it keeps deleted objects 
 // maxReportedFaults keeps a report readable.
 const maxReportedFaults = 20
 
-// Report describes the archive. Unless brief is true, it lists the bases, the segments and the newest entries. uploaded
-// is the last entry that the archive must have.
+// Report returns the status of the archive. Unless the argument brief is true, it lists the base backups, the journal
+// segments and the newest Raft entries. The argument uploaded is the last entry that the archive must have.
 func (a *Archive) Report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
 	deletions := a.deletions.Load()
 	r, err := a.report(ctx, uploaded, brief)
-	if len(r.Faults) > 0 && a.deletions.Load() != deletions { // a base that was deleted meanwhile looks lost
+	// A base backup that the Keeper deleted during the listing looks lost, so list again.
+	if len(r.Faults) > 0 && a.deletions.Load() != deletions {
 		return a.report(ctx, uploaded, brief)
 	}
 	return r, err
@@ -118,7 +120,7 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 	return r, nil
 }
 
-// Doubt makes the Keeper list the archive in its next step.
+// Doubt makes the next call of Keeper.Step list the whole archive, to look for lost objects.
 func (a *Archive) Doubt() { a.surveyWanted.Store(true) }
 
 // erasedUntil estimates when the last object from before the last erasure is deleted.
@@ -133,7 +135,7 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 	if !remains {
 		return 0
 	}
-	clean := now // the time of the first base without the erased events
+	clean := now // the time of the first base backup without the erased events
 	for _, base := range own.sound.Bases {
 		if base.Erasure >= erasure.Position {
 			clean = base.Stamp
@@ -143,7 +145,8 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 	return max(now, now+clean-n.cutoff(now, s.state.Keep)+int64(s.state.roundInterval()))
 }
 
-// list yields the objects of a folder whose names are greater than after. It stops once it has yielded an error.
+// list yields the objects of a folder whose names sort behind the argument after. It stops once it has yielded an
+// error.
 func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[objects.Object, error] {
 	return func(yield func(objects.Object, error) bool) {
 		pager := objects.Pager{Store: a.Store, Folder: folder, After: after}

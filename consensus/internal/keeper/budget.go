@@ -8,15 +8,15 @@ import (
 
 const (
 	defaultBudget = 1 << 30
-	// minCost is the minimum number of bytes that reading a file takes from the budget, because each request costs
-	// money too.
+	// minCost is the minimum number of bytes that reading a file takes from the daily read budget (Archive.Budget).
+	// Object stores charge for each request too.
 	minCost = 16 << 10
 )
 
 // reread is the progress of a cycle that verifies all old files again, in the order of their names. A cycle may take
-// many daily rounds.
+// many days.
 type reread struct {
-	// Credit is how many bytes may still be read. A large file makes it negative, and later rounds pay for that.
+	// Credit is how many bytes may still be read. A large file makes it negative, and later checks then read less.
 	Credit int64 `json:"credit,omitempty"`
 	// Index is the cluster's index when the cycle began. Later files wait for the next cycle, so each cycle ends.
 	Index uint64 `json:"index,omitempty"`
@@ -26,8 +26,9 @@ type reread struct {
 	After string `json:"after,omitempty"`
 }
 
-// grant adds one round's share of the daily budget to the credit. Leftover credit means that the last round finished
-// the cycle, so a new cycle begins.
+// grant increases the number of bytes that may be read to verify old files. Each periodic check of the archive gets its
+// share of the daily budget. If credit is left over, the previous check reached the last file, so reading starts again
+// at the first file.
 func (r *reread) grant(budget int64, state *State) {
 	if r.Credit > 0 || r.Index == 0 {
 		*r = reread{Index: state.Index}

@@ -16,14 +16,15 @@ import (
 )
 
 const (
-	// checkSlice is how long one step reads objects. Then it saves its progress.
+	// checkSlice is how long Keeper.Step verifies objects before it saves its progress and returns.
 	checkSlice = 5 * time.Second
 	// maxDamaged limits the size of note.Damaged. Beyond it, damaged files of entries are not recorded, but damaged
 	// bases and segments still are.
 	maxDamaged = 1000
 )
 
-// checkSome checks the next objects of the round. It reports whether they were the last.
+// checkSome continues the periodic verification of the archive for about checkSlice. It reports whether it has reached
+// the last object.
 func (k *Keeper) checkSome(ctx context.Context) (done bool, err error) {
 	began, r := k.leader.Elapsed(), &k.note.Round
 	for epochs := k.latest.state.epochs(); r.Epoch < len(epochs); {
@@ -47,7 +48,7 @@ func (k *Keeper) checkSome(ctx context.Context) (done bool, err error) {
 }
 
 // fillPage fetches the next page of the listing once all objects of the current page are checked. The listing continues
-// across steps.
+// across calls of Keeper.Step.
 func (k *Keeper) fillPage(ctx context.Context, epoch string) (err error) {
 	if k.pager == nil {
 		k.pager = &objects.Pager{Store: k.Store, Folder: epoch, After: k.note.Round.After}
@@ -58,8 +59,8 @@ func (k *Keeper) fillPage(ctx context.Context, epoch string) (err error) {
 	return err
 }
 
-// checkObject verifies the file whose first piece is object. It does so only if the file is new, was damaged at its
-// last check, or is next in the cycle of old files.
+// checkObject verifies an archived file, if the given object is the file's first piece. It reads only a file that is
+// new, was damaged at its last check, or is the next old file to be verified again.
 func (k *Keeper) checkObject(ctx context.Context, object objects.Object) error {
 	name, _ := archive.ParseObject(object.Name)
 	file, whole := k.latest.files[name.ID]
@@ -87,7 +88,7 @@ func (k *Keeper) checkObject(ctx context.Context, object objects.Object) error {
 	return nil
 }
 
-// checkFile reads a file, and notes whether it is damaged.
+// checkFile reads an archived file, and records in k.note.Damaged whether the file is corrupt.
 func (k *Keeper) checkFile(ctx context.Context, file archive.File) error {
 	name := file.Name
 	var err error

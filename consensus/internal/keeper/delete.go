@@ -18,16 +18,16 @@ const (
 	confirmInterval = 5 * time.Second
 	// maxRefusals is the number of failed deletions after which the rest of a folder is skipped.
 	maxRefusals = 20
-	// firstRetry is the pause after a refused deletion. Each further pause is twice as long.
+	// firstRetry is the wait before a retry if the object store refuses a deletion. Each further wait is twice as long.
 	firstRetry = 10 * time.Second
 )
 
 var errKeepRaised = errors.New("the time to keep was raised during the deletion")
 
-// plan says which of the surveyed objects must be kept. The package doc describes the rule.
+// plan says which of the archive's objects must be kept. The package doc describes the rule.
 type plan struct {
 	keep   time.Duration
-	floors map[event.Epoch]uint64 // the index of each epoch's oldest kept base
+	floors map[event.Epoch]uint64 // the Raft index of each epoch's oldest kept base backup
 	needed map[archive.ID]bool    // the segments that kept bases or the replicated state refer to
 
 	refusal error // the error of the first deletion that failed
@@ -49,7 +49,8 @@ func newPlan(s *survey, state *State, cutoff int64) *plan {
 	return p
 }
 
-// keepFrom keeps an epoch's bases whose index is at least floor, and all objects that they need.
+// keepFrom protects an epoch's base backups from deletion, starting at the given Raft index. It also protects all
+// objects that these backups need.
 func (p *plan) keepFrom(s *survey, e *epochSurvey, floor uint64) {
 	p.floors[e.sound.Epoch] = floor
 	for _, base := range e.bases {
@@ -62,7 +63,8 @@ func (p *plan) keepFrom(s *survey, e *epochSurvey, floor uint64) {
 	}
 }
 
-// oldestKept returns the index of the newest restorable base at or before the cutoff time, or 0 if there is none.
+// oldestKept returns the index of the newest restorable base backup at or before the cutoff time, or 0 if there is
+// none.
 func (e *epochSurvey) oldestKept(cutoff int64) (index uint64) {
 	for _, base := range e.sound.Bases {
 		if base.Stamp > cutoff {
@@ -80,7 +82,7 @@ func (p *plan) need(s *survey, segment archive.Name) {
 	}
 }
 
-// isBefore reports whether a file is from before the oldest kept base.
+// isBefore reports whether an archived file is older than the oldest base backup that must be kept.
 func (p *plan) isBefore(name archive.Name) bool {
 	if name.Kind == archive.Entries {
 		return name.Index <= p.floors[name.Epoch]
@@ -88,7 +90,7 @@ func (p *plan) isBefore(name archive.Name) bool {
 	return name.Index < p.floors[name.Epoch]
 }
 
-// plan decides which objects of the latest survey must be kept.
+// plan decides which objects must be kept, based on the latest listing of the archive.
 func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	now, err := k.readClock(ctx)
 	if err != nil {
@@ -98,7 +100,7 @@ func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A base made after the round began may not be verified yet, so it must not replace older bases.
+	// A base backup that was made after this check began may not be verified yet. So it must not replace older backups.
 	return newPlan(k.latest, &state, min(k.note.cutoff(now, state.Keep), k.note.Round.Began)), nil
 }
 
@@ -116,7 +118,7 @@ func (k *Keeper) deleteOld(ctx context.Context, p *plan) error {
 	}
 	for _, name := range s.unfinished {
 		if !k.note.Round.Open || !slices.Contains(k.note.Unfinished, name) {
-			continue // the previous round has not seen it, so its upload may be under way
+			continue // the previous check did not see this temporary file, so its upload may still run
 		}
 		if _, err := k.delete(ctx, p, name); err != nil {
 			return err
@@ -132,8 +134,8 @@ func (k *Keeper) deleteOld(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// retireBases deletes the last piece of each old base, which makes restores ignore the base. If the store refuses, that
-// base becomes the oldest kept base.
+// retireBases deletes the last piece of each expired base backup, so that restores ignore the backup. If the object
+// store refuses, the plan is changed to keep that backup and all newer backups.
 func (k *Keeper) retireBases(ctx context.Context, p *plan, e *epochSurvey) error {
 	oldestFirst := slices.SortedFunc(slices.Values(e.bases), func(a, b archive.File) int { return cmp.Compare(a.Index, b.Index) })
 	for _, base := range oldestFirst {
@@ -162,7 +164,8 @@ func (k *Keeper) deleteIn(ctx context.Context, p *plan, folder string) error {
 		if !ok || p.needed[name.ID] {
 			continue
 		}
-		if !p.isBefore(name) || refusals == maxRefusals { // names sort by index
+		// Names sort by Raft index, so stop at the first object that is too new to delete.
+		if !p.isBefore(name) || refusals == maxRefusals {
 			break
 		}
 		deleted, err := k.delete(ctx, p, object.Name)
@@ -190,7 +193,8 @@ func (k *Keeper) delete(ctx context.Context, p *plan, object string) (deleted bo
 	return refusal == nil, ctx.Err()
 }
 
-// Refusal returns why the last round has left old objects in the archive, or nil.
+// Refusal returns the object store's error from the last attempt to delete old objects, or nil if all deletions
+// succeeded.
 func (k *Keeper) Refusal() error { return k.refusal }
 
 // noteRefusal records the result of the deletions, and schedules the next attempt.
@@ -203,8 +207,8 @@ func (k *Keeper) noteRefusal(refusal error) {
 	k.note.Round.Refused = refusal != nil
 }
 
-// confirm checks that this node still leads and that the plan is still valid. The process may have been suspended for
-// any length of time.
+// confirm checks that this node still leads and that the plan for deleting objects is still valid. The process may have
+// been suspended for any length of time.
 func (k *Keeper) confirm(ctx context.Context, p *plan) error {
 	if err := k.save(ctx); err != nil {
 		return err

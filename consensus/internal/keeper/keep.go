@@ -24,14 +24,14 @@ const (
 	keepRecord = "%020d-%020d"
 )
 
-// undo is the content of State.Undo.
+// undo records the archive's retention period from before an operator shortened it. It is stored in State.Undo.
 type undo struct {
 	Keep  time.Duration `json:"keep"` // the previous retention period
 	Since int64         `json:"since"`
 }
 
-// KeepInForce returns the retention period that applies now. If that is still the previous, longer period, until is the
-// time at which it stops applying. Otherwise until is 0.
+// KeepInForce returns the retention period that applies now. If that is still the previous, longer period, the result
+// until is the time at which it stops applying. Otherwise that result is 0.
 func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err error) {
 	if len(s.Undo) == 0 {
 		return s.Keep, 0, nil
@@ -48,7 +48,8 @@ func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err err
 	return u.Keep, now + left, err
 }
 
-// UndoFor returns the value to store in Undo before the retention period is changed to keep.
+// UndoFor returns the value to store in State.Undo before the archive's retention period changes. The argument keep is
+// the new period. If it is shorter, the value preserves the old period for a day, so that a mistake can be undone.
 func (s *State) UndoFor(keep time.Duration, now int64) ([]byte, error) {
 	inForce, _, err := s.KeepInForce(now)
 	if err != nil || keep >= s.Keep {
@@ -84,7 +85,7 @@ func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
 		}
 		for _, record := range old {
 			if record < name {
-				_ = k.Store.Delete(ctx, record) // only the last record counts
+				_ = k.Store.Delete(ctx, record) // a failure is harmless: only the newest record is used
 			}
 		}
 	}

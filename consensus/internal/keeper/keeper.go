@@ -45,12 +45,13 @@ func (s *State) roundInterval() time.Duration { return min(day, s.Keep) }
 
 // Leader has the functions of the leading node that a Keeper needs. All fields are required.
 type Leader struct {
-	// SaveNote and DropRow change the State. They fail if the node no longer leads.
+	// SaveNote commits the Keeper's progress as State.Note. DropRow deletes the record of an archived journal segment
+	// from State.Rows. Both fail if the node no longer leads.
 	SaveNote func(ctx context.Context, note []byte) error
 	DropRow  func(ctx context.Context, first event.Position) error
-	// Uploaded returns the last uploaded entry and the newest base.
+	// Uploaded returns the last uploaded Raft entry, and the id of the newest base backup.
 	Uploaded func() (archive.Point, archive.ID)
-	// Refill uploads the entries after a point again, up to an index. It reports false if they are gone.
+	// Refill uploads a range of Raft entries again. It reports false if no node has these entries any more.
 	Refill   func(ctx context.Context, after archive.Point, last uint64) (bool, error)
 	WantBase func()
 	// Alarm raises the alarm about lost objects, or clears it if the text is empty.
@@ -67,17 +68,18 @@ type Keeper struct {
 	leader Leader
 	note   note
 
-	latest     *survey    // nil: the next step lists the archive
-	seenBase   archive.ID // the newest base when the latest survey began
-	baseNeeded bool       // the latest survey found that the archive needs a new base
+	latest     *survey    // the last listing of the archive; if nil, the next Step lists it
+	seenBase   archive.ID // the newest base backup when the last listing began
+	baseNeeded bool       // the last listing found that a new base backup is needed
 
 	pager *objects.Pager   // lists the objects to check; if nil, listing resumes at note.Round.After
 	page  []objects.Object // listed, and not checked yet
 
 	recorded time.Duration // the retention period that is known to be recorded in the archive
 
-	guarded, surveyed, saved time.Duration // the last Guard, survey and save, as values of Leader.Elapsed
-	clockOffset              int64         // the cluster's time minus Leader.Elapsed; 0 before the first reading
+	// These hold Leader.Elapsed at the last call of Guard, the last listing, and the last save of the progress.
+	guarded, surveyed, saved time.Duration
+	clockOffset              int64 // the cluster's time minus Leader.Elapsed; 0 before the first reading
 
 	refusal               error         // see Refusal
 	firstRefused, retryAt time.Duration // values of Leader.Elapsed
@@ -94,8 +96,8 @@ func New(a *Archive, leader Leader) (*Keeper, error) {
 	return &Keeper{Archive: a, leader: leader, note: n}, err
 }
 
-// Step does the work that is due. Call it about once a second. After a *RivalError, the cluster must not write to the
-// archive. Other errors may be temporary.
+// Step lists, verifies and deletes the archive's objects, as far as these tasks are due. Call it about once a second.
+// After a *RivalError, the cluster must not write to the archive. Other errors may be temporary.
 func (k *Keeper) Step(ctx context.Context) error {
 	now, err := k.readClock(ctx)
 	if err != nil {
@@ -153,7 +155,7 @@ func (k *Keeper) continueRound(ctx context.Context) error {
 		return err
 	}
 	if k.deletions.Load() != before {
-		k.Doubt() // the summaries still count the deleted objects
+		k.Doubt() // list the archive again, because the cached listings still count the deleted objects
 	}
 	k.noteRefusal(p.refusal)
 	if k.note.Round.Open {

@@ -11,14 +11,16 @@ import (
 )
 
 const (
-	// Each survey lists at least the newest freshEntries files of entries, so that their loss is noticed at once.
+	// Each listing of the archive bypasses the cache for at least the newest freshEntries files of Raft entries. So the
+	// Keeper notices at once if such a file is lost.
 	freshEntries = 200
-	// summaryAge is how long a cached listing stays valid. It matters if no daily round runs, as in a restored cluster.
+	// summaryAge is how long a cached listing stays valid. It matters if no daily check renews the cache, as in a
+	// restored cluster.
 	summaryAge = day + time.Hour
 )
 
-// listing summarizes the objects of an epoch that have been listed so far. Most objects hold entries. So the listing of
-// the older entries is cached as a summary, and the next survey continues from its end.
+// listing summarizes the objects of an epoch that have been listed so far. Most objects hold Raft entries. So the
+// listing of the older entries is cached as a summary, and the next listing continues from the summary's end.
 type listing struct {
 	began int64  // the cluster's time when the listing began
 	after string // name of the last listed object
@@ -42,8 +44,8 @@ func (l *listing) clone() *listing {
 	return &c
 }
 
-// listEpoch adds the objects of an epoch to the survey. It lists the bases first: a base is uploaded after the objects
-// that it needs, so the later listings are sure to include them.
+// listEpoch lists the archived objects of an epoch, and adds them to s. It lists the base backups first. A backup is
+// uploaded after the objects that it needs, so the later listings are sure to include these objects.
 func (a *Archive) listEpoch(ctx context.Context, s *survey, n *note, epoch event.Epoch) error {
 	bases, err := a.listFew(ctx, folder(epoch, archive.Base))
 	if err != nil {
@@ -73,7 +75,7 @@ func (a *Archive) listEntries(ctx context.Context, s *survey, n *note, epoch eve
 		summary = old
 	}
 	l, next := summary.clone(), summary
-	settled := true // no object so far was uploaded after the survey began
+	settled := true // true while all listed objects were uploaded before the listing began
 	for object, err := range a.list(ctx, folder(epoch, archive.Entries), summary.after) {
 		if err != nil {
 			return nil, err
@@ -88,7 +90,8 @@ func (a *Archive) listEntries(ctx context.Context, s *survey, n *note, epoch eve
 	if s.full {
 		a.summaries.Store(epoch, summary)
 	} else {
-		a.summaries.CompareAndSwap(epoch, known, summary) // a full survey may have ended meanwhile
+		// Keep the cache entry if a full listing has replaced it meanwhile.
+		a.summaries.CompareAndSwap(epoch, known, summary)
 	}
 	return l, nil
 }

@@ -16,12 +16,12 @@ const minJump = int64(time.Minute)
 type note struct {
 	Saved   int64  `json:"saved"`
 	Round   round  `json:"round"`
-	Checked int64  `json:"checked,omitempty"` // when the last round ended
-	Jumps   []jump `json:"jumps,omitempty"`   // oldest first
+	Checked int64  `json:"checked,omitempty"` // when the last periodic check ended
+	Jumps   []jump `json:"jumps,omitempty"`   // forward jumps of the clock, oldest first
 
-	Bases      map[string]knownBase `json:"bases,omitempty"`      // bases of this epoch that must exist
+	Bases      map[string]knownBase `json:"bases,omitempty"`      // base backups of this epoch that must exist
 	Damaged    map[string]bool      `json:"damaged,omitempty"`    // files that failed their last check
-	Unfinished []string             `json:"unfinished,omitempty"` // temporary files that the last round saw
+	Unfinished []string             `json:"unfinished,omitempty"` // temporary files that the last check saw
 	Foreign    string               `json:"foreign,omitempty"`    // an object written by a different history
 
 	// Read maps each folder to the last object that has been verified. The objects after it are new.
@@ -35,10 +35,10 @@ type note struct {
 
 // round is the progress of the current or last pass that checks the archive and deletes old objects.
 type round struct {
-	Began int64         `json:"began"` // 0: there is no base yet
+	Began int64         `json:"began"` // 0 if there is no base backup yet
 	Keep  time.Duration `json:"keep"`
 	Open  bool          `json:"open,omitempty"`
-	// Refused is true if the round has ended, but the store has not deleted all old objects.
+	// Refused is true if the pass has ended, but the object store refused to delete some old objects.
 	Refused bool `json:"refused,omitempty"`
 	// Epoch and After say where the round continues. Epoch is an index into State.epochs, and After is the last checked
 	// object.
@@ -69,7 +69,8 @@ func decodeNote(encoded []byte) (note, error) {
 	return n, nil
 }
 
-// save commits the note. That also proves that the node leads, and that its state is current.
+// save commits the Keeper's progress and findings, so that the next leader can continue. A successful commit also
+// proves that the node leads, and that its state is current.
 func (k *Keeper) save(ctx context.Context) error {
 	k.note.Saved = k.Now()
 	encoded, err := json.Marshal(&k.note)
@@ -89,7 +90,8 @@ func (n *note) roundIsDue(state *State, now int64) bool {
 }
 
 // readClock returns the cluster's time, and records any forward jump of it. A new leader has no earlier reading to
-// compare with. It uses the age of the note instead, because a running cluster saves the note in each round.
+// compare with. It uses the age of the saved progress (k.note) instead, because a running cluster saves its progress in
+// each periodic check.
 func (k *Keeper) readClock(ctx context.Context) (int64, error) {
 	now, elapsed := k.Now(), int64(k.leader.Elapsed())
 	skipped := now - elapsed - k.clockOffset

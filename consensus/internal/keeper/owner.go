@@ -15,8 +15,8 @@ type RivalError struct{ why string }
 
 func (e *RivalError) Error() string { return e.why }
 
-// Guard returns a *RivalError if the archive has another cluster's takeover mark, or an object that this cluster cannot
-// have written.
+// Guard returns a *RivalError if the archive has a marker object that says that another cluster has taken it over, or
+// an object that this cluster cannot have written.
 func (k *Keeper) Guard(ctx context.Context) error {
 	state, err := k.State()
 	if err != nil {
@@ -41,7 +41,8 @@ func (k *Keeper) Guard(ctx context.Context) error {
 	return nil
 }
 
-// CheckOwner is the part of Guard that a node can do without leading.
+// CheckOwner returns a *RivalError if another cluster is known to write to the archive. It does fewer checks than
+// Guard, but the node need not be the leader.
 func (a *Archive) CheckOwner(ctx context.Context) error {
 	state, err := a.State()
 	if err != nil {
@@ -79,8 +80,8 @@ func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
 	return k.Disown(ctx, name)
 }
 
-// Disown returns a *RivalError for a file that this cluster did not write. It saves the file's name in the note,
-// because a later leader may no longer be able to recognize the file as foreign.
+// Disown returns a *RivalError for a file that this cluster did not write. It saves the file's name in the replicated
+// state, because a later leader may no longer be able to recognize the file as foreign.
 func (k *Keeper) Disown(ctx context.Context, name archive.Name) error {
 	k.note.Foreign = name.String()
 	if err := k.save(ctx); err != nil { // if a newer leader wrote the file, this save fails
@@ -90,9 +91,11 @@ func (k *Keeper) Disown(ctx context.Context, name archive.Name) error {
 	return errForeign(k.note.Foreign)
 }
 
-// checkForeign returns a *RivalError as long as the archive still has the file that Disown recorded.
+// checkForeign returns a *RivalError as long as the archive still has the named file, which Disown found to be from
+// another cluster.
 func (a *Archive) checkForeign(ctx context.Context, epoch event.Epoch, name string) error {
-	if !strings.HasPrefix(name, epoch.String()) { // a restored cluster inherits the note of another epoch
+	// Ignore a name from another epoch. A restored cluster inherits such a name with its state.
+	if !strings.HasPrefix(name, epoch.String()) {
 		return nil
 	}
 	next, err := a.Store.ListAfter(ctx, epoch.String(), name[:len(name)-1], 1)
@@ -111,7 +114,7 @@ func (a *Archive) marks(ctx context.Context, epoch event.Epoch) ([]archive.File,
 	return archive.CatalogOf(epoch, list).Marks, err
 }
 
-// CheckKeys returns encryption.ErrKey if the node cannot decrypt a base in one of the epochs.
+// CheckKeys returns encryption.ErrKey if the node cannot decrypt a base backup in one of the epochs.
 func (a *Archive) CheckKeys(ctx context.Context, epochs []event.Epoch) error {
 	for _, epoch := range epochs {
 		list, err := a.listFew(ctx, folder(epoch, archive.Base))
@@ -127,9 +130,9 @@ func (a *Archive) CheckKeys(ctx context.Context, epochs []event.Epoch) error {
 	return nil
 }
 
-// TakeOver makes this cluster the only writer among all clusters that share its history. It writes a takeover mark into
-// each of their epochs, and calls own to commit these epochs as core.Archive.Earlier. Then it deletes the marks in its
-// own epoch. It is safe to retry after an error.
+// TakeOver makes this cluster the only writer among all clusters that share its history. It stops these clusters by
+// writing a marker object into each of their epochs. The callback named own must then commit these epochs as
+// core.Archive.Earlier. Finally TakeOver deletes the markers in its own epoch. It is safe to retry after an error.
 func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) error) error {
 	state, err := a.State()
 	if err != nil {
@@ -145,7 +148,7 @@ func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) 
 	var earlier, unmarked []event.Epoch
 	var against []archive.File
 	epochs := state.epochs()
-	for i := 0; i < len(epochs); i++ { // the loop appends the epochs that the marks name
+	for i := 0; i < len(epochs); i++ { // the list grows: each takeover marker may name a further epoch
 		marks, err := a.marks(ctx, epochs[i])
 		if err != nil {
 			return err
@@ -164,7 +167,7 @@ func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) 
 			unmarked = append(unmarked, epochs[i])
 		}
 	}
-	// A cluster that lacks a key cannot write, so it must not stop the current writer.
+	// A cluster that lacks an encryption key cannot write, so it must not stop the current writer.
 	if err := a.CheckKeys(ctx, epochs); err != nil {
 		return err
 	}

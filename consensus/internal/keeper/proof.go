@@ -11,15 +11,15 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// Before a round deletes old files, it verifies the files that restores will use instead. proof is the progress of that
-// verification.
+// Before the Keeper deletes old files, it verifies the files that restores will use instead. proof is the progress of
+// that verification.
 type proof struct {
 	Files string `json:"files"` // a hash of the IDs of the files to verify
 	Read  int    `json:"read"`  // how many of these files have been read
 }
 
-// verifiedPlan returns a plan for deleting, after this round has verified the files that replace the deleted files.
-// These reads ignore the daily budget. It returns nil if the verification needs another step.
+// verifiedPlan returns a plan for deleting old files. It first verifies the files that restores will use instead. These
+// reads ignore the daily read budget. It returns nil if the verification must continue in the next call.
 func (k *Keeper) verifiedPlan(ctx context.Context) (*plan, error) {
 	began, progress := k.leader.Elapsed(), &k.note.Round.Proof
 	for surveyed := false; ; surveyed = true {
@@ -71,8 +71,9 @@ func (p *plan) replacements(s *survey) []archive.File {
 	return slices.SortedFunc(maps.Values(files), func(a, b archive.File) int { return strings.Compare(a.String(), b.String()) })
 }
 
-// replacementsOfBases returns the oldest kept base and its segments, if the plan deletes a base of the epoch. It omits
-// the segments that all deleted bases need too. If such a segment is damaged, keeping the old bases would not help.
+// replacementsOfBases returns the files to verify before an epoch's old base backups are deleted: the oldest kept
+// backup and its journal segments. It returns nil if no backup is deleted. It omits the segments that all deleted
+// backups need too. If such a segment is damaged, keeping the old backups would not help.
 func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
 	old := slices.DeleteFunc(slices.Clone(e.bases), func(base archive.File) bool { return !p.isBefore(base.Name) })
 	if len(old) == 0 {
@@ -88,7 +89,7 @@ func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
 			namedBy[segment]++
 		}
 	}
-	// If the whole epoch is deleted, the oldest kept base is in the cluster's own epoch.
+	// If the whole epoch is deleted, the oldest kept base backup is in the cluster's own epoch.
 	sound := slices.Concat(e.sound.Bases, s.own().sound.Bases)
 	kept := sound[slices.IndexFunc(sound, func(base archive.File) bool { return !p.isBefore(base.Name) })]
 	ids := []archive.ID{kept.ID}

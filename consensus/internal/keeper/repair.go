@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// maxKnownBases limits note.Bases, because the note must fit in one commit. The note keeps the oldest bases, because
-// their loss leaves no gap that would reveal it.
+// maxKnownBases limits how many base backups the Keeper remembers in order to detect their loss. The list must fit in
+// one commit. The oldest backups are remembered, because their loss leaves no gap that would reveal it.
 const maxKnownBases = 500
 
 // surveyAndRepair lists the archive, records new faults for the alarm, and makes the leader upload lost objects again.
@@ -36,7 +36,8 @@ func (k *Keeper) surveyAndRepair(ctx context.Context, full bool) error {
 			return err
 		}
 	}
-	asked := k.baseNeeded && k.seenBase == base || base == archive.ID{} // the first base is uploaded without a request
+	// Do not ask for a base backup twice. The leader uploads the first base backup without being asked.
+	asked := k.baseNeeded && k.seenBase == base || base == archive.ID{}
 	k.baseNeeded, k.seenBase = s.own().needsBase(), base
 	if k.baseNeeded && !asked {
 		k.leader.WantBase()
@@ -68,7 +69,8 @@ func (k *Keeper) dropRows(ctx context.Context, s *survey) error {
 	return nil
 }
 
-// needsBase reports whether the newest base cannot be restored, or entries after it are missing.
+// needsBase reports whether a new base backup is needed. That is so if the newest backup cannot be restored, or if Raft
+// entries after it are missing.
 func (e *epochSurvey) needsBase() bool {
 	spans := e.sound.Spans()
 	if len(spans) == 0 || spans[len(spans)-1].To.Index < e.end.Index {
@@ -78,7 +80,7 @@ func (e *epochSurvey) needsBase() bool {
 	return slices.ContainsFunc(e.bases, func(base archive.File) bool { return base.Index > sound.Index })
 }
 
-// hole is a range of lost entries.
+// hole is a range of Raft entries that the archive has lost.
 type hole struct {
 	after archive.Point
 	last  uint64
@@ -98,8 +100,9 @@ func (k *Keeper) refill(ctx context.Context, e *epochSurvey) error {
 	return nil
 }
 
-// holes returns the ranges of lost entries after the first restorable base. It splits the ranges at each base, so that
-// entries from before an erasure never share an object with entries that are kept longer.
+// holes returns the ranges of Raft entries that the archive has lost after its first restorable base backup. It splits
+// the ranges at each base backup, so that entries from before an erasure never share an object with entries that are
+// kept longer.
 func (e *epochSurvey) holes() []hole {
 	if len(e.sound.Bases) == 0 {
 		return nil
@@ -127,8 +130,8 @@ func (e *epochSurvey) holes() []hole {
 	return holes
 }
 
-// recordSurvey copies a survey's findings into the note. It reports whether the note must be saved now for the next
-// leader.
+// recordSurvey copies the findings from a listing of the archive into n. It reports whether n must be committed now, so
+// that the next leader knows these findings.
 func (n *note) recordSurvey(s *survey, now int64) (urgent bool) {
 	n.Damaged = s.damaged
 	for _, base := range s.own().bases {
@@ -162,7 +165,7 @@ func (n *note) firstNewFault(faults []string) string {
 }
 
 // alarm returns the text of the alarm about lost data, or "". The alarm lasts for a day even if the leader has repaired
-// the loss, because an operator must find the cause. It lasts longer while the archive still needs a base.
+// the loss, because an operator must find the cause. It lasts longer while the archive still needs a new base backup.
 func (k *Keeper) alarm(now int64) string {
 	recent := max(now-k.note.FaultAt, k.note.FaultAt-now) < int64(day)
 	if k.note.Fault == "" || !recent && !k.baseNeeded {

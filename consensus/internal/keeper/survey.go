@@ -15,7 +15,7 @@ import (
 type survey struct {
 	state    State  // the replicated state before the listing began
 	uploaded uint64 // index of the last entry uploaded before the listing began; 0 if unknown
-	full     bool   // all entries were listed
+	full     bool   // true if no cached listing was used
 	epochs   []*epochSurvey
 
 	files     map[archive.ID]archive.File  // the bases and segments that have all their pieces
@@ -25,20 +25,20 @@ type survey struct {
 
 	damaged        map[string]bool // the part of note.Damaged that still exists
 	unfinished     []string
-	faults         []string // a fault must have the same text in every survey
+	faults         []string // descriptions of losses; a loss must get the same text in every listing
 	objects, bytes uint64
 }
 
 type epochSurvey struct {
-	// sound has the bases that can be restored, and the ranges of intact entries. Each range merges consecutive
-	// objects.
+	// The field sound has the base backups that can be restored, and the ranges of intact Raft entries. Each range
+	// merges consecutive objects.
 	sound  archive.Catalog
 	bases  []archive.File // all bases whose upload finished, including damaged bases
 	end    archive.Point  // the latest point that the epoch is known to have reached
 	newest archive.Name   // the name with the highest term
 }
 
-// segmentName is an interned name, which saves memory because many bases refer to the same segment.
+// segmentName is an interned name, which saves memory because many base backups refer to the same journal segment.
 type segmentName = unique.Handle[archive.Name]
 
 // content identifies a segment's data. Segments with equal content are interchangeable in a restore.
@@ -55,7 +55,8 @@ func (s *survey) fault(format string, args ...any) {
 	s.faults = append(s.faults, fmt.Sprintf(format, args...))
 }
 
-// survey lists the archive. Unless full is true, it uses a cached listing for the older entries.
+// survey lists the archive. Unless the argument full is true, it uses a cached listing for the older files of Raft
+// entries.
 func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point, full bool) (*survey, error) {
 	s := &survey{
 		state: state, full: full, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
@@ -82,8 +83,8 @@ func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded arc
 	return s, nil
 }
 
-// isNewerThanList reports whether a base or a file of entries was uploaded after the survey began. A listing may show
-// such a file but miss the file before it, which would look like a loss.
+// isNewerThanList reports whether a base backup or a file of Raft entries was uploaded after this listing of the
+// archive began. A listing may show such a file but miss the file before it, which would look like a loss.
 func (s *survey) isNewerThanList(name archive.Name) bool {
 	own := name.Epoch == s.state.Epoch && name.Term == s.state.Term
 	return own && name.Kind != archive.Segment && s.uploaded > 0 && name.Index > s.uploaded
@@ -112,7 +113,7 @@ func (s *survey) addFiles(e *epochSurvey, catalog *archive.Catalog) {
 	}
 }
 
-// findRestorableBases finds the bases that can be restored.
+// findRestorableBases adds to e.sound each base backup that is intact and whose journal segments are all available.
 func (a *Archive) findRestorableBases(ctx context.Context, s *survey, e *epochSurvey) error {
 	lost := map[segmentName]bool{}
 	for _, base := range e.bases {
@@ -147,7 +148,7 @@ func (a *Archive) findRestorableBases(ctx context.Context, s *survey, e *epochSu
 
 const lostSegment = "%s is missing or cannot be read"
 
-// segmentsOf returns the archived segments that a base names.
+// segmentsOf returns the archived journal segments that a base backup refers to.
 func (a *Archive) segmentsOf(ctx context.Context, base archive.File) ([]segmentName, error) {
 	if known, ok := a.manifests.Load(base.ID); ok {
 		return known.([]segmentName), nil
@@ -176,8 +177,8 @@ func (s *survey) findGaps(e *epochSurvey) {
 	}
 }
 
-// findLostBases reports the bases that the note knows but the archive lacks. The listing alone is not enough, because
-// the loss of the oldest objects leaves no gap.
+// findLostBases records a fault for each base backup that an earlier listing saw but the archive now lacks. The current
+// listing alone is not enough, because the loss of the oldest objects leaves no gap.
 func (s *survey) findLostBases(n *note) {
 	lost := maps.Clone(n.Bases)
 	for _, base := range s.own().bases {
