@@ -10,10 +10,12 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// Nothing can stop a step function that ignores its context. If the run no longer waits for its result, the
-// function is abandoned, and its slot (its place among the worker's concurrent steps) goes to another step.
-// A worker does this for at most as many functions as it has slots. Further abandoned functions keep their
-// slots, so that retries cannot pile up threads. The leader then moves the waiting runs to other workers.
+// Nothing can stop a step function that ignores its context. Such a function blocks a slot, which is the worker's
+// room for one running step. So if the run no longer needs the result, the worker abandons the function and gives
+// the slot to another step.
+//
+// Retries must not pile up threads, so a worker does this for at most as many functions as it has slots. Further
+// abandoned functions keep their slots. The leader then moves the waiting runs to other workers.
 
 // stopTime is how long a step function may take to return after a timeout.
 const stopTime = time.Second
@@ -22,8 +24,8 @@ const stopTime = time.Second
 type abandoned struct {
 	withoutSlot chan struct{} // has a token for each function that no longer counts toward Config.Steps
 	withSlot    atomic.Int64
-	// slots passes the slot of an abandoned function to a waiting at-most-once step, because no other
-	// worker may run that step. A slot is room for one running step.
+	// A slot is the worker's room for one running step. This channel passes the slot of an abandoned function to a
+	// waiting at-most-once step, because no other worker may run that step.
 	slots chan struct{}
 }
 
@@ -126,8 +128,8 @@ func (t *task) interrupt(o *op) {
 // succeededLate warns that a step has succeeded after the run stopped waiting for its result.
 func (t *task) succeededLate() {
 	t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
-	// Tell the SDK only if the step was canceled. After the step's own timeout, a retry follows with the
-	// same effect id. After a cancel, no retry follows.
+	// Tell the SDK about the late success only if the step was canceled, because then no retry follows. After the
+	// step's own timeout, a retry follows with the same effect id.
 	if t.foreign != nil && errors.Is(context.Cause(t.ctx), errStepCanceled) {
 		t.r.foreign.SucceededLate(t.foreign)
 	}

@@ -15,16 +15,18 @@ import "github.com/edri-io/edri/internal/format/replayrules"
 // each signal.
 type arrivals struct {
 	ordered bool // timers divide the current inputs into phases; see CallRecord.Ordered
-	giving  bool // an input is being applied
-	// Fired timers divide the inputs into numbered phases. The field last is the phase of the latest input. The field
-	// reached is the latest phase whose inputs may wake waiting code. Neither is reset between calls of the workflow.
+	giving  bool // true while an input, such as a signal, is being applied to the run's state
+	// Timers that fire divide the inputs into numbered phases. These fields are the phase of the latest input
+	// (last), and the latest phase that may wake waiting code (reached). Neither is reset when the workflow's code
+	// is called again.
 	last, reached int
 	first         int    // the first phase of the current group of inputs
 	resolved      int    // the last phase in which an operation has ended
 	timer         uint64 // number of the last timer that fired among the current inputs, or 0
 	afterTimer    bool   // the latest input was a timer
-	// late has an element for each unread signal that must not wake the workflow's code yet, because an
-	// earlier timer comes first. These signals are at the end of machine.unread.
+	// An unread signal must not wake the workflow's code before the code has seen all earlier timers. This list has
+	// one element for each signal that is held back for that reason. These signals are at the end of
+	// machine.unread.
 	late []lateSignal
 }
 
@@ -61,8 +63,8 @@ func (m *machine) arrive(in input) {
 	}
 }
 
-// phase returns the phase of something that happens now. Phases number the groups of inputs, separated by
-// timers, that wake the workflow's code in turn.
+// phase returns the number of the current phase. Timers divide a run's inputs into phases, which wake the
+// workflow's code one after the other.
 func (a *arrivals) phase() int {
 	if a.giving {
 		return a.last
@@ -102,7 +104,8 @@ func (s *scope) isOver() bool { return s.err != nil && s.phase <= s.m.arrivals.r
 // foreignSignal is a signal in the form in which it is sent to an SDK for another language.
 type foreignSignal struct {
 	SignalReceived
-	// After is the number of the last timer in the same message to the SDK that fired before the signal arrived.
+	// After tells the SDK the order of signals and timers within one message. It is the number of the last timer
+	// that fired before the signal arrived, or 0 if the message has no such timer.
 	After uint64 `json:"after,omitempty"`
 }
 

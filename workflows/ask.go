@@ -6,18 +6,20 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// Runs that follow replayrules.AllInputs have this guarantee: when the workflow's code gets a step's
-// result, it also sees every signal that was acknowledged before the step returned. Such a signal may still
-// be on its way from the leader to the worker. Most runs get no signals, so the worker assumes that there
-// is none. If that is wrong, the cluster refuses the worker's next commit (Advance.Strict). Once a run has
-// had a signal or an update, the worker asks the leader first. That costs a message, but avoids a replay.
+// Runs that follow replayrules.AllInputs have this guarantee: when the workflow's code gets a step's result, it
+// also sees every signal that was acknowledged before the step returned. Such a signal may still be on its way from
+// the leader to the worker.
 //
-// The cluster always makes that check for a commit that ends the run. If that commit is refused, the leader
-// holds back new signals while the workflow's code handles the missed signals. So a steady flow of signals
-// cannot prevent a run from ending.
+// Most runs get no signals, so the worker assumes that there is none. If that is wrong, the cluster refuses the
+// worker's next commit (Advance.Strict). Once a run has had a signal or an update, the worker asks the leader
+// first. That costs a message, but avoids a replay.
+//
+// The cluster always checks for missed signals when a commit ends the run. If such a commit is refused, the leader
+// holds back new signals while the workflow's code handles the missed signals. So a steady flow of signals cannot
+// prevent a run from ending.
 
-// asksFirst asks the leader for new inputs, such as signals, if the workflow's code may have to see some
-// before the waiting step results. It reports whether it has asked.
+// asksFirst makes sure that the workflow's code sees earlier signals before it gets a step's result. If the worker
+// may have missed such an input, asksFirst asks the leader for new inputs and returns true.
 func (r *live) asksFirst() bool {
 	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.missedSignal && !r.m.hadMessages {
 		return false
@@ -26,15 +28,15 @@ func (r *live) asksFirst() bool {
 	return true
 }
 
-// ask asks the leader for all inputs that have arrived in the run's inbox. The workflow's code gets no
-// input until the leader answers.
+// ask asks the leader for all new inputs of the run, such as signals. The workflow's code gets no input until the
+// leader answers.
 func (r *live) ask() {
 	r.asking, r.asked = true, len(r.results)
 	r.h.send(Reply{Ask: &Ask{r.run.Number}})
 }
 
-// mayBeTruncated reports whether a newly assigned run came with so many inbox entries that the leader may
-// have sent only some of them.
+// mayBeTruncated reports whether the leader may have sent only some of a newly assigned run's waiting inputs,
+// because they are so many or so large.
 func mayBeTruncated(entries []Entry) bool {
 	bytes := 0
 	for i := range entries {
@@ -43,8 +45,8 @@ func mayBeTruncated(entries []Entry) bool {
 	return len(entries) >= 1000 || bytes >= 512<<10
 }
 
-// answered is called when the leader has answered live.ask. The worker now has all inputs that were in the
-// run's inbox when it asked.
+// answered is called when the leader has answered the request for new inputs (live.ask). The worker now has all
+// inputs that had arrived for the run before that request.
 func (r *live) answered() {
 	if r.asking {
 		r.asking, r.sure = false, r.asked
@@ -83,7 +85,7 @@ func (r *live) resendToNewLeader() {
 	}
 	if r.sent != nil && r.sent.sure {
 		again := *r.sent
-		again.Strict = true // the worker asked the previous leader, whose answer no longer counts
+		again.Strict = true // the old leader's answer no longer counts, so check for missed signals
 		r.sent = &again
 	}
 	r.resend()

@@ -12,8 +12,8 @@ import (
 // lets them clean up and register compensations. docs/host-protocol.md has the same rules for SDKs.
 
 const (
-	// cleanupGrace is how long an ending run waits for branches (its other coroutines) that only wait, for example for
-	// a timer. The limit is needed because a branch may loop for ever, for example to renew a lease.
+	// cleanupGrace is how long an ending run waits for coroutines that are idle, such as a coroutine that sleeps.
+	// The limit is needed because a coroutine may loop for ever, for example to renew a lease.
 	cleanupGrace = time.Minute
 	// maxCanceledCalls is how many API calls a canceled coroutine may make without waiting. A loop that
 	// ignores errors is then abandoned.
@@ -23,7 +23,8 @@ const (
 	changeLateResults = "edri.late-results"
 )
 
-// branches is the state of an ending run that stops its branches, which are all coroutines except the main function.
+// branches tracks how an ending run stops its coroutines. A branch is any coroutine except the workflow's main
+// function.
 type branches struct {
 	stopping bool
 	before   uint64      // number of the last operation that began before the run stopped its coroutines
@@ -64,9 +65,10 @@ func (m *machine) stopBranches() {
 	}
 }
 
-// awaitBranches waits until cond holds and the run's other coroutines have seen all inputs. The second
-// condition matters if an operation ended after a timer, and both results arrived together. That operation
-// is no longer open, but its coroutine has not been woken yet (see arrival.go).
+// awaitBranches waits until cond returns true and the run's other coroutines have seen all inputs.
+//
+// The second condition matters if a timer and a later result arrived together. The result's operation has then
+// ended, but the coroutine that waits for it has not been woken yet (see arrival.go).
 func (m *machine) awaitBranches(cond func() bool) {
 	m.whenAllWait(cond)
 	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached
@@ -111,8 +113,8 @@ func (m *machine) spares(o *op) bool {
 	return o.spared
 }
 
-// outlastsWait reports whether code whose context is canceled stops waiting for the operation, although the
-// operation has no result yet.
+// outlastsWait reports whether a cancel ends the wait for this operation, even though the operation has no result
+// yet.
 func (o *op) outlastsWait() bool {
 	if o.spared && !o.canceled {
 		return o.m.branches.released

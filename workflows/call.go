@@ -11,12 +11,12 @@ import (
 // call is the state of one call of the workflow's code. In a call, the code gets a group of inputs and runs until
 // it waits again.
 type call struct {
-	// The field at is the cluster's time at which the workflow's code is called. If it is zero, the call
-	// uses the time of its last input.
+	// This is the cluster's time when the workflow's code is called. Zero means that the code sees the time of its
+	// last input.
 	at     time.Time
-	live   bool // the call is new, or an earlier call with these inputs produced nothing
+	live   bool // the inputs are new, or the workflow's code produced nothing from them before
 	open   bool // the call has at least one input
-	given  bool // at least one input was applied, and not postponed in the field late
+	given  bool // at least one input was applied at once, instead of being postponed
 	begins bool // this group of inputs includes the run's start or a reset
 	read   bool // the workflow's code read the time, and that time was later than the time of its inputs
 	looked bool // the code read the time or checked for signals
@@ -24,11 +24,11 @@ type call struct {
 	late   []late
 	// The inputs that are not in the history yet have their records in machine.out[from:to].
 	from, to int
-	// The field recorded counts the inputs of this call of the workflow's code that are already in the
-	// history. The field notes counts the KindCalled events that describe the call.
+	// These fields count the history events that already exist for this call of the workflow's code: its inputs
+	// (recorded), and the KindCalled events that describe the call (notes).
 	recorded, notes int
-	// If this call of the workflow's code is replayed from the history, the field replays is the revision
-	// of the call's last input. It is 0 for a new call.
+	// In a replay, this is the revision of the last input that the workflow's code gets in this call. It is 0 if
+	// the call is new.
 	replays event.Revision
 	// undecoded counts the values that the workflow's code cannot decode. wasUndecoded is the count that
 	// the history records for the same inputs.
@@ -72,13 +72,13 @@ func (m *machine) give(in input) {
 		c.late = append(c.late, late{in, place})
 		return
 	case KindStepResolved:
-		// Apply the operator's result last, because the workflow's code may first have to ask for the step
-		// again. Asking for a step leaves no record in the history.
+		// An operator has set a step's result. Apply that result last, because the workflow's code may first have
+		// to ask for the step again. Asking for a step leaves no record in the history.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindPermitGranted:
-		// Apply the queue's permission to start the step last. No worker has used the permission yet, so a
-		// lost worker among these inputs must not cost the step an attempt.
+		// A queue permits the step to start. Apply that permit last. No worker has used it yet, so the step must
+		// not lose an attempt if another of these inputs reports a lost worker.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindWorkerLost:
@@ -187,9 +187,8 @@ func (m *machine) turn() {
 	}
 }
 
-// noteCall records how the workflow's code was called, if a replay needs more than the inputs to repeat the
-// call. It inserts a KindCalled record after the inputs. If the argument held is true, the code will be
-// called with these inputs and the next inputs together.
+// noteCall adds a KindCalled record after the inputs, if a replay needs more than these inputs to repeat the call
+// of the workflow's code. The flag (held) says that the code will get these inputs together with the next inputs.
 func (m *machine) noteCall(inputs int, held bool) {
 	c := &m.call
 	if c.live {
@@ -211,8 +210,9 @@ func (m *machine) noteCall(inputs int, held bool) {
 			note.Undecoded = c.undecoded
 			note.Ordered = m.arrivals.last > m.arrivals.first
 		}
-		// If there is nothing to commit, steps start at once. But the next worker must ask for the same
-		// steps. So commit a KindCalled record first if the steps may depend on the time or on signals.
+		// If this worker crashes, the next worker must ask for the same steps. But steps start at once if there is
+		// nothing to commit. So force a commit with a KindCalled record if the steps may depend on the time or on
+		// signals.
 		if note != (CallRecord{}) || c.saw && len(m.out) == 0 {
 			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)

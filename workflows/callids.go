@@ -22,14 +22,14 @@ import (
 // hashes: they become Start.Cause of the runs that its steps start.
 type callIDs struct {
 	key ids.Hash
-	// number is the run's number before its first retry, or 0 if it was never retried. Effect ids that are made
-	// from counters contain it.
+	// This is the number that the run had before its first retry, or 0 if it was never retried. Older runs make
+	// their effect ids from this number and a counter.
 	number uint64
 	bySeq  map[uint64]callID
 	taken  map[ids.Hash]bool
-	counts map[ids.Hash]uint64 // for each call digest, the repeat count at which the search for a free hash starts
-	// replaced holds the ids of calls (steps, requests and so on) from before a retry of the run, if a
-	// later event has given their sequence numbers to other calls.
+	counts map[ids.Hash]uint64 // for each group of equal calls, the repeat count to try next for an unused hash
+	// After a retry of the run, a later event may give the sequence number of a call, such as a step, to another
+	// call. This list keeps the ids of the calls that have lost their numbers in that way.
 	replaced []callID
 	// unrecorded has the sequence numbers of the calls, such as steps, whose hashes the run's next commit must record.
 	unrecorded []uint64
@@ -60,8 +60,8 @@ func (d *callData) id() callID {
 // must never change.
 var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
 
-// identify gives a call, such as a step, the hash from which its effect id is made. The argument chosen has
-// any id, stream or subject that the workflow's code chose for the call.
+// identify gives a call, such as a step, the hash from which its effect id is made. The last arguments are any id,
+// stream or subject that the workflow's code chose for the call.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
 	digest, value := ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)
 	m.identifyByDigest(o, digest, value)
@@ -92,7 +92,7 @@ func (c *callIDs) give(o *op) {
 			return
 		}
 		// Newly deployed code has inserted this call before calls that the history records. Free the hashes of the
-		// recorded calls, so that their inputs give them the same hashes, and so the same effect ids, again.
+		// recorded calls. Each of them then derives the same hash from its input again, and so keeps its effect id.
 		for seq, id := range c.bySeq {
 			if seq >= o.seq && id.at <= known.at {
 				c.forget(seq)
@@ -128,8 +128,8 @@ func (c *callIDs) forget(seq uint64) {
 	clear(c.counts)
 }
 
-// release makes the hash of an effect id available again, unless a call such as a step still has it. If newly deployed
-// code has given a call's number to other work, the call can then get its hash again under a new number.
+// release frees the hash behind an effect id, unless a step or another call still uses the hash. This lets a call
+// get the same effect id again after a deploy has changed its sequence number.
 func (c *callIDs) release(hash ids.Hash) {
 	for _, id := range c.bySeq {
 		if id.hash == hash {
@@ -158,9 +158,10 @@ func keyOr(key, number string, at int64) ids.Hash {
 	return ids.KeylessRun(n, at)
 }
 
-// readIDs reads from a history event the hashes and the run key from which effect ids are made. A replay
-// calls readIDs before the workflow's code gets the event. So if a reset lies between an input and the
-// operations that the input causes, these operations already use the reset's key.
+// readIDs reads the data for effect ids from a history event: the hashes of calls, and the run's key.
+//
+// A replay calls readIDs before the workflow's code gets the event. This matters if a reset lies between an input
+// and the operations that the input causes. These operations then already use the reset's new key.
 func (m *machine) readIDs(kind string, e *event.Recorded) {
 	c := &m.ids
 	for call := range ids.CallsOf(&e.Event) {

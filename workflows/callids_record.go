@@ -20,9 +20,11 @@ type idRecording struct {
 	due   bool        // the hashes must be committed now, even if there is nothing else to commit
 }
 
-// recordIDs adds the hashes of new effect ids to the run's next commit. It attaches the hashes to the last
-// input, because a retry of the run keeps that event. A worker with host.alwaysReplays records the hashes
-// at once, so that its replays also compare the inputs of the first steps.
+// recordIDs adds the hashes of new effect ids to the run's next commit. It attaches the hashes to the last input,
+// because a retry of the run keeps that event.
+//
+// A worker with host.alwaysReplays records the hashes at once, so that its replays also compare the inputs of the
+// first steps.
 func (r *live) recordIDs(a *Advance) {
 	m := r.m
 	if r.run.Feature < feature.RunKeys {
@@ -62,9 +64,11 @@ func carrierOf(records []Record) int {
 	return place
 }
 
-// takeUnrecorded returns the calls, such as steps, whose hashes are not in the history yet, and clears that
-// list. If the workflow's code has halted, it leaves out calls with numbers above the argument begun,
-// because they will never start.
+// takeUnrecorded returns the steps and other calls whose effect id hashes are not in the history yet, and clears
+// that list.
+//
+// If the workflow's code has halted, further calls will never start. takeUnrecorded then leaves out the calls after
+// the given sequence number (begun).
 func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 	c := &m.ids
 	for _, seq := range c.unrecorded {

@@ -7,9 +7,11 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// findShifted gives a call, such as a step, the recorded hash of its effect id, even if the history has the call under
-// a higher number. This happens after a retry of the run. The code's reaction to the failure used up some numbers, and
-// the retry leaves that reaction out. So later calls of other coroutines get lower numbers.
+// findShifted lets a step or another call keep its effect id after a retry of the run, even if the history has the
+// call under a higher sequence number.
+//
+// The numbers shift because the retry leaves out the operations with which the code reacted to the failure. Later
+// calls of other coroutines then get lower numbers.
 func (m *machine) findShifted(o *op) {
 	if len(m.replay.undone) == 0 {
 		return
@@ -44,8 +46,8 @@ func (m *machine) findShifted(o *op) {
 	}
 }
 
-// forgetReplaced frees the hashes of effect ids in c.replaced that were recorded before the given revision.
-// No call has reused these hashes after the run's retry.
+// forgetReplaced frees the effect id hashes that no call has reused after a retry of the run (c.replaced). It frees
+// only hashes that were recorded before the given revision.
 func (c *callIDs) forgetReplaced(cut event.Revision) {
 	isCut := func(id callID) bool { return id.at < cut }
 	for _, id := range c.replaced {

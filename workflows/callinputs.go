@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// Values of Divergence.Input.
+// These values of Divergence.Input say how a call, such as a step, differs from the history in a replay.
 const (
 	// InputChanged says that the workflow's code passes a different input to a call, such as a step, than
 	// the history records. That fails only tests and checks, and the run continues.
@@ -19,8 +19,9 @@ const (
 	// InputMoved says that the input of a call, such as a step, has changed, and that the workflow's code
 	// passes the recorded input to another call. The run is paused.
 	InputMoved = "moved"
-	// InputAstray says that an unfinished call may get a new effect id, or that other work may get the call's id. The
-	// run is paused until the workflow's code matches the history again, or a retry accepts RiskRepeat.
+	// InputAstray says that an unfinished step or other call may get a new effect id after a change of the code, or
+	// that other work may get the call's id. The run is paused until the workflow's code matches the history again,
+	// or a retry accepts RiskRepeat.
 	InputAstray = "astray"
 )
 
@@ -74,15 +75,15 @@ func (m *machine) askInput(o *op) {
 	}
 }
 
-// cutInputs forgets the recorded input checksums of calls, such as steps, that count as new work after a
-// reset. cutIDs does the same for the hashes of effect ids.
+// cutInputs is called when a replay reaches a reset. Some steps and other calls count as new work from there on, so
+// cutInputs forgets the recorded checksums of their inputs. cutIDs does the same for the hashes of effect ids.
 func (m *machine) cutInputs(cut, firstFailure event.Revision, isRetry bool) {
 	maps.DeleteFunc(m.inputs.recorded, func(seq uint64, id callID) bool {
 		if isRetry {
 			return seq > m.seq && firstFailure <= id.at && id.at < cut
 		}
-		// Also forget calls that followed a retried failure, because findShifted cannot match them any
-		// more: the reset has replaced the key from which their hashes were made.
+		// Also forget the calls that came after a failure which a retry has discarded. The reset has replaced the
+		// key for their hashes, so findShifted can no longer find them.
 		return id.at < cut && (seq > m.seq || m.ops[seq] != nil || m.followsRetriedFailure(id.at))
 	})
 }

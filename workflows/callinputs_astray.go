@@ -19,16 +19,16 @@ import (
 
 // protection is the state that a replay needs to detect that an effect id no longer belongs to the same work.
 type protection struct {
-	// The field on enables that detection. It is false in replays that start no work, because they only
-	// answer a query or test a retry.
+	// This flag enables the check that each effect id still belongs to the same work. It is false in replays that
+	// only answer a query or test a retry, because they start no work.
 	on bool
-	// The map failed has the calls, such as steps, that have ended with an error, which a retry may start
-	// again. It is nil unless the history of a failed run is checked.
+	// This set has the numbers of the failed steps and other calls, which a retry may start again. It is nil unless
+	// the history of a failed run is checked.
 	failed map[uint64]bool
-	// paused is true if the run's last pause was caused by InputAstray.
+	// paused is true if the run was last paused because an effect id might belong to other work (InputAstray).
 	paused bool
-	// The field accepted is the revision at which an operator last accepted the risk that an InputAstray
-	// pause reported. The acceptance covers all calls that were recorded earlier.
+	// This is the revision at which an operator last accepted the risk of a changed effect id (InputAstray), or 0.
+	// The acceptance covers all calls that were recorded earlier.
 	accepted event.Revision
 	// renewed maps a call's number to the revision at which the call got a new effect id.
 	renewed map[uint64]event.Revision
@@ -115,9 +115,11 @@ func (m *machine) hasResult(call askedCall) bool {
 	return m.ops[call.seq] == nil && !m.inputs.protection.failed[call.seq]
 }
 
-// unchangedNames groups the finished calls (steps, requests and so on) by kind and name. For each group, it
-// reports whether all inputs match the history. It skips Send commands, which have no names. It also skips
-// names for which the run has already continued with a changed input.
+// unchangedNames groups the finished calls (steps, requests and so on) by kind and name. For each group, it reports
+// whether all inputs match the history.
+//
+// It skips Send commands, which have no names. It also skips names for which the run has already continued with a
+// changed input.
 func (m *machine) unchangedNames() map[[2]string]bool {
 	c := &m.inputs
 	unchanged := map[[2]string]bool{}
@@ -134,7 +136,8 @@ func (m *machine) unchangedNames() map[[2]string]bool {
 	return unchanged
 }
 
-// looksRenamed reports whether a call may be the step that the history records under its number, only renamed.
+// looksRenamed reports whether newly deployed code seems to have renamed a step. It compares the code's call with
+// the call that the history records under the same number.
 func (m *machine) looksRenamed(call askedCall, was callID) bool {
 	if was.value != call.id.value || !m.showsHashes() || m.followsRetriedFailure(was.at) {
 		return false

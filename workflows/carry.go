@@ -1,8 +1,9 @@
 package workflows
 
-// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End
-// command. They become part of the next run's first event, so its code has them from the start. The rest
-// are sent in commits before the end, in batches that fit a commit. All these signals are in the history,
+// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End command. They
+// become part of the next run's first event, so its code has them from the start.
+//
+// The rest are sent in commits before the end, in batches that fit a commit. All these signals are in the history,
 // so another worker can restart the transfer.
 const (
 	maxEndSignals     = 400
@@ -26,9 +27,10 @@ func within(signals []Signal, most, mostBytes int) int {
 	return n
 }
 
-// withEnd returns how many unread signals go to the next run with the End command, when a run continues as
-// new. If further signals need earlier commits, the space in the next run's first event also limits the
-// number. The argument memo is the size of the run's memo in that event.
+// withEnd returns how many unread signals the End command carries to the next run, when a run continues as new.
+//
+// If the other signals need earlier commits, the number is also limited by the space in the next run's first event.
+// The argument is the space that the run's metadata (memo) takes there.
 func (e *End) withEnd(memo int) int {
 	n := within(e.Signals, maxEndSignals, maxEndSignalBytes)
 	if n == len(e.Signals) {

@@ -14,7 +14,7 @@ import (
 //   - lowest, if the run passed this point before the code had this call. A run whose next step is
 //     under way has passed it.
 //
-// The workflow's code must keep a branch for each version between the arguments lowest and highest:
+// The workflow's code must keep a branch for each version in the range [lowest, highest]:
 //
 //	if workflows.Version(ctx, "check address", 0, 1) >= 1 {
 //		… // only runs that have not passed here

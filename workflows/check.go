@@ -15,9 +15,11 @@ import (
 )
 
 // CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is a folder of
-// histories, which Runner.Run replays instead of executing runs. If the variable is set, nothing that the program does
-// through edri's packages reaches a cluster. Managers do not run, and a client finds an empty cluster that accepts each
-// change and keeps none. The program is ended once its histories are replayed.
+// histories, which Runner.Run replays instead of executing runs.
+//
+// If the variable is set, nothing that the program does through edri's packages reaches a cluster. Managers do not
+// run, and a client finds an empty cluster that accepts each change and keeps none. The program is ended once its
+// histories are replayed.
 const CheckEnv = checking.Env
 
 // CheckResults is the name of the results file in the folder of CheckEnv. A Runner adds one
@@ -85,8 +87,8 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	return nil
 }
 
-// replayFolder replays the histories that the runner has code for. The result files counts all histories in
-// the folder, because another runner of the program may have code for the others.
+// replayFolder replays the histories that the runner has code for. The returned count includes all histories in the
+// folder, because another runner of the program may have code for the others.
 func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err error) {
 	code := make([]Defined, len(r.defs))
 	for i, d := range r.defs {

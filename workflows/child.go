@@ -21,12 +21,13 @@ type Child[Out any] struct {
 type ChildOptions struct {
 	ID    string      // default: a unique ID made from the parent's; at most 200 bytes
 	Reuse ReusePolicy // whether the ID of an ended run may be used again
-	// Conflict applies if a run with this ID is in progress. An existing run cannot become a child,
-	// so ConflictUse acts like ConflictFail.
+	// Conflict says what happens if a run with this ID is in progress. An existing run cannot become a child, so
+	// ConflictUse acts like ConflictFail.
 	Conflict ConflictPolicy
-	// OnClose is applied to the child when this run ends; default CloseTerminate.
+	// OnClose says what happens to the child when its parent ends. The default is CloseTerminate.
 	OnClose ClosePolicy
-	// Delay and Timeout work as in Start; 0 to 100 years.
+	// Delay is how long the child waits before it begins. Timeout is how long it may then take; 0 means no limit.
+	// Each can be at most 100 years.
 	Delay, Timeout time.Duration
 	Attributes     map[string]any // searchable values, which the workflow must declare
 	Memo           any            // encoded as JSON; at most 32 KiB
@@ -101,7 +102,7 @@ func (m *machine) idOf(seq uint64) string {
 	return cut(m.run.ID, maxRunID-len(own)) + own
 }
 
-// lastingIDOf returns the default ID of a spawned run or a child that survives a reset of this run. After a
+// lastingIDOf returns the default ID for a run that outlives a reset of this run, such as a spawned run. After a
 // reset it returns a different ID, because the first ID is still in use.
 func (m *machine) lastingIDOf(kind string, seq uint64) string {
 	switch key := m.ids.key; {
@@ -109,8 +110,8 @@ func (m *machine) lastingIDOf(kind string, seq uint64) string {
 	case m.replay.recorded(kind, seq):
 		return identityOf(m.replay.expected[0].data).ID
 	case m.hashed():
-		// Only runs with hashed effect ids get a new ID. An older worker may replay the other runs, and
-		// must compute the same ID.
+		// Use a new ID only if the run makes its effect ids from hashes. Otherwise an older worker may replay the
+		// run, and must compute the same ID.
 		return m.idOf(seq ^ binary.BigEndian.Uint64(key[:]))
 	}
 	return m.idOf(seq)
@@ -125,7 +126,7 @@ func (m *machine) seedOf(seq uint64) uint64 {
 	return mix(x ^ seq)
 }
 
-// mix is the finaliser of splitmix64.
+// mix scrambles the bits of x, with the final step of the random number generator splitmix64.
 func mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

@@ -5,8 +5,9 @@ import "context"
 // Client is the part of a cluster that starts runs and talks to them, from outside of their code.
 // Package client implements it, and so does package workflowstest for tests.
 type Client interface {
-	// StartRun starts a run once, and returns its ID and number. If s has no ID, StartRun generates an ID. byThis is
-	// false if the run existed already. The error is not_found if the workflow, or the requested version, is unknown.
+	// StartRun starts a run once, and returns its ID and number. If s has no ID, StartRun generates an ID. The
+	// boolean result is false if the run existed already. The error is not_found if the workflow, or the requested
+	// version, is unknown.
 	StartRun(ctx context.Context, s Start) (run RunID, byThis bool, err error)
 	// WaitRun waits until a run and all runs that continue it have ended.
 	WaitRun(ctx context.Context, run RunID) (RunOutcome, error)

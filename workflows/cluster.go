@@ -60,14 +60,14 @@ type Worker struct {
 	Credits int
 	// Held lists the runs that the worker still has from its previous session.
 	Held []Held
-	// Rules is the newest version of the replay rules that the worker supports; 0 means 1. These rules say
-	// how a workflow's code is called and matched with its history. See internal/format/replayrules.
+	// Rules is the newest version of the replay algorithm that the worker supports; 0 means 1. Package
+	// internal/format/replayrules describes the versions.
 	Rules uint32
 	// Epoch is the cluster epoch to which the worker's workflow definitions and the runs in Held belong.
 	// Zero matches any epoch.
 	Epoch event.Epoch
-	// Instance is a secret that identifies a worker in another language, even if it moves to another host
-	// (the process that connects it to the leader). It may be empty.
+	// Instance is a secret that identifies a worker in another language. Such a worker reaches the leader through a
+	// host process, and keeps the secret if it moves to another host. Instance may be empty.
 	Instance string
 	// Resumes says that the worker named by Instance was connected through another host process before. The
 	// leader ends the worker's earlier session, and assigns the runs of that session to the worker again.
@@ -76,7 +76,7 @@ type Worker struct {
 	SDK string
 }
 
-// Load is how busy a worker is. The leader gives runs to workers that have room for more steps first.
+// Load is how busy a worker is. When the leader assigns a run, it prefers workers that have room for more steps.
 type Load struct {
 	// Slots is the number of steps that the worker can run at a time.
 	Slots int
@@ -96,7 +96,7 @@ type Workflow struct {
 // Held is a run that a worker has in its memory.
 type Held struct {
 	Number  uint64
-	Advance uint64 // number of the last Advance (commit of the run's progress) that the worker knows to be committed
+	Advance uint64 // number of the run's last commit that the worker knows to have succeeded
 }
 
 // Session is a worker's conversation with the leader.
@@ -118,20 +118,20 @@ type Run struct {
 	Type    string
 	Version uint32
 	Advance uint64 // number of the last commit of the run's progress, or 0
-	Entry   uint64 // number of the last input that the run has consumed from its inbox
+	Entry   uint64 // number of the last input, such as a signal, that the run has consumed
 	// Correlation is the correlation id in all events of the run and of its effects.
 	Correlation string
 	History     []Range
 	Ended       bool
 	// Feature is the cluster's feature level when the run was assigned; 0 means 1.
 	Feature uint32
-	// Rules is the run's version of the replay rules. These rules say how a workflow's code is called and matched with
-	// its history. If Rules is 0, the worker's first commit for the run may set it; otherwise version 1 applies.
+	// Rules is the version of the replay algorithm that the run uses (see package replayrules). 0 means that no
+	// version is set. The worker's first commit may then set one; otherwise version 1 applies.
 	Rules uint32
 }
 
-// rules returns the run's version of the replay rules. These rules say how a workflow's code is called and
-// matched with its history. For a new run that has no version yet, the worker chooses it.
+// rules returns the version of the replay algorithm that the run uses (see package replayrules). For a new run that
+// has no version yet, the worker chooses it.
 func (r *Run) rules() uint32 {
 	if r.Rules == 0 && r.Advance == 0 && r.Feature >= feature.ReplayRules {
 		return replayrules.Current
@@ -142,7 +142,8 @@ func (r *Run) rules() uint32 {
 // Range is a range of revisions, both ends included, in the stream that stores a run's history (run/ID).
 type Range struct {
 	From, To event.Revision
-	// Since is a position at or before the range's first event, or 0 if none is known.
+	// Since is the journal position from which to search for the range's first event. It is 0 if no such position
+	// is known.
 	Since event.Position
 }
 
@@ -152,5 +153,5 @@ type Entry struct {
 	Number uint64 // counts from 1 within the run
 	Kind   string
 	Time   time.Time
-	Data   []byte // JSON
+	Data   []byte // the input's data, as JSON
 }

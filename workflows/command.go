@@ -23,8 +23,8 @@ type Advance struct {
 	Busy bool
 	// Block pauses the run, until it is resumed or retried.
 	Block *Block
-	// Carry has unread signals for the run that will continue this run, if there are too many for the End command.
-	// CarryFrom is the number of signals that earlier commits have passed on. 0 restarts the transfer.
+	// When a run continues as new, Carry passes unread signals to the next run if they are too many for the End
+	// command. CarryFrom is the number of signals that earlier commits have passed on; 0 restarts the transfer.
 	Carry     []Signal
 	CarryFrom int
 	// Unreceived counts the signals in the history that the workflow's code has not received.
@@ -38,8 +38,8 @@ type Advance struct {
 	ExpectedError bool
 	// Signals names the signals that the workflow's code waits for, for display. It is empty below feature level 2.
 	Signals []string
-	// Rules sets the run's version of the replay rules, unless it is 0. These rules say how a workflow's code is called
-	// and matched with its history. The field belongs in a run's first Advance, and needs feature level 2.
+	// Rules sets the version of the replay algorithm that the run uses (see package replayrules); 0 sets nothing.
+	// The field belongs in a run's first Advance, and needs feature level 2.
 	Rules uint32
 	// Version is the code's version, and is sent with Rules. If the run has moved to another version, the
 	// commit fails with revision_conflict, and the worker loses the run.
@@ -59,15 +59,15 @@ type Advance struct {
 
 // Block says why a run cannot go on.
 type Block struct {
-	Reason  string // short: "divergence", "panic", "step failed"
-	Details []byte // JSON
+	Reason  string // a short label, such as "divergence", "panic" or "step failed"
+	Details []byte // more about the cause, such as a stack trace, as JSON
 }
 
-// Record is one event of a run's history. It is either an input from the run's inbox (an Entry) or an event
-// that the worker has made.
+// Record is one event of a run's history. It is either an input that the cluster has queued for the run (an Entry),
+// or an event that the worker has made.
 type Record struct {
-	// Entry is the number of the inbox entry that this record consumes, or 0. Entries are consumed in
-	// order, without gaps.
+	// Entry is the number of the queued input, such as a signal, that this record consumes. It is 0 if the worker
+	// made the event itself. Inputs are consumed in order, without gaps.
 	Entry uint64
 	// Reject refuses the consumed input, which is an update or an expired permit of a queue. The history
 	// does not record a refused input.
@@ -75,7 +75,7 @@ type Record struct {
 
 	Kind string
 	Time time.Time
-	Data []byte // JSON
+	Data []byte // the event's data, as JSON
 	// Do is the command that the cluster executes with the record, or nil.
 	Do Command
 	// CallIDs has the hashes from which new calls, such as steps, get their effect ids. It becomes the
@@ -83,8 +83,9 @@ type Record struct {
 	CallIDs string
 }
 
-// Command is one of SetTimer, CancelTimer, SendRequest, DropRequest, AwaitEvent,
-// DropEvent, StartChild, CancelChild, FinishUpdate, SetAttributes, AskPermit, DropPermit, Send and End.
+// Command is an action that a worker asks the cluster to execute together with a history record. It is one of
+// SetTimer, CancelTimer, SendRequest, DropRequest, AwaitEvent, DropEvent, StartChild, CancelChild, FinishUpdate,
+// SetAttributes, AskPermit, DropPermit, Send and End.
 type Command interface{ command() }
 
 // SetTimer sets a timer for the operation with the number Seq. When the timer is due, the run gets a
@@ -103,17 +104,19 @@ type SendRequest struct {
 	Stream  string
 	Event   event.Event // the request event
 	Timeout time.Duration
-	// Call is the hash that all attempts of the request share. It is nil if the run's effect ids are made
-	// from counters.
+	// Call is the hash behind the request's effect id, which all attempts share. It is nil in older runs, whose
+	// effect ids are made from counters.
 	Call []byte
 }
 
 // DropRequest ends the wait for a response.
 type DropRequest struct{ Seq uint64 }
 
-// AwaitEvent waits for the first event that has the type, matches the filter and has all values of Match.
-// It considers events after the position After, or after this commit if After is 0. The run gets the event
-// as a KindEvent input. After needs feature level 2, and StreamPrefix level 3.
+// AwaitEvent waits for the first event that has the type, matches the filter and has all values of Match. The run
+// gets the event as a KindEvent input.
+//
+// The field After is the journal position after which the search starts; 0 means after this commit. That field
+// needs feature level 2, and StreamPrefix needs level 3.
 type AwaitEvent struct {
 	Seq          uint64
 	Type         string
@@ -133,16 +136,17 @@ type DropEvent struct{ Seq uint64 }
 type StartChild struct {
 	Seq   uint64
 	Start Start
-	// OnClose is applied to the child when this run ends.
+	// OnClose says what happens to the child when its parent ends.
 	OnClose ClosePolicy
 }
 
 // ClosePolicy says what happens to a child when its parent ends.
 type ClosePolicy string
 
-// The values of ClosePolicy. A parent that continues as new keeps no children.
+// When a parent ends, its child can be terminated, canceled or left running. If the parent continues as new, the
+// next run does not inherit the children.
 const (
-	CloseTerminate ClosePolicy = "terminate" // the default
+	CloseTerminate ClosePolicy = "terminate" // the child is terminated; the default
 	CloseCancel    ClosePolicy = "cancel"
 	CloseAbandon   ClosePolicy = "abandon"
 )
@@ -156,7 +160,7 @@ type CancelChild struct {
 // FinishUpdate answers an update.
 type FinishUpdate struct {
 	ID     string
-	Result []byte // JSON
+	Result []byte // the handler's answer, as JSON
 	Err    *Error
 }
 
@@ -191,13 +195,16 @@ type End struct {
 	Status Status
 	Result []byte // JSON; set if Status is Completed
 	Err    *Error // set if Status is Failed or Canceled
-	// Next describes the new run if Status is Continued: its Input and Version (0 keeps the version). The new run gets
-	// the unread signals. Either they are in Signals, or they were sent in Advance.Carry and Carried counts them.
+	// Next has the input and the version of the new run, if Status is Continued. Version 0 keeps the current
+	// version.
+	//
+	// The new run also gets the unread signals. Either they are in Signals, or they were sent earlier in
+	// Advance.Carry, and Carried is their number.
 	Next    *Start
 	Signals []Signal
 	Carried int
-	// Insist ends the run even if its inbox has unconsumed inputs. The cluster records these inputs as
-	// unhandled, and answers the updates among them.
+	// Insist ends the run even if inputs, such as signals, are still waiting for it. The cluster records these
+	// inputs as unhandled, and answers the updates among them.
 	Insist bool
 }
 

@@ -37,7 +37,7 @@ type coroutines struct {
 	// coroutine owns the fields, and the scheduling goroutine must not use them.
 	abandoned chan struct{}
 	mu        sync.Mutex
-	stuck     bool // only the goroutine that schedules the coroutines writes this, and so may read it without mu
+	stuck     bool // a coroutine timed out; the scheduling goroutine is the only writer, and may read without mu
 	// onStuck is called when a coroutine gets stuck. onGone is called when the last abandoned coroutine has
 	// exited. Both may be nil.
 	onStuck, onGone func()
@@ -55,8 +55,8 @@ type coroutine struct {
 	wait func() bool
 	// signals has the names of the signals that the coroutine is waiting for.
 	signals []string
-	// poll means that the coroutine is resumed to check its condition of Await. The coroutine sets the
-	// field idle if the condition is still false.
+	// A coroutine in Await is resumed from time to time, only to check its condition. The first flag (poll) marks
+	// such a coroutine. The coroutine sets the second flag (idle) if the condition is still false.
 	poll, idle bool
 	calls      int // API calls since the last wait; counted only while an ending run stops its coroutines
 	started    bool
@@ -237,10 +237,13 @@ func (s *coroutines) leaveIfClosing() {
 	}
 }
 
-// leaveIfAbandoned exits the calling coroutine if it has exceeded its time limit. The scheduling goroutine
-// has then stopped waiting, and uses the run's state again. Call leaveIfAbandoned after anything that may
-// take long, such as user code or the encoding of a value. A call before such work prevents a data race:
-// the lock makes the coroutine's earlier writes visible to the scheduling goroutine.
+// leaveIfAbandoned exits the calling coroutine if it has exceeded its time limit. The coroutine must not continue,
+// because the scheduling goroutine has stopped waiting and uses the run's state again.
+//
+// Call it after anything that may take long, such as user code or the encoding of a value.
+//
+// A call before such work prevents a data race: its lock makes the coroutine's earlier writes visible to the
+// scheduling goroutine.
 func (s *coroutines) leaveIfAbandoned() {
 	s.mu.Lock()
 	stuck := s.stuck

@@ -38,8 +38,8 @@ type Options struct {
 	// ExpectedErrors names the error types that are normal business outcomes, such as a declined card. A run that fails
 	// with such an error does not count as a failure that an operator must resolve, unless it leaves Unfinished work.
 	ExpectedErrors []string
-	// Inherit names the fields of a run's memo (its JSON metadata) that its children and spawned runs get
-	// too, such as a tenant. If their own memo has the same field, their own value takes precedence.
+	// Inherit names the fields of a run's JSON metadata (its memo) that are copied to its children and spawned
+	// runs, such as a tenant. If the new run sets such a field itself, it keeps its own value.
 	Inherit []string
 	// Around is the middleware around each attempt of a step, outermost first.
 	Around []managers.Middleware
@@ -57,8 +57,8 @@ type definition struct {
 	// call runs the workflow's Go function, and returns its result as JSON.
 	call func(ctx Context, input json.RawMessage) (json.RawMessage, error)
 	err  error // set if the arguments of Define were invalid
-	// worker runs the workflow's code if it is in another language. The field call is then unused. worker
-	// is nil for Go code.
+	// worker runs the workflow's code if that code is in another language, and is then used instead of
+	// definition.call. It is nil for Go code.
 	worker foreign.Worker
 	// olderSDK is true if the workflow's SDK does not declare foreign.Workflow.ExactReplay.
 	olderSDK bool
@@ -132,7 +132,8 @@ func (d *definition) forCluster() Definition {
 	}
 }
 
-// encode returns v as JSON, or an error if the JSON exceeds maxPayload. The argument what names v in errors.
+// encode returns v as JSON, or an error if the JSON exceeds maxPayload. The first argument describes v in error
+// messages.
 func encode(what string, v any) (json.RawMessage, error) {
 	return encodeWithin(what, v, maxPayload)
 }

@@ -48,7 +48,7 @@
 //   - several things at once: [Future], [All], [First], [FirstN], [Go]
 //   - undo, continue as new, set search attributes: [Compensate], [ContinueAsNew], [DrainUpdates],
 //     [Upsert]
-//   - values that vary: [Now], [Random], [NewID], [Version]
+//   - get values that stay the same in a replay: [Now], [Random], [NewID], [Version]
 //
 // The function does all of this through its [Context]. The rest of its code must be deterministic:
 // after a crash, it runs again from the beginning with the recorded results. Time, randomness,
@@ -71,19 +71,21 @@
 //   - In a step's values or a caller's input, an interface with methods, such as error, or an
 //     integer beyond 2^53 in an any: declare a concrete type.
 //
-// In an any, other numbers arrive as float64, and a struct as a map. If details are refused, [Heartbeat] returns
-// an error, and [NewError] adds the reason to its message. Inside a workflow's code, NewError and
-// [SignalOf.Message] check nothing.
+// In a value of type any, other numbers are decoded as float64, and a struct as a map.
+//
+// If the details of a heartbeat are refused, [Heartbeat] returns an error. If the details of an error are refused,
+// [NewError] adds the reason to the message. Inside a workflow's code, NewError and [SignalOf.Message] check
+// nothing.
 //
 // The remaining sections describe the implementation. The package knows the cluster only as
 // [Cluster], so that the same code runs in a server and in a process of the user's own.
 //
 // # The loop
 //
-// A worker gives the code all inputs that have arrived for its run, and the code runs until it
-// waits. The inputs, and the operations that the code asked for, are the records of one advance:
-// one commit, all of it or nothing. Package internal/format/replayrules has the rules by which the code is
-// called, and ask.go explains how no signal is missed.
+// A worker gives the code all inputs that have arrived for its run, and the code runs until it waits. The worker
+// then records the inputs, and the operations that the code asked for, in one atomic commit. Such a commit is
+// called an advance. Package internal/format/replayrules has the rules by which the code is called, and ask.go
+// explains how no signal is missed.
 //
 //	       entries (signals, timers, responses …)
 //	leader ───────────────────────────▶ inputs ──▶ code, on coroutines
@@ -94,15 +96,18 @@
 //	  │                      them is committed          ▼
 //	  └──────────────────────────────────────────── advance: inputs and records
 //
-// So a run of three steps costs four commits: its start, and one for each result. The last result also ends
-// the run. A run has one commit in progress at a time, and inputs are queued meanwhile. Only a step's
-// result is recorded, with two exceptions. A step that runs at most once, or may have killed its worker, is
-// also recorded before it begins. Heartbeat details are recorded from time to time during an attempt.
+// So a run of three steps costs four commits: its start, and one for each result. The last result also ends the
+// run. A run has one commit in progress at a time, and inputs are queued meanwhile.
 //
-// A worker that gets a run which is not new runs the code from its beginning and feeds it the inputs of the history.
-// The operations that the code asks for are compared with the recorded ones. If they differ, the run is paused, with
-// both operations in the details, and nothing is committed. callinputs.go compares the inputs of the operations, and
-// undecoded.go finds values that new code cannot decode. arrival.go keeps timers in order with the other inputs.
+// Only a step's result is recorded, with two exceptions. A step that runs at most once, or may have killed its
+// worker, is also recorded before it begins. Heartbeat details are recorded from time to time during an attempt.
+//
+// A worker that gets a run which is not new runs the code from its beginning and feeds it the inputs of the
+// history. The operations that the code asks for are compared with the recorded ones. If they differ, the run is
+// paused, with both operations in the details, and nothing is committed.
+//
+// callinputs.go compares the inputs of the operations, and undecoded.go finds values that new code cannot decode.
+// arrival.go keeps timers in order with the other inputs.
 //
 // The code may also be in another language, behind a socket: see foreign.go and package internal/worker/host.
 //
@@ -124,13 +129,15 @@
 //	¹ to be deduplicated by EffectID. With one attempt a step is never done
 //	twice: it fails with ErrorUnknown.
 //
-// An attempt that is lost with its worker counts only against the step that killed the worker, which
-// suspect.go finds. An attempt that a graceful stop interrupts does not count.
+// If a worker crashes, only the step that caused the crash loses an attempt; suspect.go finds that step. An attempt
+// that a graceful stop interrupts does not count.
 //
-// Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the run's next commit after a
-// graceful stop. During an attempt they are recorded 10 s after the heartbeat, or later if the attempt is long.
-// Unrecorded details are lost with the worker. Older details never replace newer ones: the cluster detects resent
-// commits, and commits from a worker that has lost the run. Details of a finished attempt are not sent.
+// Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the run's next commit after
+// a graceful stop. During an attempt they are recorded 10 s after the heartbeat, or later if the attempt is long.
+// Unrecorded details are lost with the worker.
+//
+// Older details never replace newer ones: the cluster detects resent commits, and commits from a worker that has
+// lost the run. Details of a finished attempt are not sent.
 //
 // # Invariants
 //
@@ -157,12 +164,12 @@
 //	         │     └─ coroutine.main, for the code: parked unless its owner waits for it
 //	         └─ task.run, for each step that waits for a slot or runs
 //
-// Run waits for all of them. There are two exceptions, and [Runner.Stats] counts both. A step that
-// ignores the end of its context is abandoned after Config.Grace. Stuck workflow code is abandoned
-// too, and ends when it next uses its context or returns.
+// [Runner.Run] waits for all goroutines that it has started. There are two exceptions, and [Runner.Stats] counts
+// both. A step that ignores the end of its context is abandoned after Config.Grace. Stuck workflow code is
+// abandoned too, and ends when it next uses its context or returns.
 //
-// Other limits bound the worker's internal queues. The cluster limits a run's inbox. Each step has at most
-// one result and one heartbeat. Config.CacheSize limits the runs.
+// The worker's internal queues cannot grow without bound. The cluster limits the inputs that wait for a run. Each
+// step has at most one result and one heartbeat. Config.CacheSize limits the runs.
 //
 // Lock order: live.mu may be taken while host.mu or suspectGate.mu is held, never the other way
 // around; task.mu is never held with another lock.

@@ -12,7 +12,7 @@ import (
 type effectIDs struct {
 	hashed      bool
 	hash        ids.Hash
-	number, seq uint64 // the numbers of the run and the call, used if the field hashed is false
+	number, seq uint64 // the run's number and the call's number, from which older runs make their ids
 }
 
 func (m *machine) effectIDs(o *op) effectIDs {
@@ -27,7 +27,8 @@ func (e effectIDs) step(run string) string {
 	return fmt.Sprintf("%s/%d/%d", run, e.number, e.seq)
 }
 
-// event returns the id of an event that a step or another call sends. The argument which tells its events apart.
+// event returns the id of an event that a step or another call sends. The argument distinguishes several events of
+// the same call.
 func (e effectIDs) event(which string) string {
 	if e.hashed {
 		return e.hash.String() + "/" + which
@@ -41,9 +42,10 @@ func (e effectIDs) run(index int) string {
 	return fmt.Sprintf("%srun/%d/%d/%d", ids.DefaultRunPrefix, e.number, e.seq, index)
 }
 
-// withIDs completes a command with Start.Cause of the run that the command starts, or the id of the event
-// that it sends. If the current run's effect ids are made from counters, the cluster sets the cause
-// instead, because an older worker may send the same command.
+// withIDs adds the ids that a command needs: Start.Cause if it starts a run, or the event id if it sends an event.
+//
+// Older runs make their effect ids from counters. For them the cluster sets the cause, because an older worker may
+// send the same command.
 func (m *machine) withIDs(o *op, do Command) Command {
 	switch c := do.(type) {
 	case StartChild:

@@ -110,7 +110,7 @@ func tooLarge(what string, size, limit int) *Error {
 	}
 }
 
-// timedOut returns the error for the named timeout. The argument last is the error of the last attempt, or nil.
+// timedOut returns the error for the named timeout. It takes the error of the last attempt, which may be nil.
 func timedOut(which string, last *Error) *Error {
 	details := struct {
 		Timeout string `json:"timeout"`

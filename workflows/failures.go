@@ -36,9 +36,11 @@ func (m *machine) readResets(history iter.Seq2[event.Recorded, error]) error {
 	return nil
 }
 
-// holdForRetry handles a replayed failure that a later retry of the run discards. The failed operation
-// stays open until that retry. holdForRetry reports whether the input is fully handled. It reports false
-// for a step's failure, which the caller must still apply so that the step waits.
+// holdForRetry hides a replayed failure from the workflow's code, if a later retry of the run discards the failure.
+// The failed operation stays open until that retry.
+//
+// It reports whether the input is fully handled. It reports false for a step's failure, which the caller must still
+// apply so that the step waits.
 func (m *machine) holdForRetry(in input) bool {
 	o := m.ops[identityOf(in.data).Seq]
 	if o == nil {
@@ -56,8 +58,9 @@ func (m *machine) holdForRetry(in input) bool {
 // discards the failure.
 func (o *op) awaitsRetry() bool { return o.retriedAt > max(o.m.replay.reset, 1) }
 
-// loadResets calls machine.readResets with a run's resets. It reads only the first event of each range in Run.History
-// after the first. That is enough, because a reset follows the discarded events, and so always starts a range.
+// loadResets finds a run's resets before a replay, and passes them to machine.readResets. A reset follows discarded
+// events, so it always starts a new range of Run.History. Therefore loadResets reads only the first event of each
+// later range.
 func (h *host) loadResets(m *machine, run *Run) error {
 	if len(run.History) < 2 {
 		return nil

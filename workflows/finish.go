@@ -20,14 +20,14 @@ type continued struct {
 
 func (c *continued) Error() string { return "continues as a new run" }
 
-// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and starts a
-// new one with the same ID and the given input, which keeps histories short. The new run gets the memo, the
-// attributes, all unreceived signals, and the updates whose handlers have not begun (see DrainUpdates). The
-// argument in must have the function's input type. An input of up to 956 KiB always fits.
+// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and starts a new one
+// with the same ID and the given input, which keeps histories short. The new run gets the memo, the attributes, all
+// unreceived signals, and the updates whose handlers have not begun (see DrainUpdates). The value must have the
+// workflow's input type. An input of up to 956 KiB always fits.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
-// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The argument in must have
-// that version's input type.
+// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
+// version's input type.
 func ContinueAsVersion(version uint32, in any) error { return &continued{in, version} }
 
 func asContinued(err error) *continued {
@@ -36,9 +36,9 @@ func asContinued(err error) *continued {
 	return c
 }
 
-// Compensate registers the function undo, which is called if the workflow's function returns an error. Use
-// it to reverse a completed step. Compensations run in reverse order, each with a context that is not
-// canceled. If one fails, the others still run, and the run's error reports the failure.
+// Compensate registers a function that is called if the workflow's function returns an error. Use it to reverse a
+// completed step. Compensations run in reverse order, each with a context that is not canceled. If one fails, the
+// others still run, and the run's error reports the failure.
 func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()

@@ -14,10 +14,10 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Foreign code is a workflow's code in another language, which an SDK runs behind a socket (docs/host-protocol.md). Its
-// machine, the type that executes a run's code, has no coroutines. Instead of running Go code, the machine sends the
-// new inputs to the SDK in a "turn" message. The SDK answers with commands, and the machine calls the ordinary Go API
-// for each. So histories, replay and limits are the same as for Go code.
+// Foreign code is a workflow's code in another language, which an SDK runs behind a socket (docs/host-protocol.md).
+// For such code, the worker starts no coroutines. It sends the run's new inputs to the SDK in a "turn" message. The
+// SDK answers with commands, and the worker calls the ordinary Go API for each command. So histories, replay and
+// limits are the same as for Go code.
 
 // DefineForeign defines a workflow whose code is in another language. It is for edri's own workflow host,
 // to which the SDKs connect. Other programs use Define.
@@ -41,16 +41,16 @@ func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	return d
 }
 
-// refusalBytes estimates the memory that the error of a refused operation needs, in foreignCode.news and in
-// the encoded message to the SDK.
+// refusalBytes estimates the memory for the error of one refused operation. It covers the copy in foreignCode.news
+// and the copy in the encoded message to the SDK.
 const refusalBytes = 1 << 10
 
 // foreignCaller is a placeholder for the calling coroutine when a workflow in another language uses the
 // API. It is never modified.
 var foreignCaller coroutine
 
-// foreignCode connects a run's state in Go (its machine) to one execution of the run's code in an SDK for
-// another language. That execution is called a copy. Only the machine's goroutine uses a foreignCode.
+// foreignCode connects a run's state in Go (type machine) to the workflow's code in an SDK for another language.
+// Each execution of that code in the SDK is called a copy. Only the machine's goroutine uses a foreignCode.
 type foreignCode struct {
 	m     *machine
 	copy  foreign.Copy
@@ -207,7 +207,8 @@ func (c *foreignCode) execute(d *foreign.Did, replay bool) (more bool) {
 	return d.More
 }
 
-// watch arranges that the SDK is told when the operation ends. The argument bytes is the operation's estimated memory.
+// watch arranges that the SDK is told when the operation ends. It also takes the operation's estimated memory, in
+// bytes.
 func (c *foreignCode) watch(o *op, bytes int) {
 	c.opBytes += bytes
 	c.trace.opened(o.seq)

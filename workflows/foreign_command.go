@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// do executes an SDK's command through the Go API. The argument replay is true if the command answers
-// replayed inputs. The argument bytes is the command's estimated memory.
+// The method do executes an SDK's command through the Go API. The flag says whether the command answers replayed
+// inputs. The last argument is the command's estimated memory.
 func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	defer func() {
 		if p := recover(); p != nil { // treat it like a panic in Go workflow code

@@ -9,17 +9,21 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// guesses speeds up the replay of a workflow in another language. It predicts the turns (the messages with inputs for
-// the SDK) from the history, so that they can be sent early. A second machine, the shadow, builds these turns. The
-// shadow runs no code: it opens an operation when the history shows that the operation has ended.
+// guesses speeds up the replay of a workflow in another language. It predicts from the history which messages the
+// SDK will need, so that the worker can send them early.
+//
+// A second copy of the run's state, the shadow machine, builds these messages. It runs no workflow code. It learns
+// of an operation only when the history shows that the operation has ended.
 type guesses struct {
 	real *foreignCode
 	of   *foreignCode // builds the predicted messages; nil until the first prediction
 	tape tape
-	// The map open has the timers, requests and waits for events that have not ended in the history read so far.
+	// This map has the timers, requests and event waits that are still open in the history read so far.
 	open map[uint64]opKind
-	// position is the position of the history's first event. The large callback is set if the history exceeds
-	// aheadBytes. A worker limits how many such replays run at a time, and the callback lets the next replay start.
+	// position is the journal position of the history's first event.
+	//
+	// A worker limits how many histories above aheadBytes it replays at a time. For such a history, the callback
+	// (large) lets the next replay start. Otherwise it is nil.
 	position event.Position
 	large    func()
 
@@ -102,8 +106,8 @@ func (g *guesses) read(e *event.Recorded) {
 	}
 }
 
-// guess predicts the messages to the SDK for the first buffered groups of inputs. The argument calls is the
-// number of groups.
+// guess predicts the messages that the SDK will need for the given number of input groups, from the start of the
+// buffer.
 func (g *guesses) guess(calls int) {
 	if calls <= 0 || g.limit == 0 {
 		return
@@ -136,9 +140,11 @@ func (g *guesses) guess(calls int) {
 	}
 }
 
-// prepare converts a history event to an input for the shadow machine, which predicts the messages to the SDK. It also
-// opens the operation that the input ends. The argument records has the operations that the workflow's code asked for
-// after this input. If the code would not see the event, prepare returns an input that has no effect.
+// prepare converts a history event to an input from which a message to the SDK can be predicted. It also opens the
+// operation that the input ends. The second argument has the operations that the workflow's code asked for after
+// this input.
+//
+// If the code would not see the event, prepare returns an input that has no effect.
 func (g *guesses) prepare(r recorded, records []recorded) input {
 	in := input{kind: r.kind, time: r.time, data: r.data, at: r.revision}
 	silent, undone := input{kind: KindRetryRequested, time: r.time}, g.real.m.replay.undone[r.revision] != 0
@@ -181,7 +187,8 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 	return silent
 }
 
-// These placeholders stand for steps and requests while messages to the SDK are predicted. They are never retried.
+// When the worker predicts a replay's messages to the SDK, it does not know the definitions of steps and requests.
+// It uses these placeholders instead, which are never retried.
 var (
 	shadowStep    = &stepCall{stepSpec: &stepSpec{options: StepOptions{Retry: Retry{Attempts: 1}}}}
 	shadowRequest = &requestCall{options: RequestOptions{Retry: Retry{Attempts: 1}}}
@@ -219,8 +226,8 @@ func (g *guesses) note(r recorded) {
 // add queues a predicted message for the SDK.
 func (g *guesses) add(t foreignTurn) { g.planned = append(g.planned, t) }
 
-// send sends more predicted messages to the SDK, once the outstanding messages have fallen to half of
-// aheadEvents and half of aheadBytes.
+// send sends more predicted messages to the SDK. It does so only when the outstanding messages use at most half of
+// both limits, aheadEvents and aheadBytes.
 func (g *guesses) send() {
 	if len(g.sent) > aheadEvents/2 || g.sentBytes > aheadBytes/2 {
 		return

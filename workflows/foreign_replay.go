@@ -9,19 +9,22 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A replay of a workflow in another language would cost one round trip for each turn, which is a message with inputs
-// for the SDK. So the worker predicts the turns from the history (foreign_guess.go), and sends them early. The real
-// replay still builds each turn itself. If a turn differs from its prediction, the replay restarts with a new execution
-// of the code, and sends only the correct turns early. So predictions affect only speed.
+// A replay of a workflow in another language would cost one round trip for each turn, which is a message with
+// inputs for the SDK. So the worker predicts the turns from the history (foreign_guess.go), and sends them early.
+//
+// The real replay still builds each turn itself. If a turn differs from its prediction, the replay restarts with a
+// new execution of the code, and sends only the correct turns early. So predictions affect only speed.
 
 const (
 	// aheadEvents and aheadBytes limit how far the history is read ahead of the replay. They also limit the
 	// predicted messages that are sent to the SDK and not answered yet.
 	aheadEvents = 4096
 	aheadBytes  = 2 << 20
-	// tapeBytes limits a replay's buffer of history events (the tape). At this size, the replay plays the
-	// first half of the buffer to free memory. That cannot split a group of inputs that the workflow's code
-	// got together, because such a group is far smaller than the second half.
+	// tapeBytes limits a replay's buffer of history events. At this size, the worker replays the first half of the
+	// buffer to free memory.
+	//
+	// Inputs that the workflow's code got together are never split by this, because such a group is far smaller
+	// than half of the buffer.
 	tapeBytes = 32 << 20
 )
 
@@ -130,9 +133,11 @@ func (t *trace) done() {
 	}
 }
 
-// explain adds the source line to the error that says where the workflow's code differs from its history.
-// The argument again is the error of a second replay, which has traced source lines. If that replay has
-// found no difference, the code is not deterministic, and explain returns the first replay's error.
+// explain adds a source line to the error about a difference between the workflow's code and its history. It takes
+// the errors of two replays, of which only the later replay (again) has traced source lines.
+//
+// If the later replay has found no difference, the code is not deterministic. explain then returns the earlier
+// replay's error.
 func (t *trace) explain(again, first *fault) *fault {
 	if again == nil || again.reason != reasonDivergence {
 		return first

@@ -68,8 +68,9 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	return encode("result of step "+t.step.name, valueOf(r.Value))
 }
 
-// anyTimeout returns the name of a configured timeout that can interrupt an attempt, or "". It prefers the
-// heartbeat timeout, because this process would have detected the other timeouts from the attempt's age.
+// anyTimeout guesses which timeout made an earlier host process interrupt an attempt. It returns the timeout's
+// name, or "" if the step has no such timeout. It prefers the heartbeat timeout, because this process would have
+// detected the other timeouts from the attempt's age.
 func (o *StepOptions) anyTimeout() string {
 	switch {
 	case o.Heartbeat > 0:

@@ -170,9 +170,13 @@ func Await(ctx Context, cond func() bool) error {
 	return nil
 }
 
-// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same order on
-// each replay. If the workflow's function succeeds first, f is abandoned. If the workflow's function fails or the run
-// is canceled, the function's context is canceled, and the run waits for f's cleanup before it compensates.
+// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same
+// order on each replay.
+//
+// If the workflow's function succeeds before f returns, f is abandoned.
+//
+// If the workflow's function fails or the run is canceled, the function's context is canceled. The run then waits
+// for f's cleanup before it compensates.
 func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m := ctx.s.m
 	m.enterChanging()

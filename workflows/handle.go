@@ -17,7 +17,7 @@ type StartOptions struct {
 	// that got no answer. The error code "exists" then means that the run was started before.
 	ID    string
 	Reuse ReusePolicy // whether the ID of an ended run may be used again
-	// Conflict applies if a run with this ID is in progress.
+	// Conflict says what happens if a run with this ID is in progress.
 	Conflict ConflictPolicy
 	// Delay is how long the run waits before its code is called.
 	Delay time.Duration

@@ -12,18 +12,20 @@ import (
 const (
 	// maxHeartbeat limits the size of a heartbeat's details, because a history may store them many times.
 	maxHeartbeat = 64 << 10
-	// The first details of an attempt are recorded after a delay of heartbeatPace. The delay grows by
-	// 1/heartbeatPart with each record. So a lost worker loses the progress of ten seconds plus a fiftieth of the
-	// attempt's running time. An attempt makes about 100 records in its first hour, and 260 in its first day.
+	// heartbeatPace is how long the worker waits before it first records the progress details of an attempt's
+	// heartbeats. The wait grows by 1/heartbeatPart with each record. An attempt makes about 100 records in its
+	// first hour, and 260 in its first day.
+	//
+	// So a crash loses the progress of ten seconds plus a fiftieth of the attempt's running time.
 	heartbeatPace = 10 * time.Second
 	heartbeatPart = 50
-	// maxHeartbeatEvents is the history length from which heartbeats are no longer recorded. The rest of the
-	// 50,000 events is reserved for the code's operations.
+	// maxHeartbeatEvents is the history length from which heartbeats are no longer recorded. A history can have
+	// 50,000 events, and the remainder is reserved for the code's operations.
 	maxHeartbeatEvents = 10_000
 )
 
-// Heartbeat reports that a step is alive. Call it more often than StepOptions.Heartbeat. The argument
-// details describes the step's progress; nil keeps the previous details. The next attempt reads them with
+// Heartbeat reports that a step is alive. Call it more often than StepOptions.Heartbeat. The second argument
+// (details) describes the step's progress; nil keeps the previous details. The next attempt reads them with
 // HeartbeatDetails, and the error of a heartbeat timeout includes them.
 //
 // Heartbeat returns an *Error if JSON cannot hold all of the details (ErrorInvalid) or if they exceed 64 KiB
@@ -126,8 +128,9 @@ func (t *task) stopHeartbeats() {
 	}
 }
 
-// dropHeartbeats removes the heartbeat details from the inputs of a commit that the cluster has refused, and reports
-// whether there were any. The workflow's code then gets the inputs again, so that heartbeat details never block a run.
+// dropHeartbeats prevents heartbeat details from blocking a run. After the cluster has refused a commit, it removes
+// the details from that commit's inputs, and reports whether there were any. The workflow's code then gets the
+// remaining inputs again.
 func (r *live) dropHeartbeats() bool {
 	var front []pending
 	dropped := false

@@ -13,79 +13,80 @@ const HistoryPrefix = "edri.workflow."
 // HistoryStream returns the stream of a run's history.
 func HistoryStream(run string) string { return "run/" + run }
 
-// Kinds of the inputs (entries) that the cluster puts into a run's inbox. The comment beside each kind
-// names the type or the fields of its data.
+// These are the kinds of history events that the cluster gives to a run as inputs. They wait in the run's inbox
+// until a worker consumes them.
 const (
-	KindStarted         = "started"           // Started; the first event, never in the inbox
-	KindSignal          = "signal.received"   // SignalReceived
-	KindUpdate          = "update.accepted"   // UpdateReceived
-	KindTimerFired      = "timer.fired"       // Seq
-	KindResponse        = "request.completed" // ResponseReceived
-	KindRequestExpired  = "request.expired"   // Seq
-	KindEvent           = "event.received"    // EventReceived
-	KindChildCompleted  = "child.completed"   // ChildEnded
-	KindChildFailed     = "child.failed"      // ChildEnded
-	KindCancelRequested = "cancel.requested"  // Note
+	KindStarted         = "started"           // the first event, which skips the inbox; the data has type Started
+	KindSignal          = "signal.received"   // a signal has arrived; the data is a SignalReceived
+	KindUpdate          = "update.accepted"   // an update has arrived; the data is an UpdateReceived
+	KindTimerFired      = "timer.fired"       // a timer is due; the data is its number (type Seq)
+	KindResponse        = "request.completed" // a request was answered; the data is a ResponseReceived
+	KindRequestExpired  = "request.expired"   // a request has timed out; the data is its number (type Seq)
+	KindEvent           = "event.received"    // an awaited event has arrived; the data is an EventReceived
+	KindChildCompleted  = "child.completed"   // a child run has succeeded; the data is a ChildEnded
+	KindChildFailed     = "child.failed"      // a child run has not succeeded; the data is a ChildEnded
+	KindCancelRequested = "cancel.requested"  // the run is asked to end; the data is the reason (type Note)
 	// KindWorkerLost says that the worker which had the run is gone. The attempt of each running step
 	// ends.
-	KindWorkerLost = "worker.lost" // Note
+	KindWorkerLost = "worker.lost" // the event's data has type Note
 	// KindRetryRequested lets the steps that blocked the run start again.
-	KindRetryRequested = "retry.requested" // Note
+	KindRetryRequested = "retry.requested" // the event's data has type Note
 	// KindStepResolved says that a person gave a step its result or its error.
-	KindStepResolved = "step.resolved" // StepResolved
+	KindStepResolved = "step.resolved" // the event's data has type StepResolved
 	// These are a queue's answers. KindPermitGranted lets an attempt of a step begin, and KindPermitRefused
 	// fails the step.
-	KindPermitGranted = "permit.granted" // seq, queue, and valid_ms if the permit expires
-	KindPermitRefused = "permit.refused" // seq, error
-	// With these kinds, the cluster answers KindRunStarted, KindSignalSent and KindEventDelayed, in the same commit.
-	KindSendCompleted = "send.completed" // seq; run: the other run's number
-	KindSendFailed    = "send.failed"    // seq, error
-	// KindReset marks the point of a reset in the new run's history. There the workflow's code asks again
-	// for the operations that it was waiting for. The event never passes through the run's inbox.
-	KindReset = "reset" // ResetRecord
+	KindPermitGranted = "permit.granted" // the data has the fields seq, queue, and valid_ms if the permit expires
+	KindPermitRefused = "permit.refused" // the data has the step's number (seq) and the error
+	// These kinds tell a run whether the cluster has started another run, sent a signal or accepted a delayed event
+	// for it. The cluster answers in the same commit that executes the Send command.
+	KindSendCompleted = "send.completed" // the data has the numbers of the operation (seq) and the other run (run)
+	KindSendFailed    = "send.failed"    // the data has the operation's number (seq) and the error
+	// KindReset marks the point of a reset in the new run's history. There the workflow's code asks again for the
+	// operations that it was waiting for. The cluster writes this event directly to the history.
+	KindReset = "reset" // the event's data has type ResetRecord
 )
 
-// Kinds of the history events that a worker makes. The comment beside each kind names the type of its data,
-// and the command that comes with it.
+// These are the kinds of history events that a worker makes. The parentheses give the type or the fields of the
+// event's data, and any command that the cluster executes with the event.
 const (
-	KindStepStarted     = "step.started"   // StepRecord; only of steps that run at most once
-	KindStepHeartbeat   = "step.heartbeat" // StepRecord; the attempt goes on
-	KindStepCompleted   = "step.completed" // StepRecord
-	KindStepFailed      = "step.failed"    // StepRecord; with SetTimer if it is retried
-	KindTimerSet        = "timer.set"      // TimerRecord, with SetTimer
-	KindTimerCanceled   = "timer.canceled" // Seq, with CancelTimer
-	KindRequestSent     = "request.sent"   // RequestRecord, with SendRequest
+	KindStepStarted     = "step.started"   // an at-most-once step is about to run (data: StepRecord)
+	KindStepHeartbeat   = "step.heartbeat" // a running step reports its progress (data: StepRecord)
+	KindStepCompleted   = "step.completed" // a step has succeeded (data: StepRecord)
+	KindStepFailed      = "step.failed"    // an attempt failed (data: StepRecord; command: SetTimer for a retry)
+	KindTimerSet        = "timer.set"      // the run sets a timer (data: TimerRecord; command: SetTimer)
+	KindTimerCanceled   = "timer.canceled" // the run cancels a timer (data: Seq; command: CancelTimer)
+	KindRequestSent     = "request.sent"   // the run sends a request (data: RequestRecord; command: SendRequest)
 	KindRequestDropped  = "request.dropped"
-	KindEventAwaited    = "event.awaited" // AwaitRecord, with AwaitEvent
+	KindEventAwaited    = "event.awaited" // the run waits for an event (data: AwaitRecord; command: AwaitEvent)
 	KindEventDropped    = "event.dropped"
-	KindChildStarted    = "child.started"    // ChildRecord, with StartChild
-	KindChildCanceled   = "child.canceled"   // Seq, with CancelChild
-	KindUpdateCompleted = "update.completed" // UpdateRecord, with FinishUpdate
-	KindVersionMarked   = "version.marked"   // VersionRecord
-	KindCalled          = "code.called"      // CallRecord; follows the inputs that it describes
-	KindIDsRecorded     = "ids.recorded"     // no data; carries Record.CallIDs if no other record can
-	KindInputChanged    = "input.changed"    // InputChange; a replay skips it
-	KindAttributesSet   = "attributes.set"   // the attributes, with SetAttributes
-	KindPermitAsked     = "permit.asked"     // seq, name, attempt, queue, key; with AskPermit
-	KindPermitDropped   = "permit.dropped"   // Seq, with DropPermit
-	KindRunStarted      = "run.started"      // seq, type, id; with Send
-	KindSignalSent      = "signal.sent"      // seq, name, id; with Send
-	KindEventDelayed    = "event.delayed"    // seq, type, at; with Send
-	KindCompleted       = "completed"        // EndRecord, with End
-	KindFailed          = "failed"           // EndRecord, with End
-	KindCanceled        = "canceled"         // EndRecord, with End
-	KindContinued       = "continued"        // EndRecord, with End
+	KindChildStarted    = "child.started"    // the run starts a child (data: ChildRecord; command: StartChild)
+	KindChildCanceled   = "child.canceled"   // the run cancels a child (data: Seq; command: CancelChild)
+	KindUpdateCompleted = "update.completed" // an update is answered (data: UpdateRecord; command: FinishUpdate)
+	KindVersionMarked   = "version.marked"   // the function Version has chosen a branch (data: VersionRecord)
+	KindCalled          = "code.called"      // says how the code got the preceding inputs (data: CallRecord)
+	KindIDsRecorded     = "ids.recorded"     // stores effect id hashes if no other event can carry them (no data)
+	KindInputChanged    = "input.changed"    // a call's input has changed; replays skip this (data: InputChange)
+	KindAttributesSet   = "attributes.set"   // the data has new search attributes (command: SetAttributes)
+	KindPermitAsked     = "permit.asked"     // queues a step with AskPermit (data: seq, name, attempt, queue, key)
+	KindPermitDropped   = "permit.dropped"   // a step leaves its queue (data: Seq; command: DropPermit)
+	KindRunStarted      = "run.started"      // the run starts another run (data: seq, type, id; command: Send)
+	KindSignalSent      = "signal.sent"      // the run sends a signal (data: seq, name, id; command: Send)
+	KindEventDelayed    = "event.delayed"    // the run schedules an event (data: seq, type, at; command: Send)
+	KindCompleted       = "completed"        // the run has succeeded (data: EndRecord; command: End)
+	KindFailed          = "failed"           // the run has failed (data: EndRecord; command: End)
+	KindCanceled        = "canceled"         // the run has ended as canceled (data: EndRecord; command: End)
+	KindContinued       = "continued"        // the run continues as a new run (data: EndRecord; command: End)
 )
 
 // Kinds of events that the cluster adds for readers; a replay skips them.
 const (
-	KindPaused     = "paused"     // Note
-	KindResumed    = "resumed"    // Note
-	KindTerminated = "terminated" // Note
-	KindTimedOut   = "timed_out"  // Note
-	KindUnhandled  = "unhandled"  // Unhandled
+	KindPaused     = "paused"     // the run was paused; the data is the reason (type Note)
+	KindResumed    = "resumed"    // the run continues after a pause; the data has type Note
+	KindTerminated = "terminated" // the run was ended from outside; the data is the reason (type Note)
+	KindTimedOut   = "timed_out"  // the run has exceeded its timeout; the data has type Note
+	KindUnhandled  = "unhandled"  // the run has ended without handling an input; the data has type Unhandled
 	// KindMoved says that the run begins with another version of its code than it was started with.
-	KindMoved = "moved" // MoveRecord
+	KindMoved = "moved" // the event's data has type MoveRecord
 )
 
 // Started is the data of a run's first event.
@@ -116,8 +117,8 @@ type SignalReceived struct {
 	Input json.RawMessage `json:"input,omitempty"`
 }
 
-// UpdateReceived is an accepted update in a history. While the update is still in the run's inbox, it is
-// not validated yet.
+// UpdateReceived is the data of an update that was sent to a run. An update in the history has been accepted. An
+// update that still waits for a worker has not been validated yet.
 type UpdateReceived struct {
 	ID    string          `json:"id"`
 	Name  string          `json:"name"`
@@ -189,15 +190,16 @@ type StepRecord struct {
 	Asked uint64 `json:"asked,omitempty"`
 	// Stack is the stack trace of the step's error, if the error has one. The workflow's code never sees it.
 	Stack string `json:"stack,omitempty"`
-	// Suspect is the state of a step that may have killed its worker; docs/workflows-reference.md lists the values.
+	// Suspect is set if the step may have crashed its worker. It says, for example, whether the step runs alone.
+	// docs/workflows-reference.md explains the values.
 	Suspect string `json:"suspect,omitempty"`
 }
 
 // StepResolved is the result or the error that a person gave a step. It has no effect if the step
 // had ended by then.
 type StepResolved struct {
-	// Seq is absent if no worker could say which step was open. The first open step with this name
-	// is then meant.
+	// Seq is the step's sequence number. It is absent if no worker could say which step was open. The event then
+	// applies to the first open step with this name.
 	Seq    uint64          `json:"seq,omitempty"`
 	Name   string          `json:"name"`
 	Result json.RawMessage `json:"result,omitempty"`
@@ -250,8 +252,8 @@ type VersionRecord struct {
 	Version int    `json:"version"`
 }
 
-// CallRecord describes a call of the workflow's code, if the input events before it are not enough for a
-// replay. A call without this record had one input and used that input's time.
+// CallRecord tells a replay how the workflow's code got the preceding inputs, for example several at once. Without
+// this record, the code got one input and saw that input's time.
 type CallRecord struct {
 	// Inputs is the number of inputs that the workflow's code got together. It is absent if there was one input.
 	Inputs int `json:"inputs,omitempty"`
@@ -271,7 +273,7 @@ type CallRecord struct {
 // InputChange says that steps or other calls with this name got different inputs in a replay than in the
 // original execution. The run has continued anyway.
 type InputChange struct {
-	Kind  string `json:"kind"` // step, request, child or send
+	Kind  string `json:"kind"` // the kind of the calls: "step", "request", "child" or "send"
 	Name  string `json:"name,omitempty"`
 	First uint64 `json:"first"` // the number of the first such call
 }
@@ -285,7 +287,7 @@ type EndRecord struct {
 	Compensated bool `json:"compensated,omitempty"`
 }
 
-// Kinds of Unhandled that stand for several signals. Their data is a SignalCount.
+// These values of Unhandled.Kind summarize several signals that a run has not read. The data is a SignalCount.
 const (
 	// UnhandledUnread counts the signals of one name that are in the history, but that the workflow's code
 	// has not read. They are always the latest signals of that name.
@@ -300,7 +302,8 @@ type SignalCount struct {
 	Count int    `json:"count"`
 }
 
-// Unhandled is an input in the inbox that the run had not consumed when it ended, or a count of unread signals.
+// Unhandled describes an input, such as a signal, that was still waiting when its run ended. It may instead hold a
+// count of unread signals.
 type Unhandled struct {
 	Kind string          `json:"kind"`
 	Data json.RawMessage `json:"data,omitempty"`
@@ -313,12 +316,12 @@ type MoveRecord struct {
 	Before uint32 `json:"before,omitempty"`
 }
 
-// ResetRecord names the run, and the place in it, that a run was reset from.
+// ResetRecord is the data of a KindReset event. It says which run was reset, and to which point of its history.
 type ResetRecord struct {
 	From     string         `json:"from"`     // the number of the run that was reset
 	Revision event.Revision `json:"revision"` // the last revision that is kept
 	Reason   string         `json:"reason,omitempty"`
-	// Failures are the revisions, before the reset point, of failed steps that get new attempts.
+	// Failures are the revisions of earlier step failures that the reset discards. These steps get new attempts.
 	Failures []event.Revision `json:"failures,omitempty"`
 	// Children are the sequence numbers of the child runs that are not started again. Their results follow
 	// in the history.

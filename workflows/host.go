@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	aliveEvery   = time.Second // a worker must not be silent for 10 s
+	aliveEvery   = time.Second // interval of keep-alive messages; a worker that is silent for 10 s is lost
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 2 * time.Second
 	// warnEvery is the least time between two warnings about the connection. Without a leader,
@@ -48,7 +48,7 @@ type host struct {
 	// is replayed before each input.
 	alwaysReplays bool
 
-	gate  *foreign.Gate // nil for a worker in Go
+	gate  *foreign.Gate // can hold back new steps of an SDK in another language; nil for a worker in Go
 	clock clock
 	turns *turnPool // the goroutines that process runs and queries
 	tasks sync.WaitGroup
@@ -122,8 +122,8 @@ func isPermanent(err error) bool {
 	return false
 }
 
-// connect opens a session with the leader, which lasts until the returned function end is called. The
-// session outlives ctx and the contexts of steps, because canceled steps may still have results to commit.
+// connect opens a session with the leader, which lasts until the caller calls the returned function. The session
+// outlives ctx and the contexts of steps, because canceled steps may still have results to commit.
 func (h *host) connect(ctx context.Context) (s Session, end func(), err error) {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	unlink := context.AfterFunc(ctx, end)

@@ -8,13 +8,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// input is one thing that a workflow's code reacts to: an inbox entry such as a signal, or the result of a
-// step. It is either new or replayed from the history.
+// input is one thing that a workflow's code reacts to: a message from the cluster, such as a signal, or the result
+// of a step. It is either new or replayed from the history.
 type input struct {
 	kind string
 	time time.Time
 	data []byte
-	// step is the decoded form of the field data for a new step result, or nil.
+	// If the input is a new result of a step, this is the input's data in decoded form. Otherwise it is nil.
 	step *StepRecord
 	// record is the record to commit for this input. It is nil if the input is already in the history.
 	record *Record
@@ -116,8 +116,10 @@ func decodeInput[T any](m *machine, in input, f func(T)) {
 	f(data)
 }
 
-// find returns the open operation with the number seq, or nil if that operation has ended. It stops the run because
-// code and history differ, if the workflow's code has never used that number, or if the operation is of another kind.
+// find returns the open operation with the given number, or nil if that operation has ended.
+//
+// If the workflow's code has never used that number, or used it for another kind of operation, the code differs
+// from its history. find then stops the run.
 func (m *machine) find(in input, seq uint64, kinds ...opKind) *op {
 	o := m.ops[seq]
 	if o == nil {
@@ -135,8 +137,8 @@ func (m *machine) find(in input, seq uint64, kinds ...opKind) *op {
 	return nil
 }
 
-// The methods asking and identity describe an open operation, for the error that says how the workflow's
-// code differs from its history.
+// op.asking and op.identity describe an open operation. The description appears in the error if the workflow's code
+// differs from its history.
 func (o *op) asking() string {
 	return [...]string{opStep: "step", opTimer: KindTimerSet, opRequest: KindRequestSent, opEvent: KindEventAwaited, opChild: KindChildStarted, opLocal: "coroutine", opSend: o.opened.kind}[o.kind]
 }

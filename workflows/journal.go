@@ -17,9 +17,11 @@ type Match struct {
 	// Values has the values that the event must have. A key is "subject", "source", "stream", an extension's name
 	// or a JSON pointer into the data, such as "/order/id".
 	Values map[string]string
-	// After selects events after this position, including those already committed. 0 selects only events
-	// from now on. Use RunInfo.Position to find an event that an earlier step caused. Use the position of a
-	// received event to get the next one; that also works after ContinueAsNew.
+	// After is the journal position after which the search starts, so it can find events that are already
+	// committed. 0 selects only future events.
+	//
+	// Use RunInfo.Position to find an event that an earlier step caused. Use the position of a received event to
+	// get the next event; that also works after ContinueAsNew.
 	After event.Position
 }
 

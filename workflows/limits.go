@@ -23,7 +23,7 @@ const (
 	// room for the input when the run continues as new.
 	maxMemo       = 32 << 10
 	maxAttributes = 32 << 10
-	// maxMessage and maxDetails are the bytes that an error keeps of its message and details.
+	// maxMessage and maxDetails limit the size of an error's message and of its details, in bytes.
 	maxMessage = 16 << 10
 	maxDetails = 256 << 10
 	// maxRunID limits a run's ID. It leaves room for the prefix in the name of the run's stream.

@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// live is a run in a worker's memory. Other goroutines post functions to its mailbox. One goroutine at a time
-// executes these functions and then advances the run. That goroutine owns all fields except the mailbox.
+// The type live is a run in a worker's memory. Other goroutines post functions to its mailbox. One goroutine at a
+// time executes these functions and then advances the run. That goroutine owns all fields except the mailbox.
 //
 //	posted ─▶ queues ─▶ feed the machine ─▶ advance, sent ─▶ committed ─▶ begin steps
 //	             ▲                             │ refused
@@ -30,7 +30,7 @@ type live struct {
 	foreign   foreign.Run   // tracks the step attempts in an SDK; nil for Go code
 	committed atomic.Uint64 // a copy of run.Advance that other goroutines may read
 
-	mu     sync.Mutex // guards the mailbox: the fields box, active and gone
+	mu     sync.Mutex // guards the queue of posted functions (box) and the two flags below
 	box    []mail
 	active bool // a goroutine is processing the mailbox
 	gone   bool // the run has left this worker, and the mailbox is closed
@@ -41,8 +41,9 @@ type live struct {
 	events []event.Recorded // the start of the history, which the leader sent with the run
 	m      *machine         // executes the run's code; nil until a replay has built it
 	front  []pending        // inputs of a discarded commit, which the code gets first
-	// The fields entries (from the run's inbox) and results (from steps) are the inputs that the workflow's code has
-	// not got yet. Entries are ordered by number, and the field next is the number of the next expected entry.
+	// These fields queue the inputs that the workflow's code has not got yet. Inputs from the cluster (entries) are
+	// ordered by number, and the worker tracks which number must follow (next). The results of steps have their own
+	// list.
 	entries []Entry
 	results []*result
 	next    uint64
@@ -58,14 +59,14 @@ type live struct {
 	batch   []pending // the inputs of the commit in progress
 	retry   *time.Timer
 	pauses  timing.Backoff // backoff for retrying a replay or a commit
-	insist  bool           // the cluster has once refused to end the run, because its inbox had unread inputs
-	waiting bool           // the worker waits for the leader to send these unread inputs
+	insist  bool           // the cluster has once refused to end the run, because unread inputs were waiting
+	waiting bool           // the worker waits for the unread inputs that prevented the run's end
 	ahead   int            // number of signals already sent to the next run; see carry.go
 
-	// Before the workflow's code gets a step's result, the worker may ask the leader for missed signals
-	// (see ask.go). The field asking is true until the leader answers. missedSignal is true once the worker
-	// has missed a signal for this run. The field asked counts the step results that wait for the answer.
-	// The field sure counts the results that the code may get since the last answer.
+	// Before the workflow's code gets a step's result, the worker may ask the leader for missed signals (see
+	// ask.go). The flags say that the answer is outstanding (asking), and that the worker has missed a signal of
+	// this run before (missedSignal). The counters are the number of step results that wait for the answer (asked),
+	// and the number that the last answer has released (sure).
 	asking, missedSignal bool
 	asked, sure          int
 	endedBefore          bool // the code ended in the replay
@@ -80,19 +81,20 @@ type live struct {
 	announced   bool // the start of a step is committed, but the step has not begun yet
 	evicted     bool
 	admitted    bool // live.fits has already checked the run's memory
-	// caughtOversize turns off the check for oversized step results until the next commit. A trial
-	// execution (see oversize.go) has shown that no such result causes the run's end.
+	// caughtOversize is true if a dry run (see oversize.go) has shown that the run does not end because of an
+	// oversized step result. The worker then skips that check until the next commit.
 	caughtOversize bool
 	// replayDue tells a worker with host.alwaysReplays to replay the run now. It is set only after a commit. Until
 	// then, the history may lack the call of the workflow's code that started the running steps.
 	replayDue bool
 }
 
-// mail is a function in a run's mailbox. If the run has left the worker before the do callback runs, the
-// gone callback is called instead.
+// mail is work that is queued for a run's goroutine. Normally the first callback runs. If the run leaves the worker
+// before that, the second callback runs instead.
 type mail struct{ do, gone func() }
 
-// pending is an input that is not committed: an entry from the run's inbox, or a step's result.
+// pending is an input that is not in the history yet: a message from the cluster, such as a signal, or a step's
+// result.
 type pending struct {
 	entry  *Entry
 	result *result
@@ -112,8 +114,8 @@ func newLive(h *host, def *definition, a *Assign) *live {
 // the run has left the worker. If the run leaves while f is queued, f is not called.
 func (r *live) post(f func()) bool { return r.postOr(f, nil) }
 
-// postOr is like live.post, for work that must not be lost. If the run leaves the worker while f is queued,
-// the gone callback is called instead.
+// postOr is like live.post, for work that must not be lost. If the run leaves the worker while f is queued, the
+// second callback is called instead.
 func (r *live) postOr(f, gone func()) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -238,8 +240,8 @@ func (r *live) assignedAgain(a *Assign) {
 	}
 }
 
-// take queues new inputs from the run's inbox, and skips duplicates. If their numbers have a gap, it
-// returns the run to the leader.
+// take queues the run's new inputs from the leader, and skips duplicates. If their numbers have a gap, it returns
+// the run to the leader.
 func (r *live) take(entries []Entry) {
 	r.h.markActive(r)
 	r.evicted = false

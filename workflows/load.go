@@ -17,7 +17,7 @@ import (
 type load struct {
 	assigned uint64 // number of runs that were assigned in this session
 	told     Load
-	// The field tells is true once the leader is known to support load reports.
+	// This flag is true once the worker knows that the leader supports load reports.
 	tells bool
 }
 
@@ -69,15 +69,17 @@ func (h *host) tellLoadLocked() {
 	h.session.Send(Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
-// needsReport reports whether the worker must correct the leader's estimate of its steps, which is the
-// argument believed. A report is needed if the estimate is wrong about whether the worker has room for a
-// step. If the worker is full, a report is needed if the estimate is off by more than an eighth.
+// needsReport reports whether the worker must send its load to the leader. The argument is the number of steps that
+// the leader believes the worker to have.
+//
+// A report is needed if the leader is wrong about whether the worker has room for a step. A full worker also
+// reports if the leader's number is off by more than an eighth.
 func (l *Load) needsReport(believed int) bool {
 	more, less := max(l.Steps, believed), min(l.Steps, believed)
 	return more >= l.Slots && (less < l.Slots || (more-less)*8 > more)
 }
 
-// The values of task.state.
+// These values of task.state say whether an attempt still waits, has begun, or was withdrawn before it began.
 const (
 	taskWaits int32 = iota // the step waits until the worker has room for it
 	taskBegun
@@ -181,8 +183,8 @@ func (h *host) giveBack(g *GiveBack) {
 	releaseInOrder(runs, g.Most)
 }
 
-// releaseInOrder returns up to the given number of runs to the leader, in the order of the list. Each run
-// decides on its own goroutine, and then passes the rest of the list on.
+// releaseInOrder returns up to the given number of runs to the leader, in the order of the list. Each run's
+// goroutine decides whether that run can be returned, and then passes the rest of the list on.
 func releaseInOrder(runs []*live, most int) {
 	if len(runs) == 0 || most <= 0 {
 		return

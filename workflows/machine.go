@@ -23,8 +23,9 @@ const (
 	// maxSteps is how many steps of a run may be in progress at a time. It leaves room below maxOpen for other
 	// operations.
 	maxSteps = 1000
-	// maxAskedEvents is the history length from which the code's new operations fail. The rest of the 50,000 events is
-	// reserved for the results of open operations, for compensations and for the run's end.
+	// maxAskedEvents is the history length from which the code's new operations fail. A history can have 50,000
+	// events, and the remainder is reserved for the results of open operations, for compensations and for the run's
+	// end.
 	maxAskedEvents = 45_000
 	// changeHistory names the change of behaviour (see Version) that enforces maxAskedEvents. Runs that passed
 	// the limit under an older release continue without it.
@@ -41,7 +42,8 @@ type machine struct {
 	def *definition
 	run Run // the run as it was when this machine was created
 	co  *coroutines
-	// The field code replaces the coroutines if the workflow is in another language. It is nil for Go code.
+	// If the workflow is in another language, this connection to its SDK replaces the coroutines. It is nil for Go
+	// code.
 	code *foreignCode
 
 	// The state that the workflow's code reads and changes.
@@ -98,8 +100,8 @@ type fault struct {
 	err     error
 	// kept is the number of records in machine.out that are committed despite the fault.
 	kept int
-	// keepsInputs commits the kept records even if the workflow's code differs from its history. Such a
-	// fault normally commits nothing.
+	// keepsInputs makes the worker commit the records that fault.kept counts, even if the workflow's code differs
+	// from its history. After such a difference, the worker normally commits nothing.
 	keepsInputs bool
 }
 
@@ -124,9 +126,10 @@ func (m *machine) close() bool {
 // halted reports whether the run's code has ended or cannot continue, so that it takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
 
-// take removes the history records for the next commit from m.out. It returns all inputs, and as many other
-// records as fit beside a step's effects. The argument most limits the number of records, and must be large
-// enough for the inputs. The result more reports whether records are left.
+// take removes the history records for the next commit from m.out. It returns all inputs, and as many other records
+// as fit beside a step's effects. It also reports whether records are left.
+//
+// The limit on the number of records (most) must be large enough for all inputs.
 func (m *machine) take(most int, effects *managers.Effects) (records []Record, more bool) {
 	out, bytes := m.out, effectsSize(effects)
 	if m.halt != nil {
@@ -134,8 +137,8 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 	}
 	n := 0
 	for ; n < min(len(out), most) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
-		// A commit executes the step's effects last. So a start or a signal from the workflow's code waits
-		// for the next commit, or it would overtake the step's starts and signals.
+		// Signals and run starts from the workflow's code must not overtake the signals and starts in a step's
+		// effects. A commit executes the step's effects last, so the code's command waits for the next commit.
 		if _, sends := out[n].Do.(Send); sends && n >= m.fed && len(effects.Runs) > 0 {
 			break
 		}

@@ -46,7 +46,7 @@ type Entries struct {
 //   - check_failed, and Err.Stream is the run's history: signals have arrived that the code has not
 //     seen.
 //   - any other code, and Err.Stream is the run's history: the advance itself is refused.
-//   - any other error: the effects of the step are refused.
+//   - any other error: the cluster has refused the step's effects.
 type Advanced struct {
 	Number  uint64
 	Advance uint64
@@ -61,7 +61,7 @@ type Query struct {
 	ID    uint64 // identifies the query
 	Run   Run    // the run that is asked
 	Name  string // the name of the query handler
-	Input []byte // JSON, may be empty
+	Input []byte // the query's argument as JSON; may be empty
 	// Entries are the run's unconsumed inputs, such as signals. The answer takes them into account.
 	Entries []Entry
 }
@@ -100,13 +100,13 @@ type Reply struct {
 // to assign another run; use Reply.Credits for that.
 type Release struct{ Number uint64 }
 
-// Ask asks the leader for all inputs that have arrived in a run's inbox. The answer has Entries.All set.
-// Workers ask only for runs whose Run.Rules is at least 2.
+// Ask asks the leader for all new inputs of a run, such as signals. The answer has Entries.All set. Workers ask
+// only for runs whose Run.Rules is at least 2.
 type Ask struct{ Number uint64 }
 
 // Answer is the result of a query.
 type Answer struct {
 	ID     uint64
-	Result []byte // JSON
+	Result []byte // the query handler's answer, as JSON
 	Err    *Error
 }

@@ -59,7 +59,7 @@ type op struct {
 	// wait ended before the operation did.
 	awaited, lostRace bool
 
-	// The remaining fields are for steps and requests.
+	// The remaining fields are used only if the operation is a step or a request.
 	begun   bool      // the step counts toward maxSteps
 	attempt int       // the current attempt, counted from 1
 	asked   time.Time // when the ScheduleToClose timeout started
@@ -75,7 +75,7 @@ type op struct {
 	suspicion suspicion
 	// retriedAt is the revision of the retry that discards the operation's failure, or 0.
 	retriedAt event.Revision
-	// The field claims is true if the step holds or waits for a permit from its queue.
+	// This flag is true if the step holds or waits for a permit to run from its queue.
 	claims bool
 	// inputRecorded is true if the history has the step's input. replayed is true if the result came from the history.
 	inputRecorded, replayed bool

@@ -127,7 +127,7 @@ func (r *live) extend(a *Advance, end event.Revision) {
 
 // refused handles the error with which the leader has answered a commit of the run's progress.
 func (r *live) refused(err *event.Error) {
-	// The variable own is true if the error is about the run's progress itself, and not about the step's effects.
+	// Find out whether the cluster has refused the run's own records, or only the step's effects.
 	own := !hasEffects(&r.sent.Effects) || err.Stream == HistoryStream(r.run.ID)
 	switch code := err.Code; {
 	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.m != nil:
@@ -157,10 +157,10 @@ func (r *live) refused(err *event.Error) {
 	}
 }
 
-// redoWithUnreadEntries is called if the cluster has refused to end a run, because its inbox has unread
-// inputs. The run is replayed, so that its code gets these inputs before the step results that made it end.
+// redoWithUnreadEntries is called if the cluster has refused to end a run, because unread inputs, such as signals,
+// are waiting. The run is replayed, so that its code gets these inputs before the step results that made it end.
 func (r *live) redoWithUnreadEntries() {
-	last := 0 // index after the last inbox entry in r.batch
+	last := 0 // index in r.batch after the last input that came from the cluster
 	for i, p := range r.batch {
 		if p.entry != nil {
 			last = i + 1
@@ -191,8 +191,8 @@ func (r *live) failEffects(err *event.Error) {
 	r.restart(r.batch)
 }
 
-// restart discards the state of the run's code. The worker then replays the committed history, and gives
-// the code the inputs in the argument front first.
+// restart discards the state of the run's code. The worker then replays the committed history, and passes the given
+// inputs to the code before any other new input.
 func (r *live) restart(front []pending) {
 	r.h.closeMachine(r.m)
 	r.m, r.ahead = nil, 0

@@ -26,8 +26,8 @@ const (
 
 var errOutputEnded = errors.New("output: the step's attempt has ended")
 
-// OutputPart is a change of a run's output, which its steps write with Output. A reader keeps a list of
-// items for each Call.
+// OutputPart is one piece of the live output that a run's steps write with Output. A reader builds one list of
+// items for each call of a step, and applies each part to that list.
 type OutputPart struct {
 	// Call identifies one call of a step, over all its attempts.
 	Call string `json:"call"`
@@ -80,8 +80,8 @@ type taskOutput struct {
 	writer *outputWriter // nil: the step has written nothing
 }
 
-// outputOrigin returns the data by which readers know from which run and step an output item comes. It is
-// for an attempt that begins now.
+// outputOrigin identifies the run and the step of an attempt that begins now, so that readers can tell where its
+// output items come from.
 func (r *live) outputOrigin(seq uint64) runoutput.Origin {
 	o := runoutput.Origin{Run: r.run.Number}
 	for _, part := range r.run.History {
@@ -130,7 +130,7 @@ func (r *live) locateOutputResult(a *Advance) {
 type outputWriter struct {
 	life    context.Context // canceled, with the reason, when no more items are accepted
 	stop    context.CancelCauseFunc
-	next    runoutput.Data // only the writer's goroutine uses this until the channel stopped is closed
+	next    runoutput.Data // the next event's data; only the writer's goroutine uses it until that goroutine exits
 	added   chan struct{}  // wakes the goroutine after an item was added
 	urgent  chan struct{}  // makes the goroutine send without waiting for outputInterval
 	stopped chan struct{}

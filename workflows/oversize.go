@@ -9,10 +9,11 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A step whose result is too large has done its work, but the code sees a failure and does not compensate the
-// step. The code may catch that error. It counts as caught if the code reacts with new work. Otherwise, if the
-// workflow's function returns the error, or the error arrives while the run is ending, the run is paused before
-// it compensates:
+// A step whose result is too large has done its work. But the workflow's code sees a failure, and so does not
+// compensate the step. That is acceptable if the code catches the error, which means that it reacts with new work.
+//
+// An uncaught error pauses the run before the compensations, if the workflow's function returns the error or the
+// run is already ending. The pause takes one of two forms:
 //
 //   - If the step's failure is not committed yet, the step blocks the run, and can be retried or completed.
 //   - Otherwise the code halts, until new code catches the error or the run is canceled.
@@ -27,12 +28,12 @@ const maxDryTurns = 5000
 // oversize tracks finished work whose result was too large to record.
 type oversize struct {
 	results  []oversizedResult
-	watched  bool // an oversized result that the workflow does not catch now stops its code
+	watched  bool // if true, an oversized result that the workflow does not catch stops its code
 	cleanup  bool // the code has begun to stop its other coroutines
 	undoable bool // code in another language has ended with compensations
 
 	uncaught *oversizedResult
-	spent    bool // runDry found no oversized result to blame, but has spoiled the state, so the run needs a replay
+	spent    bool // a dry run has changed the run's state and found no problem, so a replay is needed
 }
 
 type oversizedResult struct {
@@ -61,8 +62,8 @@ func (e *Error) refusesResultOf(o *op) bool {
 	}
 	return e.Type == ErrorTooLarge && slices.ContainsFunc([]string{
 		"result of step " + o.name + ":",
-		"step " + o.name + " returns ",   // Python
-		"the step's result and effects ", // TypeScript
+		"step " + o.name + " returns ",   // the message of the Python SDK
+		"the step's result and effects ", // the message of the TypeScript SDK
 		"the response is larger than a history can take",
 	}, func(words string) bool { return strings.HasPrefix(e.Message, words) })
 }
@@ -222,9 +223,9 @@ func (r *live) callWatched() {
 	r.m.oversize.watched = false
 }
 
-// callsAgain discards the state of the run's code after a trial execution (machine.runDry), or if a step's
-// oversized result must pause the run. After a replay, the code gets the same inputs again. callsAgain
-// reports whether it has discarded the state.
+// callsAgain discards the state of the run's code if that state is no longer usable, and reports whether it did.
+// This happens after a dry run (machine.runDry), or if a step's oversized result must pause the run. After a
+// replay, the code gets the same inputs again.
 func (r *live) callsAgain() bool {
 	s := &r.m.oversize
 	again := s.spent

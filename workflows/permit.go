@@ -32,7 +32,7 @@ type permitRecord struct {
 	Key     string `json:"key,omitempty"`
 	// TimeoutMs is the time left until the step's ScheduleToClose timeout. 0 means no limit.
 	TimeoutMs int64 `json:"timeout_ms,omitempty"`
-	// Pauses says that this timeout pauses the run.
+	// Pauses says that the run is paused, instead of the step failing, if the timeout expires in the queue.
 	Pauses bool `json:"pauses,omitempty"`
 }
 

@@ -50,8 +50,8 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	if !m.readClock || run.Feature < feature.RunKeys || q.Name == QueryOpenSteps {
 		return result, err
 	}
-	// The workflow's code has read a time that is not recorded, and the real run will read a different
-	// time. Replay with a second time, and answer only if the results are equal.
+	// The workflow's code has read a time that is not recorded, and the real run will read a different time. So
+	// replay again with another clock value, and answer the query only if both replays give the same result.
 	other, otherErr := h.answerAt(newMachine(def, run, h.cfg.StuckAfter), q, now.Add(otherTime))
 	if !bytes.Equal(result, other) || (err == nil) != (otherErr == nil) {
 		return nil, &Error{Type: replayrules.TooEarly}
@@ -62,8 +62,8 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 // otherTime is an offset that changes every field of a timestamp, from the year to the nanosecond.
 const otherTime = 400*24*time.Hour + time.Hour + time.Minute + 1_001_001_001
 
-// answerAt replays a run in m, and answers a query. The argument now is the time that the workflow's code
-// sees for inputs that it has not handled before.
+// answerAt replays a run in m, and answers a query. The workflow's code sees the given time for inputs that it has
+// not handled before.
 func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *Error) {
 	h.countWhileStuck(m)
 	defer h.closeMachine(m)
@@ -81,8 +81,8 @@ func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *
 	return m.respond(q.Name, q.Input)
 }
 
-// previewEntries calls the workflow's code with the inputs that are still in the run's inbox, so that a
-// query reflects them. It skips updates, because they may still be refused.
+// previewEntries calls the workflow's code with the inputs that no worker has consumed yet, so that a query
+// reflects them. It skips updates, because they may still be refused.
 func (m *machine) previewEntries(entries []Entry, now time.Time) {
 	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
 		m.callAt(now)
@@ -103,7 +103,7 @@ func (m *machine) previewEntries(entries []Entry, now time.Time) {
 	m.call = call{}
 }
 
-// knows reports whether the worker has already received all these entries of the run's inbox.
+// knows reports whether the worker has already received all the given inputs of the run from the leader.
 func (r *live) knows(entries []Entry) bool {
 	n := len(entries)
 	return n == 0 || entries[n-1].Number < r.next

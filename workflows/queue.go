@@ -26,8 +26,8 @@ func (q *Queue) Limits() Limits { return q.limits }
 type Limits struct {
 	// AtOnce and AtOncePerKey limit how many runs and steps execute at a time, in the whole queue and for each key.
 	AtOnce, AtOncePerKey int
-	// Rate and RatePerKey limit how many runs and steps may start in any period of the length Per, which is
-	// 1 s by default. The starts are spread evenly over the period.
+	// Rate and RatePerKey limit how many runs and steps may start in one period, in the whole queue and for each
+	// key. Per is the period's length, 1 s by default. The starts are spread evenly over the period.
 	Rate, RatePerKey int
 	Per              time.Duration
 	// MaxWaiting is how many runs and steps may wait; default 1,000,000. A further run or step fails with

@@ -34,23 +34,26 @@ import (
 
 // replay tracks how far a run's code has come in its recorded history.
 type replay struct {
-	// The field live is true once the replay has reached the last input of the history.
+	// This flag is true once the replay has reached the last input of the history.
 	live atomic.Bool
-	// The field rules is the version of the replay behaviour (package replayrules) that Check has inferred
-	// from the history, or 0. It decides how an SDK for another language decodes values.
+	// This is the version of the replay algorithm (see package replayrules) that the function Check has inferred
+	// from the history. It is 0 if no version was inferred. It decides how an SDK for another language decodes
+	// values.
 	rules uint32
-	// The field expected has the recorded operations for the current input that the workflow's code has not
-	// asked for yet. The field more is the next input in the history, or zero if there is none.
+	// The list (expected) has the recorded operations that the workflow's code must still ask for after the current
+	// input. The second field (more) is the next input in the history, or zero if there is none.
 	expected []recorded
 	more     recorded
-	// undone maps the revision of each discarded failure to the revision of the retry that discards it. The value
-	// is 1 if a plain reset discards the failure. The step then starts again at any reset.
+	// undone has the failures that a later retry or reset discards. It maps the failure's revision to the retry's
+	// revision.
+	//
+	// For a reset that is not a retry, the value is 1. The failed step then starts again at any reset.
 	undone map[event.Revision]event.Revision
 	// reset is the revision of the last reset that the workflow's code was given; 0: none.
 	reset event.Revision
 	// seen is the revision of the last event that was replayed.
 	seen event.Revision
-	// The field matched is the number of the last operation that is known to match the history.
+	// This is the number of the last operation that is known to match the history.
 	matched uint64
 	// strayStack is the stack of the first goroutine that used the run's Context although it is not a coroutine, or
 	// nil. onStrayGoroutine is called when that happens.
@@ -142,8 +145,8 @@ type Divergence struct {
 	Revision event.Revision `json:"revision"`
 	Recorded string         `json:"recorded"`
 	Asked    string         `json:"asked"`
-	// Input is InputChanged, InputMoved or InputAstray if only the recorded checksums of calls, such as a
-	// step's input, differ.
+	// Input is set if the difference shows only in a recorded checksum, such as the checksum of a step's input. See
+	// InputChanged, InputMoved and InputAstray for its values.
 	Input string `json:"input,omitempty"`
 	// Risk says what could happen if a person lets the run continue despite InputAstray.
 	Risk string `json:"risk,omitempty"`
@@ -159,7 +162,8 @@ func (d *Divergence) Error() string {
 	return text
 }
 
-// diverge stops the run's code, because its operation (the arguments kind and data) differs from the recorded event.
+// diverge stops the run's code, because the code has asked for another operation than the history records. It takes
+// the recorded event, and the kind and data of the new operation.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
 	d := &Divergence{Revision: was.revision, Recorded: describe(was.kind, was.data), Asked: describe(kind, data)}
 	d.Seq = identityOf(was.data).Seq
@@ -181,10 +185,12 @@ func open(ops []*op) []*op {
 	return kept
 }
 
-// Check replays a recorded history with other code. It returns a *Divergence if the workflow's code asks
-// for another operation than the recorded one, or passes it another input. It returns an *Error if the code
-// panics or cannot decode a recorded value. A run can continue with the code if the error is nil, or a
-// Divergence with InputChanged. For a failed run, InputAstray says that its retry would be paused.
+// Check replays a recorded history with other code. It returns a *Divergence if the workflow's code asks for
+// another operation than the recorded one, or passes it another input. It returns an *Error if the code panics or
+// cannot decode a recorded value.
+//
+// A run can continue with the code if the error is nil, or a Divergence with InputChanged. For a failed run,
+// InputAstray says that its retry would be paused.
 func Check(d Defined, history []event.Recorded) error {
 	def := d.definition()
 	if def.err != nil {
@@ -218,8 +224,8 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	m.callLeft(time.Time{})
 	if m.halt != nil && m.halt.reason == reasonDivergence && len(m.inputs.protection.failed) > 0 {
-		// Prefer an error about an effect id. The other difference from the history may lie in the code's
-		// reaction to the failure, which a retry discards.
+		// If an effect id may now belong to other work, report that problem first. Any other difference may lie
+		// only in the code's reaction to the failure, which a retry discards.
 		if d := m.findAstray(); d != nil {
 			return d
 		}

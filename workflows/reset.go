@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// asked is the latest history record that started an operation. It is kept so that the operation can be
+// The type asked holds the latest history record that started an operation. It is kept so that the operation can be
 // started again after a reset.
 type asked struct {
 	kind string
@@ -22,9 +22,11 @@ func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
 	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
 
-// applyReset continues the run at the point where a reset has cut the history. The open operations belonged to the old
-// run, so the worker asks the cluster for them again. Steps restart without their heartbeats, and that does not count
-// as an attempt. At-most-once steps restart too, because the purpose of a reset is to repeat work.
+// applyReset continues the run at the point where a reset has cut the history. The open operations belonged to the
+// old run, so the worker asks the cluster for them again.
+//
+// Steps restart without their heartbeats, and that does not count as an attempt. At-most-once steps restart too,
+// because the purpose of a reset is to repeat work.
 //
 // The children in reset.Children are not started again, because their results follow the reset.
 //

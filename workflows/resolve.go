@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// An operator may set the result or the error of a stuck step. The operator's value arrives as an entry in the run's
-// inbox, and the workflow's code sees it as if the step's function had returned it. The running attempt is canceled,
-// and its result is dropped. The attempt's result cannot win, because the code gets inbox entries before step results.
-// Also, the cluster refuses a commit from a worker that has not seen the entry.
+// An operator may set the result or the error of a stuck step. The cluster sends that value to the run as an input,
+// and the workflow's code sees it as if the step's function had returned it. The running attempt is canceled, and
+// its result is dropped.
+//
+// The operator's value always wins, because the code gets the cluster's inputs before step results. Also, the
+// cluster refuses a commit from a worker that has not seen the value.
 
 // QueryOpenSteps is a built-in query that lists a run's steps that have no result yet. Its input may have a
 // step's name and a result. The query then checks that the workflow's code can decode that result.

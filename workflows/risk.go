@@ -12,7 +12,7 @@ import (
 // Risks is a set of the kinds of harm that a retry or a reset could do.
 type Risks uint8
 
-// The kinds of risks.
+// These are the kinds of harm that a retry or a reset of a run could do.
 const (
 	// RiskRepeat says that work may be done twice: either work that has begun gets another effect id, or an
 	// at-most-once step runs again.
@@ -84,7 +84,8 @@ func (r *Risks) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Left returns the risks in the list whose kinds are not in r, and the set of their kinds.
+// Left returns the risks in the list that are not accepted, and the set of their kinds. The receiver is the set of
+// accepted kinds.
 func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
 	for _, risk := range risks {
 		if r&risk.Kind == 0 {

@@ -68,7 +68,7 @@ type Runner struct {
 	cfg   Config
 	defs  []*definition // sorted by ascending version
 	slots chan struct{} // a semaphore with a token for each running step function
-	// The field wanted counts the steps that are running or waiting to run.
+	// This is the number of steps that are running or waiting to run.
 	wanted    atomic.Int64
 	abandoned abandoned
 	suspects  suspectGate
@@ -210,8 +210,8 @@ func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	return errors.Join(errs...)
 }
 
-// hosts distributes the workflows over hosts, which the leader sees as separate workers. Each host has at
-// most one version of each workflow. The first host gets the newest versions.
+// hosts distributes the workflows over several connections (type host), which the leader sees as separate workers.
+// Each connection serves at most one version of each workflow. The first connection gets the newest versions.
 func (r *Runner) hosts(c Cluster, epoch event.Epoch) []*host {
 	var hosts []*host
 	nth := make(map[string]int)

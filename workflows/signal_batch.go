@@ -7,8 +7,8 @@ import (
 
 const defaultBatch = 1000
 
-// BatchOptions say when a batch of signals is complete. The first limit that is reached ends the batch.
-// Without Quiet and Within, the batch is complete as soon as it has a signal.
+// BatchOptions say when a batch of signals is complete. The first limit that is reached ends the batch. If both
+// time limits are 0, the batch is complete as soon as it has a signal.
 type BatchOptions struct {
 	Max    int           // the largest number of signals; default 1,000
 	Quiet  time.Duration // how long to wait for a further signal; 0: no such limit

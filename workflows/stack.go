@@ -9,7 +9,7 @@ func growStack() {
 	keepFrame(frame[:])
 }
 
-// keepFrame stops the compiler from dropping the frame.
+// keepFrame prevents the compiler from optimizing away the local array with which growStack grows the stack.
 //
 //go:noinline
 func keepFrame([]byte) {}

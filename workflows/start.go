@@ -12,9 +12,9 @@ type Start struct {
 	Type string
 	// Version 0 selects the newest version that workers serve, or the version that an operator has set.
 	Version uint32
-	Input   []byte // JSON, may be empty
+	Input   []byte // the workflow's argument as JSON; may be empty
 	Reuse   ReusePolicy
-	// Conflict applies if a run with this ID is in progress.
+	// Conflict says what happens if a run with this ID is in progress.
 	Conflict ConflictPolicy
 	// Delay is how long the run waits before its code is called.
 	Delay time.Duration
@@ -29,12 +29,15 @@ type Start struct {
 	Signal *Signal
 	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
 	Priority int
-	// Cause says why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same
-	// cause, workflow and input give their steps the same EffectID, if their IDs are equal up to the first
-	// slash. A run without a cause gets new effect ids. Cause needs feature level 5.
+	// Cause says why the run starts, such as an invoice's number, so that external services can recognize repeated
+	// work. It has at most 1,024 bytes, and needs feature level 5.
+	//
+	// Runs with the same cause, workflow and input give their steps the same EffectID, if their IDs are equal up to
+	// the first slash. A run without a cause gets new effect ids.
 	Cause string
-	// PassSignal executes this start again if an existing run gets Signal and ends without reading it. So the next run
-	// gets the signal. It needs ConflictUse, ReuseAlways, no Cause, and feature level 5.
+	// PassSignal prevents the loss of Signal if an existing run gets it and ends without reading it. The cluster
+	// then executes this start again, so that the next run gets the signal. PassSignal needs ConflictUse,
+	// ReuseAlways, no Cause, and feature level 5.
 	PassSignal bool
 }
 
@@ -62,15 +65,15 @@ func (s Start) CheckPassSignal() error {
 // Signal is a message to a run.
 type Signal struct {
 	Name  string
-	Input []byte // JSON, may be empty
+	Input []byte // the signal's value as JSON; may be empty
 }
 
 // ReusePolicy says whether the ID of a run that has ended may be used again.
 type ReusePolicy string
 
-// The values of ReusePolicy.
+// These policies say when a new run may use the ID of a run that has ended.
 const (
-	ReuseAlways   ReusePolicy = "always" // the default
+	ReuseAlways   ReusePolicy = "always" // the ID may be used again, however the earlier run ended; the default
 	ReuseIfFailed ReusePolicy = "if-failed"
 	ReuseNever    ReusePolicy = "never"
 )
@@ -78,7 +81,7 @@ const (
 // ConflictPolicy says what a start does if a run with its ID is in progress.
 type ConflictPolicy string
 
-// The values of ConflictPolicy.
+// These policies say what a start does if a run with the same ID is in progress.
 const (
 	ConflictFail      ConflictPolicy = "fail" // the start fails with the error code "exists"; the default
 	ConflictUse       ConflictPolicy = "use"  // the start returns the existing run
@@ -88,7 +91,7 @@ const (
 // Status is the state of a run.
 type Status string
 
-// The statuses. A paused run has the status Running; a separate field says that it is paused.
+// These are the statuses of a run. A paused run has the status Running; a separate field says that it is paused.
 const (
 	Running    Status = "running"
 	Completed  Status = "completed"

@@ -14,10 +14,12 @@ import (
 // Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
 // anything, and its result is recorded.
 //
-// It runs at least once: if a worker is lost before the result was committed, it runs again. Use
-// EffectID to deduplicate its effects outside the cluster. With one attempt (Retry.Attempts 1) it
-// runs at most once. Its start is committed before it runs. If the worker is lost then, it fails
-// with ErrorUnknown. A worker that stops gracefully either runs the step or leaves it to the next worker.
+// It runs at least once: if a worker is lost before the result was committed, it runs again. Use EffectID to
+// deduplicate its effects outside the cluster.
+//
+// With one attempt (Retry.Attempts 1) it runs at most once. Its start is committed before it runs. If the worker is
+// lost then, it fails with ErrorUnknown. A worker that stops gracefully either runs the step or leaves it to the
+// next worker.
 type Step[In, Out any] struct{ spec *stepSpec }
 
 // StepOptions are a step's policies. A timeout of 0 means no limit.
@@ -56,7 +58,7 @@ type stepSpec struct {
 type stepCall struct {
 	*stepSpec
 	input  json.RawMessage
-	remote *remoteInput // set instead of the field input if an SDK keeps the input
+	remote *remoteInput // the input's digest, if the input itself stays in an SDK
 }
 
 // once reports whether the step runs at most once.

@@ -4,9 +4,9 @@ package workflows
 // the order in which the workflow's code asked for them. When a step has its result, the next step starts.
 // This depends only on the inputs, so each replay has the same order.
 //
-// Runs of earlier versions of this package had up to maxOpen steps under way, and a further step failed. So
-// a run records which of the two behaviours it has, when a step has to wait for the first time
-// (changeSteps), as workflow code does with Version.
+// In earlier versions of this package, a run had up to maxOpen steps under way, and a further step failed. A replay
+// must know which behaviour applies. So the run records a version (changeSteps) when a step first has to wait, as
+// workflow code does with Version.
 
 // changeSteps names the change of behaviour (see Version) that makes steps beyond maxSteps wait.
 const changeSteps = "edri.steps"

@@ -10,7 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// A step's input stays in the worker, and a replay makes it again. So it may be larger than an event.
+// A step's input may be larger than an event, because the history need not store it. The input stays in the worker,
+// and a replay computes it again.
 
 const (
 	maxStepInput = 64 << 20
@@ -18,15 +19,16 @@ const (
 	largeInput = 4 << 10
 )
 
-// remoteInput stands for a step's input that stays in an SDK for another language. Only the input's digest
-// is known here.
+// remoteInput describes a step's input that stays in an SDK for another language. The Go worker knows only the
+// input's digest.
 type remoteInput struct {
 	foreign.Digest
 	hash ids.Hash
 	copy foreign.Copy
 }
 
-// newStepCall encodes a step's input. For a workflow in another language, the argument in may be a *foreign.Digest.
+// newStepCall encodes a step's input. For a workflow in another language, the input may be only its digest, a
+// *foreign.Digest.
 func (m *machine) newStepCall(o *op, spec *stepSpec, in any, reader lossless.Reader) (*stepCall, error) {
 	what := "input of step " + spec.name
 	if digest, ok := in.(*foreign.Digest); ok {
@@ -57,8 +59,8 @@ func (m *machine) encodeInput(o *op, what string, in any, reader lossless.Reader
 	return input, nil
 }
 
-// takeInputsMark replays the version record that allows the run large step inputs, if the history has it
-// next. It does so even if new code has made the input small, so that the replay still matches the history.
+// takeInputsMark consumes the history's next record, if that record is the marker that allows large step inputs. It
+// does so even if new code has made the input small, so that the replay still matches the history.
 func (m *machine) takeInputsMark() {
 	next := m.replay.expected
 	if len(next) > 0 && next[0].kind == KindVersionMarked && identityOf(next[0].data).Change == replayrules.InputsMark {

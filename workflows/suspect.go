@@ -9,10 +9,10 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A step may crash its worker, and all other steps on that worker are lost with it. A step becomes a suspect if
-// it was lost twice in a row, or once before its last attempt. Suspects run one at a time (suspect_gate.go).
-// Before a suspect starts, it records which other steps are running. If the worker is lost again, the next worker
-// decides from that record:
+// A step may crash its worker, and all other steps on that worker are lost with it. A step becomes a suspect if it
+// has lost its worker twice in a row, or has lost one worker and has only one attempt left. Suspects run one at a
+// time (suspect_gate.go). Before a suspect starts, it records which other steps are running. If the worker is lost
+// again, the next worker decides from that record:
 //
 //	the suspect                      the loss
 //	was the worker's only step       is its failure, and its earlier losses count too
@@ -40,8 +40,8 @@ const (
 	// maxBlames is how many worker crashes in a row one step may be found to have caused. Then the run is
 	// paused, even if the step has attempts left.
 	maxBlames = 10
-	// A step that is blamed for a lost worker has its own backoff, which doubles with each lost worker.
-	// With its retry policy it could crash workers too often.
+	// A step that is blamed for a worker's crash waits before its next attempt. The wait doubles with each crash.
+	// The step's own retry policy could let it crash workers too often.
 	firstBlameWait   = time.Second
 	longestBlameWait = 10 * time.Minute
 )
@@ -139,9 +139,11 @@ func (r *live) nextIsLoss() bool {
 	return r.entries[0].Kind == KindWorkerLost
 }
 
-// nextJudgement decides whether a step has crashed its worker, if the next input says that the worker is
-// gone. It returns the decision as a step result, or nil if no step needs a decision. The result is derived
-// from the run's state, so it need not be kept if its commit is refused.
+// nextJudgement decides whether a step has crashed its worker, if the next input says that the worker is gone. It
+// returns the decision as a step result, or nil if no step needs a decision.
+//
+// If the cluster refuses the commit, the caller may drop the decision, because it can be derived again from the
+// run's state.
 func (r *live) nextJudgement() *result {
 	if !r.nextIsLoss() || !r.triesSuspects() {
 		return nil

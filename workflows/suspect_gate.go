@@ -13,32 +13,33 @@ const (
 	// for its turn before it begins anyway. Without a limit, two ordinary crashes would make all long steps
 	// run one after the other. The wait grows fourfold with each lost worker.
 	firstTurnWait = 30 * time.Second
-	// longestTurnWait limits the wait of a step that has lost workers but was never found to be the cause.
-	// Its workers may just be short-lived.
+	// longestTurnWait limits how long a step waits to run alone, if its workers were lost but it was never found to
+	// be the cause. Its workers may just be short-lived.
 	longestTurnWait = 32 * time.Minute
 	// headStart delays a step that has lost many workers, so that steps which have lost fewer begin first
 	// on a new worker.
 	headStart = time.Second
-	// longestRecordWait limits the wait of a step that starts beside a step which may have crashed a
-	// worker. The new step waits until the history records that the suspected step no longer runs alone.
+	// A step that is suspected of crashing workers may be running alone. Before another step starts, the history
+	// must record that the suspect is no longer alone. longestRecordWait limits the wait for that record.
 	longestRecordWait = 5 * time.Second
 )
 
 // suspectGate lets steps that are suspected of crashing workers run one at a time. Other steps never wait for a turn.
 type suspectGate struct {
 	mu sync.Mutex
-	// The map inside holds the admitted attempts of steps that have lost a worker before. They stay until
-	// their results are committed.
+	// This set has the attempts that the gate has allowed to run. Their steps have lost a worker before. An attempt
+	// stays in the set until its result is committed.
 	inside map[*task]bool
-	empty  chan struct{} // closed when the map inside becomes empty
+	empty  chan struct{} // closed when the last admitted attempt has left the gate
 
 	tried    *task           // the attempt that a crash of this worker would be blamed on, or nil
 	state    string          // the StepRecord.Suspect value of that attempt
 	recorded <-chan struct{} // closed when the last change of that state is committed; may be nil
 }
 
-// enter lets an attempt of a step that has lost workers run, if no other such attempt runs or the argument force is
-// true. It then returns nil. Otherwise it returns a channel that is closed when the other attempts have left.
+// enter tries to admit an attempt of a step that may have crashed a worker. It succeeds and returns nil if no other
+// such attempt runs, or if the caller forces it. Otherwise it returns a channel that is closed when the other
+// attempts have left.
 func (g *suspectGate) enter(t *task, force bool) (again <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -67,9 +68,11 @@ func (g *suspectGate) leave(t *task) {
 	}
 }
 
-// begin is called when the attempt t is about to start. A suspect is a step that may have crashed a worker, and its
-// history must say whether it runs alone. begin records the new state of the running suspect, and of t if t is a
-// suspect. Each returned channel is closed when its record is committed, and is nil if there is no record.
+// begin is called when the attempt t is about to start. It records whether a suspect, which is a step that may have
+// crashed a worker, runs alone. A later crash can then be blamed on the right step.
+//
+// The first channel is for the record of the suspect that is already running. The second is for the record of t, if
+// t is a suspect. Each channel is closed when its record is committed, and is nil if there is no record.
 func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -12,18 +12,19 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// tape buffers the events that a replay has read but not yet given to the workflow's code. It groups them
-// into calls of the code, each with its inputs and the records that the code asked for. The KindCalled
-// event that joins several inputs into one call comes after these inputs. So calls are played only when the
-// code has asked for an operation and another input follows.
+// tape buffers the events that a replay has read but not yet given to the workflow's code. It groups them into
+// calls of the code, each with its inputs and the records that the code asked for.
+//
+// The buffer is needed because the KindCalled event, which joins several inputs into one call, comes after these
+// inputs. So calls are replayed only when the code has asked for an operation and another input follows.
 type tape struct {
 	inputs, asked []recorded
 	calls         []tapeCall
 	bytes         int // total size of the inputs' data
 }
 
-// tapeCall is one call of the workflow's code in a replay's buffer (the tape). The fields inputs and asked
-// are the call's end indexes in tape.inputs and tape.asked.
+// tapeCall is one call of the workflow's code in a replay's buffer (the tape). It stores the indexes at which the
+// call ends in the lists tape.inputs and tape.asked.
 type tapeCall struct {
 	inputs, asked int
 	at            time.Time
@@ -48,7 +49,7 @@ func (t *tape) isReset(i int) bool {
 	return i > 0 && t.inputs[input].kind == KindReset
 }
 
-// isQuiet reports whether the workflow's code has asked for no operation from the i-th buffered group of inputs on.
+// isQuiet reports whether the buffered groups of inputs from index i on have caused no recorded operation.
 func (t *tape) isQuiet(i int) bool {
 	_, asked := t.begins(i)
 	return len(t.asked) == asked
@@ -63,14 +64,15 @@ func (m *machine) lacksStep(inputs []recorded) bool {
 }
 
 // forgetsLoss reports whether the inputs contain a KindWorkerLost event that a retry of the run discards.
-// The workflow's code must not get that event together with an earlier retry. The event would be applied
-// last, and would block the step's new attempt for ever.
+//
+// The workflow's code must not get that event together with an earlier retry. The event would be applied last, and
+// would block the step's new attempt for ever.
 func (m *machine) forgetsLoss(inputs []recorded) bool {
 	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == KindWorkerLost && m.replay.undone[r.revision] != 0 })
 }
 
-// isFull reports whether the buffered groups of inputs are complete and can be replayed. The argument next
-// is the kind of the next input.
+// isFull reports whether the buffered groups of inputs are complete and can be replayed. The argument is the kind
+// of the next input.
 func (t *tape) isFull(next string) bool {
 	if len(t.calls) == 0 || next == KindReset {
 		return false
@@ -112,9 +114,11 @@ func (t *tape) clear() {
 	t.inputs, t.asked, t.calls, t.bytes = t.inputs[:0], t.asked[:0], t.calls[:0], 0
 }
 
-// replayAll replays a history, after which the workflow's code can get new inputs. The argument now is the
-// time that the code sees where the history records no call of it. replayAll returns an error only if the
-// history cannot be read. If the code differs from the history, it sets m.halt.
+// replayAll replays a history, after which the workflow's code can get new inputs. The code sees the given time for
+// inputs that it has not handled before.
+//
+// replayAll returns an error only if the history cannot be read. If the code differs from the history, it sets
+// m.halt.
 func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	if m.code != nil {
 		return m.code.replay(history, now)
@@ -194,8 +198,8 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 		for called > 0 && t.isQuiet(called-1) {
 			called--
 		}
-		// But the workflow's code must get two inputs separately if it had to ask for a step between them.
-		// Asking for a step leaves no record.
+		// Replay two inputs separately if the workflow's code had to ask for a step between them. Asking for a step
+		// leaves no record.
 		for ; called < last; called++ {
 			if t.isReset(called) {
 				continue // a reset is replayed together with the inputs before it

@@ -56,8 +56,8 @@ type task struct {
 	before  json.RawMessage  // the last heartbeat details of earlier attempts, or nil
 	after   time.Duration    // backoff to wait before the attempt starts
 	foreign *foreign.Attempt // the attempt in the SDK; nil for Go code
-	// attached is true if an SDK started the attempt while it was connected to another host process. The
-	// field age is how long the attempt had run by then.
+	// attached is true if an SDK started the attempt while it was connected to another host process. The duration
+	// (age) is how long the attempt had run by then.
 	attached bool
 	age      time.Duration
 	// These fields say whether the step may have crashed earlier workers; see suspect.go.
@@ -70,10 +70,10 @@ type task struct {
 	began  time.Time
 	once   sync.Once // ensures that only one result is reported
 
-	state   atomic.Int32 // taskWaits, taskBegun or taskWithdrawn
+	state   atomic.Int32 // whether the attempt waits, has begun or was withdrawn; see taskWaits
 	hasSlot atomic.Bool
-	// The flag called is set just before the step function is called, and task.began is valid from then on.
-	// The channel returned is closed when task.run returns. See abandon.go.
+	// These fields track a step function that may never return; see abandon.go. The first flag is set just before
+	// the function is called, and task.began is valid from then on. The channel is closed when task.run returns.
 	called, abandoned atomic.Bool
 	returned          chan struct{}
 
@@ -102,7 +102,7 @@ type result struct {
 	goesOn       bool             // the attempt has not ended, or its end does not count
 	pauses       bool             // err pauses the run: the result was refused, or too large and uncaught
 	lasting      bool             // the cluster has refused the effects, and a retry cannot help
-	suspect      string           // see StepRecord.Suspect
+	suspect      string           // set if the step may have crashed a worker; see StepRecord.Suspect
 	foreign      *foreign.Attempt // the SDK's attempt that has ended, or nil
 }
 
@@ -133,8 +133,8 @@ type unrecordedRetry struct {
 	heartbeat json.RawMessage // the previous attempt's heartbeat details, or nil
 }
 
-// begin starts a task for the step's current attempt. The argument again is nil unless the previous failure
-// was left out of a nearly full history.
+// begin starts a task for the step's current attempt. The second argument is nil unless the previous failure was
+// left out of a nearly full history.
 func (r *live) begin(o *op, again *unrecordedRetry) {
 	t := r.newTask(o)
 	if r.foreign != nil {
@@ -300,7 +300,7 @@ func (t *task) complete() error {
 		return invalid("effects: a step has no request to respond to")
 	}
 	for _, check := range e.Checks {
-		// A conflict of this check would look as if another worker had advanced the run.
+		// Refuse a check of the run's own history: its failure would look like another worker's commit.
 		if check.Stream == HistoryStream(t.r.run.ID) {
 			return invalid("effects: a step cannot check the history of its own run")
 		}

@@ -15,11 +15,11 @@ import (
 // temporaryRefusals lists the message prefixes of errors with the code "invalid" that depend on the cluster's state.
 // Such an error may go away later in a deploy. With released nodes, only the message identifies these errors.
 var temporaryRefusals = []string{
-	"event type ",                    // a registered schema
-	"attributes: workflow ",          // the attributes that a workflow declares
-	"attribute ",                     // the types of these attributes
-	"the commit needs feature level", // a rolling upgrade
-	"unknown operation ",             // an older leader
+	"event type ",                    // the event does not match a registered schema, which may change
+	"attributes: workflow ",          // the workflow does not declare the search attribute yet
+	"attribute ",                     // the search attribute is declared with another type
+	"the commit needs feature level", // a rolling upgrade has not finished yet
+	"unknown operation ",             // the leader still runs an older release
 }
 
 // isPermanentRefusal reports whether the cluster has refused effects for a permanent reason, such as an invalid name.

@@ -74,7 +74,7 @@ type RunInfo struct {
 	Type    string
 	Version uint32
 	Parent  string // the parent run as ID/number; empty if there is none
-	Memo    []byte // JSON
+	Memo    []byte // the metadata that the run was started with, as JSON
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues. Otherwise it is
 	// zero. If the schedule makes up for past times (a backfill), it is the past time that the run stands for.
 	ScheduledFor time.Time

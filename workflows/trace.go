@@ -17,8 +17,8 @@ import (
 type runTrace struct {
 	// origin is the trace of the history's first event.
 	origin spans.Context
-	// The field first is the first span that this worker made for the run. If the run has no parent span,
-	// later spans use this span as their parent.
+	// This is the first span that this worker made for the run. If the run has no parent span, later spans use this
+	// span as their parent.
 	first spans.Context
 	span  spans.Span // the span of the current period of work, or nil
 }
@@ -67,8 +67,8 @@ func (r *live) spanAttributes(more ...slog.Attr) []slog.Attr {
 	return append(more, slog.String(spans.Workflow, r.run.Type), slog.Int("edri.workflow.version", int(r.run.Version)), slog.String(spans.Run, r.run.ID))
 }
 
-// endPeriod ends the run's tracing span, if it has one. The argument committed is the commit that has ended
-// or blocked the run, or nil.
+// endPeriod ends the run's tracing span, if it has one. The argument is the commit that has ended or blocked the
+// run, or nil.
 func (r *live) endPeriod(committed *Advance) {
 	if r.trace == nil || r.trace.span == nil {
 		return

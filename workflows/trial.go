@@ -15,8 +15,9 @@ type trial struct {
 	Sure     []event.Revision `json:"sure"`
 }
 
-// answerTrial answers replayrules.TrialQuery. It finds how many failures at the end of trial.Doubtful a
-// retry of the run can discard, so that the workflow's code still matches the history.
+// answerTrial tests a retry of a run before the cluster executes it (replayrules.TrialQuery). A retry discards
+// failures from the history, and the workflow's code must still match the remaining events. The answer is the
+// number of failures that can be discarded, counted from the end of trial.Doubtful.
 func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (json.RawMessage, *Error) {
 	var t trial
 	if err := decode(input, &t); err != nil {
@@ -33,8 +34,8 @@ func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (jso
 	return mustMarshal(map[string]int{"fit": len(t.Doubtful) - first}), toError(failed)
 }
 
-// replaysWithout replays the history that a retry of the run would make by discarding the given failures,
-// and reports whether the workflow's code agrees with it.
+// replaysWithout simulates a retry of the run that discards the given failures. It replays the resulting history,
+// and reports whether the workflow's code matches it.
 func (h *host) replaysWithout(def *definition, run Run, cut event.Revision, failures []event.Revision) (bool, error) {
 	now := h.clock.now()
 	retry := event.Recorded{Revision: cut + 1}

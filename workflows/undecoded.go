@@ -10,8 +10,10 @@ import (
 //
 // To tell the two cases apart, the history records how many values the workflow's code could not decode
 // (CallRecord.Undecoded). Older workers and SDKs do not record this count. So a marker in the history
-// (ids.CountsUndecoded) shows from which event on the counts are complete. Before the marker, a decoding
-// error pauses the run only if it leads to work, or to an end, that the history lacks.
+// (ids.CountsUndecoded) shows from which event on the counts are complete.
+//
+// Before the marker, a decoding error pauses the run only if the code then starts work or ends, and the history
+// does not record that.
 
 const reasonUndecodable = "undecodable history"
 
@@ -19,7 +21,7 @@ const reasonUndecodable = "undecodable history"
 type decoding struct {
 	countedFrom event.Revision // revision from which the history counts all decoding errors (ids.CountsUndecoded), or 0
 	announced   bool           // the marker ids.CountsUndecoded has been added already, if it was needed
-	doubt       *doubt         // the last replayed decoding error from before the history counted such errors
+	doubt       *doubt         // the last decoding error in an older part of the history, which has no error counts
 }
 
 type doubt struct {

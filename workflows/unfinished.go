@@ -10,8 +10,10 @@ import (
 // Unfinished counts the work of one kind and name that a run leaves undone. A run that ends with such work
 // is listed for operators as an unresolved failure, whatever its status.
 type Unfinished struct {
-	// Kind is compensation_owed, compensating, compensation_failed, child_failure_unread, step_not_begun, step_failing,
-	// step_failure_unread, child_not_awaited, call_dropped, signal_dropped or cause_compensated. A later release may add kinds.
+	// Kind says what was left undone. For example, compensation_owed means that a compensation is still due.
+	// docs/workflows-operating.md explains the other kinds: compensating, compensation_failed,
+	// child_failure_unread, step_not_begun, step_failing, step_failure_unread, child_not_awaited, call_dropped,
+	// signal_dropped and cause_compensated. A later release may add kinds.
 	Kind  string `json:"kind"`
 	Name  string `json:"name,omitempty"` // the name of the step or of the child's workflow, if known
 	Count uint64 `json:"count"`

@@ -5,8 +5,8 @@ import "slices"
 // A run that fails with one of Options.ExpectedErrors is not listed for operators as an unresolved failure.
 // That must not hide the failure of a parallel step, such as a charge whose answer was lost.
 
-// failedSteps records when steps have last failed, in terms of sequence numbers. 0 means that there was no such
-// failure.
+// failedSteps records the order of a run's latest step failures, so that an expected error does not hide another
+// failure. A field is 0 if there was no such failure.
 type failedSteps struct {
 	expected uint64 // the number of the last step that has failed with an expected error
 	other    uint64 // the number of the run's latest operation when a step failed in another way
@@ -27,8 +27,9 @@ func (m *machine) noteStepError(o *op, err error) {
 	}
 }
 
-// hasOtherFailure reports whether a step still fails, or has failed since the workflow's code called the
-// step that failed with one of Options.ExpectedErrors.
+// hasOtherFailure reports whether an expected error (Options.ExpectedErrors) could hide another step's failure.
+// That is the case if a step is still being retried. It is also the case if a step failed in another way after the
+// code had called the step with the expected error.
 func (m *machine) hasOtherFailure() bool {
 	for _, o := range m.ops {
 		if o.kind == opStep && o.hasFailedAttempt() {

@@ -89,8 +89,8 @@ type BulkProgress struct {
 	Started   time.Time `json:"started"`
 	StartedBy string    `json:"started_by"`
 	StoppedBy string    `json:"stopped_by,omitempty"`
-	// Total counts all runs of the repair. Left counts the runs that are not processed yet, and Refused the runs
-	// that need an operator.
+	// Total counts all runs of the repair. Left is the number of runs that are not processed yet. Refused is the
+	// number of runs that could not be repaired and need an operator.
 	Total   uint64 `json:"total"`
 	Left    uint64 `json:"left"`
 	Refused uint64 `json:"refused"`

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// encodeWhole is like encode, and also uses lossless.Admit to check whether the encoding loses data.
+// encodeWhole encodes v as JSON within the size limit, and checks with lossless.Admit whether the encoding loses
+// data.
 func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	data, err := encode(what, v)
 	if err != nil {
@@ -69,9 +70,10 @@ func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 	return data, err
 }
 
-// mustArrive panics, and so pauses the run, if lossless.Admit refuses a value whose JSON would lose data. A
-// deploy can then fix the workflow's code. mustArrive cannot return an error instead, because a replay
-// skips the check and must take the same path.
+// mustArrive panics if lossless.Admit refuses a value because its JSON would lose data. The panic pauses the run,
+// so that a deploy can fix the workflow's code.
+//
+// mustArrive cannot return an error instead, because a replay skips the check and must take the same path.
 func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
 		return

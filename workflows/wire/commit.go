@@ -8,9 +8,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// AdvanceCommit converts a worker's edri.v1.Advancing message to a commit. The commit has the run's
-// progress (the advance) first, and then a step's effects. AdvanceCommit also returns an Advanced with the
-// numbers of the run and of the advance.
+// AdvanceCommit converts a worker's edri.v1.Advancing message to a commit. The commit has the run's progress first,
+// and then a step's effects. AdvanceCommit also prepares the answer to the worker, with the numbers of the run and
+// of this commit.
 func AdvanceCommit(b []byte) (commit []byte, of workflows.Advanced, err error) {
 	advance, effects, err := splitAdvancing(b)
 	if err != nil {
@@ -55,8 +55,8 @@ func nameOfAdvance(b []byte) (of workflows.Advanced, err error) {
 	return of, f.Err()
 }
 
-// SetOutcome fills in the answer to a worker that has asked to commit a run's progress. The argument refused is the
-// error if the commit was not executed. Otherwise the argument result is the commit's edri.v1.CommitResult.
+// SetOutcome fills in the answer to a worker that has asked to commit a run's progress. Pass the encoded
+// edri.v1.CommitResult if the commit was executed, or else the error.
 func SetOutcome(of *workflows.Advanced, result []byte, refused *event.Error) {
 	of.Err = whyNoAdvance(refused)
 	if refused == nil {

@@ -38,9 +38,10 @@ var attributeTypes = map[workflows.AttributeType]edriv1.WorkflowAttribute_Type{
 	workflows.TypeBool: edriv1.WorkflowAttribute_BOOL, workflows.TypeTime: edriv1.WorkflowAttribute_TIME,
 }
 
-// Define registers a workflow's definition through the send callback. A cluster keeps a workflow's queue
-// unless the message removes it, and clusters without support for queues refuse such a message. So Define
-// removes the queue in a second message, only if the cluster has kept a queue that the code no longer has.
+// Define registers a workflow's definition through the send callback.
+//
+// If the cluster still has a queue for the workflow and the code has none, Define sends a second message that
+// removes the queue. The first message cannot do that, because clusters without support for queues would refuse it.
 func Define(d workflows.Definition, send func(*edriv1.DefineWorkflow) (keptQueue bool, err error)) error {
 	m, err := DefinitionMessage(d)
 	if err != nil {

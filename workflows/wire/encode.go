@@ -12,8 +12,8 @@ import (
 const maxFrame = 1 << 20
 
 // Frames encodes messages into frames, and calls the send callback for each frame. The first frame has the
-// cluster's time. Frames uses the argument spare as its buffer, and returns the buffer for reuse. The
-// callback must not keep a frame.
+// cluster's time. Frames encodes into the given buffer, and returns that buffer for reuse. The callback must not
+// keep a frame.
 func Frames(spare []byte, messages []workflows.Message, now int64, send func(frame []byte) error) ([]byte, error) {
 	frame := intwire.AppendUint(spare[:0], 2, uint64(now))
 	var item []byte
@@ -34,8 +34,8 @@ func Frames(spare []byte, messages []workflows.Message, now int64, send func(fra
 	return frame, send(frame)
 }
 
-// splitEntries splits a message whose entries (inputs for a run) do not fit into one frame, because a worker limits the
-// size of the frames that it reads. The result rest has the remaining entries, and is nil if all entries fit.
+// splitEntries splits a message whose entries (inputs for a run) do not fit into one frame, because a worker limits
+// the size of the frames that it reads. The second result has the remaining entries, and is nil if all entries fit.
 func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflows.Message) {
 	first = *m
 	var number uint64

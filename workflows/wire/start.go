@@ -76,9 +76,9 @@ func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 	return s, nil
 }
 
-// ResetMessage returns the reset operation that nodes execute. The argument through is the last revision
-// that the caller has read. The argument signals has the signals up to that revision that the new run
-// receives again. The argument children has the outcomes of the children that are not started again.
+// ResetMessage returns the operation that makes the nodes reset a run. It takes the last revision that the caller
+// has read (through), and the signals up to that revision that the new run receives again. It also takes the
+// outcomes of the child runs that are not started again.
 func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, signals []workflows.Signal, children []string) *edriv1.ResetRun {
 	op := &edriv1.ResetRun{
 		Children: children,

@@ -31,8 +31,8 @@ type Cluster struct {
 	engine *engine.Engine
 	node   *node
 
-	// mu is held while log entries are applied and the leader's loops run. So when a call returns, the
-	// cluster has nothing left to do until the timer in the field alarm fires.
+	// mu is held while log entries are applied and the leader's loops run. So when a call returns, the cluster has
+	// nothing left to do until its timer (Cluster.alarm) fires.
 	mu       sync.Mutex
 	index    uint64 // index of the last log entry
 	epoch    event.Epoch

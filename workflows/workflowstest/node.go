@@ -61,7 +61,7 @@ func (n *node) Propose(_ context.Context, op uint32, body []byte) error {
 	return nil
 }
 
-// WhenApplied calls the do callback at once, because this cluster applies each commit before it acknowledges it.
+// WhenApplied calls the callback at once, because this cluster applies each commit before it acknowledges it.
 func (n *node) WhenApplied(do func()) { do() }
 
 // Applied returns nil. Only loops with their own goroutines need this channel.

@@ -16,7 +16,8 @@ func (c *Cluster) SetQueue(ctx context.Context, name string, limits workflows.Li
 	return err
 }
 
-// Queue returns a queue's status with one of its keys, or with its busiest keys if the argument key is empty.
+// Queue returns a queue's status, including the status of the given key. If the key is empty, it includes the
+// busiest keys.
 func (c *Cluster) Queue(_ context.Context, name, key string) (workflows.QueueStatus, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -44,7 +44,7 @@ func hasCalls(e event.Recorded) bool {
 	return false
 }
 
-// codeOf returns the workflow version with which a history began, or nil if it is not in the argument flows.
+// codeOf returns the workflow version with which a history began, or nil if the given list lacks that version.
 func codeOf(history []event.Recorded, flows []workflows.Defined) workflows.Defined {
 	type named interface {
 		Name() string

@@ -50,9 +50,11 @@ func (c *Cluster) Retry(id string) error {
 	return c.RetryFailed(id, nil, nil)
 }
 
-// RetryFailed is Retry for a failed or blocked run with work that may have taken effect, such as a step
-// that runs at most once. Name that work by a step's name or a child's ID. Work in the argument repeat runs
-// again. Work in the argument results does not run again, and gets the given JSON as its result.
+// RetryFailed is like Retry, and also decides about work that may already have taken effect, such as an
+// at-most-once step. The run may be failed or blocked.
+//
+// Name the work by a step's name or a child's ID. Work in the list (repeat) runs again. Work in the map (results)
+// does not run again, and gets the given JSON as its result.
 func (c *Cluster) RetryFailed(id string, repeat []string, results map[string]string) error {
 	next, err := c.repair(func() (engine.Plan, error) {
 		return c.engine.PlanRetry(context.Background(), c.state.View, engine.Retry{Run: id, Repeat: repeat, Results: results})

@@ -15,7 +15,7 @@ type workerSession struct {
 	*engine.Session
 	c     *Cluster
 	ended chan struct{}
-	over  bool // true once the channel ended is closed; guarded by c.mu
+	over  bool // true once the session has ended and its channel is closed; guarded by c.mu
 }
 
 // Work begins a session, which lasts until ctx ends.
@@ -151,7 +151,8 @@ func (c *Cluster) Drain(id string) {
 	})
 }
 
-// withRun calls the do callback with the number of the latest run with the id, if there is one.
+// withRun finds the latest run with the id, and passes its number to the callback. It skips the callback if there
+// is no such run.
 func (c *Cluster) withRun(id string, do func(number uint64) error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

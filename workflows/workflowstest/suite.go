@@ -60,8 +60,8 @@ func (c *Cluster) Harness() Harness {
 	}
 }
 
-// Run tests that a cluster gives the answers on which programs and their tests rely. The test cluster and a
-// real node must both pass. The open callback returns an empty cluster.
+// Run tests that a cluster gives the answers on which programs and their tests rely. The test cluster and a real
+// node must both pass. The callback must return an empty cluster.
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	h := open(t)
 	ctx := t.Context()
@@ -190,7 +190,8 @@ func (s *scene) run(flow, input string) (string, error) {
 	return s.end()
 }
 
-// then returns a test case that calls the do callback after a run of the workflow "echo" has ended.
+// The function then builds a test case. The case runs the workflow "echo" to its end, and calls the callback
+// afterwards.
 func then(do func(s *scene) error) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		if _, err := s.run("echo", `"x"`); err != nil {

@@ -94,7 +94,7 @@ func retried(flow string) func(*scene) (string, error) {
 	}
 }
 
-// hanging returns a test case that calls the do callback while a run's step hangs, and then waits for the run's end.
+// hanging returns a test case that calls the callback while a run's step hangs, and then waits for the run's end.
 func hanging(do func(s *scene) error) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		err := s.start("hangs", `"x"`)
@@ -116,7 +116,7 @@ func (s *scene) signal(name, input string) error {
 	return s.Cluster.SignalRun(s.ctx, workflows.RunID{ID: s.id}, workflows.Signal{Name: name, Input: []byte(input)})
 }
 
-// waiting returns a test case that calls the do callback while a run of the workflow "waits" is in progress.
+// waiting returns a test case that calls the callback while a run of the workflow "waits" is in progress.
 func waiting(do func(s *scene) (string, error)) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		if err := s.start("waits", "null"); err != nil {

@@ -23,10 +23,12 @@ var (
 	errWaits   = errors.New("a run waits for something that does not come, such as a signal; use workflowstest.Test to send it")
 )
 
-// Execute runs a workflow in a cluster in memory and in virtual time, and returns its result. Pass the workflows of its
-// children as the last arguments. If the run does not complete, the error is a *workflows.Error. Another error says why
-// the run cannot end: its code panics, for example. Each run is then replayed. If a step or another call gets a
-// different input in the replay, the error is a *workflows.Divergence.
+// Execute runs a workflow in a cluster in memory and in virtual time, and returns its result. Pass the workflows of
+// its children as the last arguments. If the run does not complete, the error is a *workflows.Error. Another error
+// says why the run cannot end: its code panics, for example.
+//
+// Each run is then replayed. If a step or another call gets a different input in the replay, the error is a
+// *workflows.Divergence.
 func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, with ...workflows.Defined) (out Out, err error) {
 	t.Helper()
 	test(t, func(ctx context.Context, c *Cluster, worker *workflows.Runner) {
@@ -60,9 +62,11 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 }
 
 // Test calls f with a cluster in memory and a worker of the workflows, in a bubble of testing/synctest: while
-// everything waits, the clock jumps to the next timer. Use ctx in f, and not t.Context, which is outside the bubble. If
-// the cluster loses its worker, a new one starts with empty memory. When the test ends, each run is replayed. The test
-// fails if a step or another call gets a different input in the replay.
+// everything waits, the clock jumps to the next timer. Use ctx in f, and not t.Context, which is outside the
+// bubble.
+//
+// If the cluster loses its worker, a new one starts with empty memory. When the test ends, each run is replayed.
+// The test fails if a step or another call gets a different input in the replay.
 func Test(t *testing.T, f func(ctx context.Context, c *Cluster), flows ...workflows.Defined) {
 	t.Helper()
 	var histories [][]event.Recorded

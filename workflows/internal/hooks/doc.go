@@ -16,7 +16,7 @@ type Hooks struct {
 	Node   engine.Node
 	// Execute commits one encoded operation.
 	Execute func(ctx context.Context, op int32, body []byte) error
-	// Settle lets the leader do the work that calls of Engine and Node have left for it.
+	// Settle makes the leader do its pending work. Call it after using the Engine or Node hooks directly.
 	Settle func()
 	// Restore replaces the state of an unused cluster by applying the given log entries, in a new epoch.
 	// The cluster then records all its log entries. Call Of again afterwards.

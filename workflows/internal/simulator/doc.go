@@ -6,9 +6,12 @@
 //	seed ─▶ program ─▶ code and steps ─▶ bank ─┐
 //	  └───▶ acts ────▶ cluster ────────▶ runs ─┴─▶ judge ─▶ shrink and print
 //
-// A program is a tree of parts, each with a label. A step gets its label from a closure, and a run from its
-// memo. A label in an input would make the ids differ, and so hide their collisions. Only requests carry it in
-// their input, and the bank ignores their ids. The bank survives restores, and treats ids as opaque.
+// A program is a tree of parts. Each part has a label, by which the bank recognizes the part's work. A step gets
+// its label from a closure, and a run from its metadata (memo).
+//
+// Labels stay out of inputs, because different inputs give different effect ids, which would hide collisions. Only
+// requests carry the label in their input, and the bank ignores their ids. The bank survives restores, and treats
+// ids as opaque.
 //
 // # Invariants
 //
@@ -26,11 +29,12 @@
 // A violation of an invariant is excused only if edri has told an operator, or if docs/guarantees.md states the
 // limit. An excuse covers certain invariants for certain labels:
 //
-//   - A risk that a person has accepted or was warned of covers the run that it names, and that run's descendants.
-//   - A reset covers repeats of the work that it cuts off.
-//   - Listed unfinished work covers that kind of work in that run.
-//   - A restore covers the calls that the backup has not recorded.
-//   - A deploy covers the calls that are too young to be recorded, and a skipped call that is the first of its name.
+//   - If a person has accepted a risk or was warned of it, the run at risk and its descendants are excused.
+//   - After a reset, the work that the reset has discarded may be repeated.
+//   - If edri lists unfinished work for a run, that kind of work is excused in that run.
+//   - After a restore, the calls that the backup has not recorded are excused.
+//   - After a deploy, the calls that were not recorded yet are excused. So is a call that the new code skips, if it
+//     is the first call with its name.
 //
 // A seed fixes the program and the injected faults and repairs, but not the order of goroutines. So a
 // failure prints all that happened.
