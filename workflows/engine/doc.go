@@ -19,9 +19,9 @@
 //	           ▼
 //	advance with an end │ terminate │ timeout ──▶ ended ──▶ forgotten, by retention
 //
-// Outside actions on a run, such as signals, become entries in its inbox and never change its progress. So they
-// make an advance fail in only two cases: the advance would end the run before its code has seen the entries
-// (internal/apply/strict.go), or the run has already ended.
+// Outside actions on a run, such as signals, never change its progress. They wait as entries in its inbox, which is the
+// list of its pending inputs. So they make the worker's commit fail in only two cases. Either the commit would end the
+// run before its code has seen the entries (internal/apply/strict.go), or the run has already ended.
 //
 // An advance consumes inbox entries, which turns them into events of the history. It also adds its own records
 // and executes their commands: timers, requests, children and waits for events. All of this is atomic, together
@@ -29,11 +29,13 @@
 //
 // # Repairs
 //
-// A retry of a failed run is a reset. Its event lists the failures to discard, and its plan says how the open
-// work continues. A node builds the plan from the histories (internal/repair/planner.go), and one check lists the
-// plan's risks (internal/repair/risks.go). Apply executes the plan for the run and its children atomically, or
-// refuses it if a child has changed meanwhile (internal/apply/retry.go). Apply also refuses a plan that was made
-// without knowing of a dismissal or a cancellation (internal/apply/reset_decisions.go).
+// A retry of a failed run is implemented as a reset. The reset event lists the failures to discard, and a plan says how
+// the unfinished work continues. A node builds the plan from the histories (internal/repair/planner.go), and then lists
+// the plan's risks (internal/repair/risks.go).
+//
+// The state machine executes the plan for the run and its children atomically. It refuses the plan if a child has
+// changed meanwhile (internal/apply/retry.go). It also refuses a plan that was made without knowing of a dismissal or a
+// cancellation (internal/apply/reset_decisions.go).
 //
 // If a person gives a step a result, that result becomes an inbox entry (internal/apply/steps.go). From then on, the
 // worker's own result is refused (internal/apply/strict.go). Both kinds of repair need version 3 of the replay rules,

@@ -32,8 +32,7 @@ type dispatcher struct {
 	node   Node
 	logger *slog.Logger
 	inbox  *inbox.Inbox
-	// The channel looks wakes the lookBack goroutine when a run may be waiting for an event that is already
-	// in the journal.
+	// This channel wakes the goroutine that searches the journal for past events that runs wait for (lookBack).
 	looks chan struct{}
 
 	mu     sync.Mutex
@@ -58,8 +57,8 @@ type dispatcher struct {
 	troubles    troubles
 	versions    versions
 	signalHolds signalHolds
-	// decided has the runs for which the leader has chosen a version of the replay rules, but has not committed the
-	// choice yet. The key is that version. It determines how workers make a run's effect ids.
+	// This map holds the choices that the leader has yet to commit. It maps a version of the replay algorithm to the
+	// runs that will use it. The version determines how workers make a run's effect ids.
 	decided map[uint32][]uint64
 }
 
@@ -74,15 +73,15 @@ type task struct {
 	paused  bool
 	unbegun bool // the run's code has recorded no progress yet
 	free    bool // the leader may move the run to another workflow version
-	// The field undecided means that the run's first worker determines whether effect ids are made from a counter or
-	// from a hash. The field deciding means that the leader is committing this choice.
+	// A run's first worker determines whether its effect ids are made from a counter or from a hash. These flags say
+	// that the choice is still open (undecided), and that the leader is committing it (deciding).
 	undecided, deciding bool
 
 	holder *Session
 	sent   uint64 // the number of the last input that was sent to the run's worker
 	queued *queue // the queue in which the task waits for a worker, or nil
-	// The field until is the deadline for the run's previous worker to reconnect, or 0 if no worker is awaited. After
-	// the deadline, another worker gets the run. The field orphaned means that the task is in dispatcher.orphans.
+	// The run's previous worker may reconnect before a deadline (until), after which another worker gets the run. The
+	// deadline is 0 if no worker is awaited. The flag says whether the task is in dispatcher.orphans.
 	until    int64
 	orphaned bool
 	// instance identifies the worker that held the run and then disconnected (workflows.Worker.Instance).
@@ -194,8 +193,8 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if busy, err = d.serve(); err != nil {
 		return false, err
 	}
-	// Load more waiting runs from disk only at the end. The next call then handles the change notifications up to that
-	// read before it assigns these runs.
+	// Load more waiting runs from disk last. The next call then first handles the notifications about changes that came
+	// before this read, and only afterwards assigns the loaded runs.
 	read, err := d.refill()
 	return busy || read, err
 }
@@ -318,8 +317,8 @@ func (d *dispatcher) answer(v *core.View) error {
 	return nil
 }
 
-// send sends a run's new inputs, such as signals, to its worker. It sends one batch, or every batch if the
-// argument all is true.
+// send sends a run's new inputs, such as signals, to its worker. It stops after one batch, unless the last argument is
+// true.
 func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	for more := true; more; more = all {
 		entries, err := rows.EntriesOf(v, t.number, t.sent+1)

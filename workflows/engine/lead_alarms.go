@@ -55,9 +55,9 @@ type troubles struct {
 
 type pausedRun struct {
 	of workflows.Workflow
-	// The field failed means that a failure of the code or of a step paused the run, rather than a person.
+	// This flag is true if a failure of the code or of a step paused the run, and false if a person did.
 	failed bool
-	// The field told means that the leader has logged the pause.
+	// This flag is true once the leader has logged the pause.
 	told bool
 	held heldBy
 }
@@ -65,8 +65,8 @@ type pausedRun struct {
 type failingStep struct {
 	attempts uint64
 	since    int64 // when this leader first saw the step fail
-	// The alarm uses this name and error of the step if the failure is not stored, as at old feature levels (see
-	// ungroupedTroubles).
+	// These are the step's name and error, for the alarm. They are needed at old feature levels, which do not store the
+	// failure (see ungroupedTroubles).
 	name, error string
 }
 
@@ -218,7 +218,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 		t.tell(r.Name()).Raise(d.node, t.subject)
 	}
 	if others := len(list) - maxAlarms; others > 0 {
-		told = append(told, troubleAlarm) // the bare prefix is a free subject, because no workflow name is empty
+		told = append(told, troubleAlarm) // no other alarm has this subject, because no workflow name is empty
 		d.node.Alarm(troubleAlarm, event.FormatCount(others, "more workflow alarm is", "more workflow alarms are")+" about runs that are paused, fail or wait for a worker")
 	}
 	d.node.ClearAlarms(troubleAlarm, told)

@@ -17,9 +17,10 @@ import (
 const (
 	// failedMany is how many runs must fail with the same cause to raise an alarm. A few failures are normal.
 	failedMany = 5
-	// maxCausesOfType limits how many distinct causes of failure with the same error type get separate alarms. Beyond
-	// the limit, the error messages probably differ only in the names that they quote, so the causes are merged. The
-	// limit applies separately to frequent causes (at least failedMany runs) and to rare causes.
+	// maxCausesOfType limits the separate alarms for different error messages with the same error type. Beyond the
+	// limit, the messages probably differ only in the names that they quote, so they share one alarm.
+	//
+	// Frequent messages (at least failedMany runs) and rare messages are counted separately.
 	maxCausesOfType   = 3
 	maxWorkflowsNamed = 3
 )
@@ -37,8 +38,7 @@ func (x *failureIndex) incidents() map[failures.Digest]incident {
 	}
 	type class struct {
 		errorType failures.Digest
-		// The field large keeps frequent causes apart from rare causes, so that a few rare errors do not
-		// hide an outage.
+		// This flag is true for frequent causes. They are kept apart, so that a few rare errors do not hide an outage.
 		large bool
 	}
 	classes := map[class][]failures.Digest{}
@@ -68,7 +68,7 @@ func (in incident) runs(states ...workflows.FailureState) (n int) {
 	return n
 }
 
-// failureTroubles calls the add callback with one alarm for each cause of failures that needs a person's attention.
+// failureTroubles passes one alarm to the callback for each cause of failures that needs a person's attention.
 func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	lasting := d.lastingFailures(now)
 	for cause, in := range d.troubles.index.incidents() {

@@ -14,13 +14,12 @@ import (
 
 const (
 	queueAlarm = "queue " // the alarm's subject is this prefix and the queue's name
-	// stuckAfter is how long a queue with waiting work may let no run or step start, before it counts as stuck. The
-	// period of the queue's rate limit is added to it.
+	// A queue with waiting work counts as stuck if it starts nothing for stuckAfter plus the period of its rate limit.
 	stuckAfter = 5 * time.Minute
 )
 
-// lastGrant is used to detect a stuck queue. It has the number of runs and steps that the queue has let start, and the
-// time since which work has waited without a change of that number.
+// lastGrant is used to detect a stuck queue. It records how many runs and steps the queue has started. It also records
+// since when that number has stayed the same although work was waiting.
 type lastGrant struct {
 	granted uint64
 	since   int64

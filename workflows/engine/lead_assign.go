@@ -155,9 +155,10 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 		a.Run.Rules = s.firstRules()
 	}
 	if a.Run.Rules == 0 && s.rules < replayrules.AllInputs {
-		// Tell the worker to use the oldest version of the replay behavior. The worker may support a newer version, if
-		// the header that says so was lost in transit. If it began the run with that version, the leader would consider
-		// it too old for the run, and never assign the run to it again.
+		// This worker seems to be old, so tell it to use the oldest version of the replay algorithm.
+		//
+		// It may really be a newer worker whose version header was lost in transit. If it chose a newer version for the
+		// run, the leader would consider it too old for that run, and never assign the run to it again.
 		a.Run.Rules = replayrules.EachInput
 	}
 	if r.Events == 1 {

@@ -100,7 +100,7 @@ type Viewer interface{ View() *core.View }
 type Outcome struct {
 	Number          uint64
 	Status          workflows.Status
-	Result, Failure []byte // JSON
+	Result, Failure []byte // the run's result or its error, as JSON
 }
 
 // AwaitStart waits until the run exists on this node, or until ctx ends. It reports whether the run exists.

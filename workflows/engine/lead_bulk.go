@@ -37,8 +37,8 @@ type Repairer interface {
 // when it retries failed and paused runs in bulk.
 type StrictRepairer interface {
 	Repairer
-	// RetryStrictly retries a run. It returns check_failed if the retry could do a kind of harm that the argument
-	// accept does not list.
+	// RetryStrictly retries a run. It returns check_failed if the retry has a risk, such as repeated work, that is not
+	// among the accepted risks.
 	RetryStrictly(ctx context.Context, u Unresolved, accept workflows.Risks, note string) error
 }
 
@@ -119,8 +119,8 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	}
 }
 
-// repair retries or dismisses one batch of runs, and records the outcomes in the progress report a. If it returns an
-// error, the leader repeats the batch later.
+// repair retries or dismisses one batch of runs, and records the outcomes in the given progress report. If it returns
+// an error, the leader repeats the batch later.
 func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, a *bulk.Advance) error {
 	by, err := r.as(b.StartedBy)
 	if err != nil {

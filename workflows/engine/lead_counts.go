@@ -20,9 +20,11 @@ import (
 // Each node keeps counts of the runs in memory. It scans the rows once, and then updates the counts from the state
 // machine's change notifications (notes).
 //
-// Runs keep changing during the scan. The scan reads one piece (a range of run numbers) at a time, each from a new
-// snapshot of the state. A note changes the counts only if the scan read the note's run from a snapshot older than the
-// note. The scan itself sees every other change, because a change is visible before its note is delivered.
+// Runs keep changing during the scan, and each change must be counted once. The scan reads one piece (a range of run
+// numbers) at a time, each from a new snapshot of the state.
+//
+// A notification is counted only if the scan read the run before that change. The scan itself sees every other change,
+// because a change is visible before its notification is delivered.
 const (
 	pieceRuns = 2000
 	// piecePause is the sleep between two batches of the scan that counts the runs. It leaves CPU time for
@@ -45,19 +47,19 @@ type counts struct {
 // tally counts the runs in the node's replicated state. A new tally starts whenever a state is opened.
 type tally struct {
 	opened uint64 // the last applied Raft index when the state was opened
-	// The field exact is 0 until the initial scan of the runs is complete. It is then 1 + the Raft index at which the
-	// scan read its last batch. Changes from that index on are counted without locking mu.
+	// This value is 0 until the initial scan of the runs is complete. It is then 1 + the Raft index at which the scan
+	// read its last batch. Changes from that index on are counted without locking mu.
 	exact  atomic.Uint64
 	byType atomic.Pointer[map[string]*byStanding] // copy-on-write: the map is replaced, never modified
 
-	// mu guards the field pieces and the replacement of byType. Lock mu before opening the snapshot in
-	// which a piece is counted.
+	// mu guards the list of scanned ranges (pieces) and the replacement of byType. Lock mu before opening the snapshot
+	// in which a range is counted.
 	mu     sync.Mutex
 	pieces []piece
 }
 
-// piece is a range of run numbers that the scan counts in one batch. It starts where the previous piece ends. The field
-// below is its exclusive upper bound.
+// piece is a range of run numbers that the scan counts in one batch. It starts where the previous piece ends, so only
+// its exclusive upper bound is stored.
 type piece struct {
 	below uint64
 	index uint64 // the Raft index of the snapshot in which this range was counted
@@ -115,8 +117,8 @@ func (t *tally) move(index, number uint64, typ string, was, is rows.Standing) {
 	of[is].Add(1)
 }
 
-// missed reports whether the initial scan misses the change that the Raft entry with the given index made to a run.
-// That happens if the scan reads the run from an older snapshot. The caller must then count the change.
+// missed reports whether the initial scan has counted a run in its state before the given Raft index. If so, the scan
+// has missed the change at that index, and the caller must count it.
 func (t *tally) missed(index, number uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -138,8 +140,8 @@ func (t *tally) of(typ string) *byStanding {
 	return next[typ]
 }
 
-// countPiece counts one batch of runs. The argument from is the first run number, and size is the approximate number of
-// runs. It returns the run number at which the next batch starts.
+// countPiece counts one batch of runs, of about the given size, starting at the given run number. It returns the run
+// number at which the next batch starts.
 func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below uint64, err error) {
 	v := view()
 	if v.Index < t.opened { // readers still see the state that is being replaced
@@ -163,8 +165,8 @@ func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below
 	return below, err
 }
 
-// eachRun calls f, which may be nil, for the runs with numbers in the range [from, below). The argument most limits how
-// many runs it visits. It returns the number of the next run, or the end of the range if no run is left.
+// eachRun visits a limited number (most) of the runs in the range [from, below). It calls f for each, unless f is nil.
+// It returns the number of the next run, or the end of the range if no run is left.
 func eachRun(v *core.View, from, below uint64, most int, f func(*rows.Run)) (uint64, error) {
 	it := v.Scan(rows.Table, rows.NumberKey(rows.KindRun, from), rows.NumberKey(rows.KindRun, below), false)
 	defer it.Close()
@@ -211,8 +213,8 @@ type RunCount struct {
 	Runs   uint64
 }
 
-// Counts returns the nonzero run counts, sorted by workflow and status. If the result complete is false, the node is
-// still counting and the counts may be too low.
+// Counts returns the nonzero run counts, sorted by workflow and status. The second result is false while the node is
+// still counting. The counts may then be too low.
 func (e *Engine) Counts() (list []RunCount, complete bool) {
 	t := e.counts.tally.Load()
 	if t == nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // CountMatching counts the runs that ListVisible would list, by workflow and then by status. It reads at most 100,000
-// runs. The result complete is false if that was not enough.
+// runs. The second result is false if it stopped at that limit.
 func CountMatching(v *core.View, now time.Time, hides func(workflow string) bool, filter string) (counts []RunCount, complete bool, err error) {
 	found := map[RunCount]uint64{}
 	l := &listing.Lister{View: v, Now: now, Hides: hides, Limit: math.MaxInt, MaxRows: maxCounted, Take: func(r *rows.Run) (int, error) {

@@ -12,8 +12,8 @@ type dueTime struct {
 	last, next int64 // the times of the job's last and next execution, by the cluster's clock
 }
 
-// at schedules the job for the given time, unless it is already scheduled earlier. The argument every is the minimum
-// interval between two executions.
+// at schedules the job for the given time, unless it is already scheduled earlier. The duration is the minimum interval
+// between two executions.
 func (r *dueTime) at(due int64, every time.Duration) {
 	r.next = min(r.next, max(due, r.last+int64(every)))
 }

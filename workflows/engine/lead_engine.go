@@ -25,8 +25,8 @@ type Node interface {
 	// WhenApplied calls the callback as soon as View includes every commit that was acknowledged before
 	// WhenApplied was called.
 	WhenApplied(do func())
-	// Alarm raises an alarm for operators. ClearAlarms clears the alarms whose subjects have the prefix in the argument
-	// kind, except for the subjects listed in keep.
+	// Alarm raises an alarm for operators. ClearAlarms clears all alarms whose subjects have a prefix (kind), except
+	// for the listed subjects (keep).
 	Alarm(subject, what string)
 	ClearAlarms(kind string, keep []string)
 }
@@ -94,8 +94,8 @@ func (e *Engine) Lead(ctx context.Context, node Node) error {
 type Leader struct {
 	*dispatcher
 	engine *Engine
-	// LookBack searches the journal for past events that runs wait for. The field behind means that more searches may
-	// be pending. lookFrom is the key of the next wait to examine.
+	// These fields hold the progress of LookBack, which searches the journal for past events that runs wait for. They
+	// say whether more searches may be pending, and at which row key to continue.
 	behind   bool
 	lookFrom []byte
 }

@@ -16,9 +16,9 @@ import (
 // holdTime limits how long the leader refuses new signals to a run that is trying to end.
 const holdTime = time.Second
 
-// signalHolds has the runs that were not allowed to end, because their code had not seen all pending inputs, such as
-// signals. While the worker calls the code again, the leader refuses new signals and updates, so that the run can end.
-// The map's key is the name of the run's history stream.
+// signalHolds lets runs end despite a steady flow of signals. A run may not end while its code has unseen inputs. So
+// the leader refuses new signals and updates for such a run, while the worker calls the code again. The map's key is
+// the name of the run's history stream.
 type signalHolds struct {
 	some atomic.Bool
 	mu   sync.Mutex
@@ -61,8 +61,9 @@ func (h *signalHolds) has(stream string, now int64) bool {
 	return ok && now < r.until
 }
 
-// admits reports whether the leader must check an operation with Engine.admit. That is needed only while it refuses new
-// signals to some run that is trying to end. It applies only to operations that can carry a signal or an update.
+// admits reports whether the leader must check an operation with Engine.admit. That check refuses new signals and
+// updates for runs that are trying to end. It is needed only if there is such a run, and the operation can carry a
+// signal or an update.
 func (e *Engine) admits(op uint32) bool {
 	if op != ops.SignalRun && op != ops.UpdateRun && op != ops.StartRun {
 		return false

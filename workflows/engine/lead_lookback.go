@@ -31,7 +31,7 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 		}
 		worked := time.Since(began)
 		if !d.propose(ctx, found) {
-			worked = max(worked, tick) // the cluster is busy
+			worked = max(worked, tick) // a commit has failed, so pause before the next try
 		}
 		_ = timing.Sleep(ctx, worked)
 	}
@@ -77,8 +77,10 @@ func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {
 }
 
 // look searches the journal for past events that runs wait for. It handles one batch of these waits, starting at the
-// given row key. The result last is the key at which to continue, or nil after the last wait. The result found is empty
-// only if no wait needs a search.
+// given row key.
+//
+// It returns the search results, which are empty only if no wait needs a search. It also returns the key at which to
+// continue, or nil after the last wait.
 func (d *dispatcher) look(from []byte) (found []waits.Finding, last []byte, err error) {
 	v := d.node.View()
 	defer v.Close()

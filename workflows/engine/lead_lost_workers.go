@@ -14,12 +14,11 @@ const (
 	adoptionTime = 2 * time.Second
 	// silence is how long a worker may send nothing before the leader disconnects it.
 	silence = 10 * time.Second
-	// maxLost limits the number of runs in one operation that records that their workers are gone.
+	// maxLost limits how many runs the leader lists in one report of lost workers (the operation lose_runs).
 	maxLost = 1000
 )
 
-// markOrphan detaches a run from its worker. The argument until is a deadline, before which the worker can reconnect
-// and reclaim the run.
+// markOrphan detaches a run from its worker. Until the given deadline, the worker can reconnect and reclaim the run.
 func (d *dispatcher) markOrphan(t *task, until int64) {
 	t.holder, t.until = nil, until
 	if !t.orphaned {

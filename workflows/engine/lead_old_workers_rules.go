@@ -9,13 +9,15 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A run's replay rules say how a worker executes its code, including how it makes effect ids. An older worker makes
-// them from a counter, and a newer worker from a hash. The run's first steps start before the worker's first commit
-// records the rules, but the run's next worker must produce the same ids. So the leader commits the rules itself in two
-// cases: before an older worker gets the run, and when a newer worker disappears while it holds the run.
+// All workers of a run must make the same effect ids. An older worker makes them from a counter, and a newer worker
+// from a hash. The run's replay rules say which method applies.
+//
+// The worker's first commit records the rules, but the first steps start before that commit. So the leader commits the
+// rules itself in two cases: before an older worker gets the run, and when a newer worker disappears while it holds the
+// run.
 
-// firstRules returns the version of the replay behavior with which this worker begins a run whose effect ids can be
-// made from a hash. An older worker gets a version that makes them from a counter instead.
+// firstRules returns the version of the replay algorithm that this worker would choose for a new run. A newer worker
+// chooses a version that makes effect ids from a hash. An older worker makes them from a counter.
 func (s *Session) firstRules() uint32 {
 	if s.rules >= replayrules.HashedIDs {
 		return replayrules.HashedIDs

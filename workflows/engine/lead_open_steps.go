@@ -112,8 +112,8 @@ func listSteps(steps []history.OpenStep) string {
 	return strings.Join(list, ", ")
 }
 
-// askOpenSteps asks a worker which steps of a run have no result yet. The result known is false if no
-// worker can answer.
+// askOpenSteps asks a worker which steps of a run have no result yet. The second result is false if no worker can
+// answer.
 func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplete) (open []history.OpenStep, known bool, err error) {
 	var input jsonwrite.Object
 	input.String("name", s.Name).JSON("result", s.Result)

@@ -27,7 +27,7 @@ const maxFront = 10_000
 type overflows struct {
 	front int  // how many waiting runs a queue keeps in memory: maxFront, except in tests
 	used  bool // this leader has left some waiting run on disk
-	// The field began is the state's last timestamp before this node became leader. adoptUntil is the deadline for
+	// The first value is the state's last timestamp before this node became leader. The second is the deadline for
 	// workers to report the runs that they already hold.
 	began, adoptUntil int64
 	// counts has the numbers of runs that need a worker, whether they are in memory or only on disk.
@@ -37,8 +37,8 @@ type overflows struct {
 	moving map[workflows.Workflow]int
 }
 
-// demandOf is the key by which runs that need a worker are counted: the workflow's name and the kind of
-// worker that the run needs.
+// demandOf is the map key for counting the runs that need a worker. It has the workflow's name and the kind of worker
+// needed.
 type demandOf struct {
 	typ string
 	rows.Demand
@@ -50,8 +50,8 @@ func (k demandOf) pool() pool {
 
 // overflow tracks the waiting runs of one queue that are not in memory.
 type overflow struct {
-	// The field pass is the range of run numbers that the leader is loading from disk, in ascending order. Runs that
-	// are left on disk meanwhile are added to the range next, which is loaded afterwards.
+	// The leader loads one range of run numbers (pass) from disk, in ascending order. Runs that are left on disk
+	// meanwhile go into a second range (next), which it loads afterwards.
 	pass, next rows.RunRange
 	// suspects are runs that may have had a worker under an earlier leader. They join the queue after this leader has
 	// committed that their workers are gone.
@@ -111,9 +111,8 @@ func (d *dispatcher) spill(q *queue, number uint64) {
 	q.overflow.next.Include(number)
 }
 
-// spills reports whether a changed run must wait for a worker on disk, because its queue in memory is or
-// was full. If so, it removes the run from memory, and remembers to load it later. The argument t is the
-// run's in-memory record, or nil.
+// spills reports whether a changed run must wait for a worker on disk, because its queue in memory is or was full. If
+// so, it removes the run from memory, and remembers to load it later. The task is nil if the run is not in memory.
 func (d *dispatcher) spills(t *task, n *note.Run) bool {
 	if !n.Stamped || !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
 		return false
@@ -232,8 +231,7 @@ func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 }
 
 // unbegunInOverflow returns the runs of a workflow version that wait only on disk, and whose code has recorded no
-// progress. The argument rest is the range of run numbers still to search. Each call reads one batch, and removes it
-// from that range.
+// progress. Each call reads one batch from the given range of run numbers, and removes that batch from the range.
 func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *rows.RunRange) (runs []uint64, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 // query is a workflow query that was sent to a worker and awaits its answer.
 type query struct {
 	id uint64
-	// The field run is the run's number, and advance is the number of its last commit of progress. The field through is
-	// the number of the last input, such as a signal, that the answer must reflect.
+	// These numbers identify the run, its last commit of progress, and the last input (such as a signal) that the
+	// answer must reflect.
 	run, advance, through uint64
 	session               *Session
 	done                  chan answer // buffered, with capacity 1
@@ -93,8 +93,7 @@ func (d *dispatcher) awaitAdvance(ctx context.Context, t rows.Target, after uint
 	return event.Errorf(event.CodeUnavailable, "the answer depends on the time at which run %s goes on, and it has not yet; see 'edri workflow show'", t.ID)
 }
 
-// ask sends a query to a worker. It includes the run's unread inputs, such as signals. The argument through is the
-// number of the last input to include.
+// ask sends a query to a worker. It includes the run's unread inputs, such as signals, up to the given input number.
 func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint64) (*query, error) {
 	v := d.node.View()
 	defer v.Close()
@@ -172,8 +171,8 @@ func (e *Engine) Holder(number uint64) string {
 	return ""
 }
 
-// Workers returns how many workers have a workflow's code. The result known is false unless this node is the leader and
-// has loaded the runs.
+// Workers returns how many workers have a workflow's code. The second result is true only if this node is the leader
+// and has loaded the runs.
 func (e *Engine) Workers(of workflows.Workflow) (n int, known bool) {
 	d := e.leading.Load()
 	if d == nil {

@@ -25,8 +25,8 @@ func (d *dispatcher) replace(s *Session) {
 	}
 }
 
-// resume gives runs back to a reconnected worker. The argument attached lists the runs for which the worker still has
-// step attempts. If the argument all is true, the worker also gets the other runs that it held before.
+// resume gives a reconnected worker back the listed runs, for which it still has step attempts. If the boolean argument
+// is true, the worker also gets the other runs that it held before.
 func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	numbers := attached
 	for i := 0; all && s.instance != "" && i < len(d.orphans); i++ {

@@ -219,8 +219,8 @@ func (s *Session) Answer(a workflows.Answer) {
 	}
 }
 
-// Leave ends the session. If the argument graceful is true, other workers get its runs immediately. Otherwise the
-// worker has a short time to reconnect and reclaim them.
+// Leave ends the session. If the worker leaves gracefully, other workers get its runs immediately. Otherwise the worker
+// has a short time to reconnect and reclaim them.
 func (s *Session) Leave(graceful bool) {
 	d := s.dispatcher
 	d.mu.Lock()

@@ -8,10 +8,12 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// A worker executes one step at a time in each of its slots. It holds more runs than it has slots, because most
-// runs wait for something else. Only a run's code knows whether the run needs a slot, so runs never wait for a slot
-// on the leader. A run goes to a worker with free slots, or else to the least busy worker. If its steps wait there
-// while another worker has free slots, the leader asks for the run back.
+// A worker executes one step at a time in each of its slots. It holds more runs than it has slots, because most runs
+// wait for something else. Only a run's code knows whether the run needs a slot, so the leader assigns runs even if no
+// slot is free.
+//
+// A run goes to a worker with free slots, or else to the least busy worker. If its steps wait there while another
+// worker has free slots, the leader asks for the run back.
 
 // takes reports whether the worker accepts another run. Each of its credits allows one more run.
 func (s *Session) takes(*task) bool { return s.credits > 0 }

@@ -37,8 +37,8 @@ type failureGroup struct {
 	cause, errorType failures.Digest
 	runs             []failedRun // sorted by run number; never empty
 	alarmed          bool
-	// The field blamed means that the failing step probably kills its worker. That harms other runs, so the leader
-	// raises an alarm immediately.
+	// This flag is true if the failing step probably crashes its worker. That harms other runs, so the leader raises an
+	// alarm immediately.
 	blamed bool
 	// lacksRight means that a permission is missing. Only an administrator can fix that, so the leader
 	// raises an alarm immediately.
@@ -179,8 +179,8 @@ type FailureGroup struct {
 	Example Unresolved // the newest run
 }
 
-// ListFailures returns the failures that nobody has dealt with. It includes only the workflows for which the shows
-// callback returns true. Only the leader can answer.
+// ListFailures returns the failures that nobody has dealt with. The last argument selects the workflows to include.
+// Only the leader can answer.
 func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
 	counts := map[[2]string]workflows.FailureCount{}
 	others := map[string][]failedRun{}

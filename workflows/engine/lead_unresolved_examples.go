@@ -22,7 +22,8 @@ func sumsOf(text string) errorSums {
 }
 
 // otherExamples picks a few runs of the group whose error messages differ from each other and from the newest run's
-// message. It prefers messages that may have another cause to messages that differ only in ids.
+// message. Messages with different wording come first, because they may have another cause. Messages that differ only
+// in ids come last.
 func (g *failureGroup) otherExamples() []failedRun {
 	shown := []failedRun{g.runs[len(g.runs)-1]}
 	for by := range len(errorSums{}) {

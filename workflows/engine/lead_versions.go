@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// withdrawnAfter is how long the workflow version for new runs may have no worker while an earlier version has
-	// workers. After that, new runs start with the earlier version. The delay gives workers time to restart.
+	// withdrawnAfter is how long the leader waits before it starts new runs with an earlier workflow version. It falls
+	// back only if the current version has no workers and the earlier version has some. The delay gives workers time to
+	// restart.
 	withdrawnAfter = 30 * time.Second
 	// moveEvery is how often the leader looks for waiting runs that can begin with another workflow version. maxMoved
 	// limits how many runs one operation moves to that version.
@@ -42,12 +43,10 @@ type served struct {
 	rows.NewRuns
 	highest uint32         // the highest defined version
 	workers map[uint32]int // the number of sessions for each version
-	// The field missing is the time since which only earlier versions have had workers, and the version for
-	// new runs has had none. It is 0 in any other situation, including if the workflow has no workers at
-	// all. A leader change resets it.
+	// This is the time since which the version for new runs has had no workers, while earlier versions had some. It is
+	// 0 otherwise, even if the workflow has no workers at all. A leader change resets it.
 	missing int64
-	// The field expected means that the version for new runs was just defined, and none of its workers has
-	// connected yet.
+	// This flag is true if the version for new runs was just defined, and none of its workers has connected yet.
 	expected bool
 }
 
@@ -113,9 +112,8 @@ func (v *versions) keep(t *task) {
 	v.kept = append(v.kept, t.number)
 }
 
-// next returns the newest workflow version that has workers, if the leader should now commit it as the
-// version for new runs. Otherwise it returns 0. The result due is the time at which a timeout may change
-// the answer, or 0 if no timeout is pending.
+// next returns the newest workflow version that has workers, if the leader should now commit it as the version for new
+// runs. Otherwise it returns 0. The second result is the time at which to check again, or 0 if no timeout is pending.
 func (s *served) next(now int64) (version uint32, due int64) {
 	newest := uint32(0)
 	for version := range s.workers {
@@ -203,8 +201,9 @@ func (d *dispatcher) proposeVersionOp(op uint32, body []byte, done func(*event.E
 	})
 }
 
-// movable returns the waiting runs that the leader can move to the workflow version with which new runs start. That
-// version must have workers. A run's own version must have none, and must not have been requested explicitly.
+// movable returns the waiting runs that should switch to the workflow version for new runs. A run qualifies if that
+// version has workers and the run's own version has none. A run whose start requested a specific version never
+// qualifies.
 func (d *dispatcher) movable() []uint64 {
 	var runs []uint64
 	for of, q := range d.queues {

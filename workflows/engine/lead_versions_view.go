@@ -49,9 +49,10 @@ func (e *Engine) leader() (*dispatcher, error) {
 	return d, nil
 }
 
-// VersionsOf returns the versions of a workflow. If name is empty, it returns all workflows, sorted by name. It counts
-// only the newest 100,000 unfinished runs. The result more reports whether there are others. Only the leader knows the
-// workers, so other nodes return not_leader.
+// VersionsOf returns the versions of a workflow. If the name is empty, it returns all workflows, sorted by name. Only
+// the leader knows the workers, so other nodes return not_leader.
+//
+// It counts only the newest 100,000 unfinished runs. The second result is true if there are more.
 func (e *Engine) VersionsOf(v *core.View, name string) (list []Versions, more bool, err error) {
 	return e.versionsOf(v, name, true)
 }
@@ -166,8 +167,8 @@ func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRu
 }
 
 // MoveRuns moves runs from one workflow version to another. It moves only runs that have no worker and whose code has
-// recorded nothing. If the argument to is 0, the target is the version for new runs. It returns the number of runs
-// moved, even if it also returns an error.
+// recorded nothing. A target version of 0 means the version for new runs. It returns the number of runs moved, even if
+// it also returns an error.
 func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (moved int, err error) {
 	d, err := e.leader()
 	if err != nil {

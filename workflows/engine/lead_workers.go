@@ -14,11 +14,13 @@ type ConnectedWorker struct {
 	Workflows []workflows.Workflow
 	Runs      int    // the number of runs in the worker's memory
 	Slots     int    // how many steps the worker can execute at once; 0 if it has not said
-	SDK       string // see workflows.Worker
+	SDK       string // the SDK that the worker reports; see workflows.Worker
 }
 
-// ConnectedWorkers returns the workers, sorted by name and then by join time. It omits the workflows for which the
-// hides callback returns true, their runs, and workers that have only hidden workflows. Only the leader can answer.
+// ConnectedWorkers returns the workers, sorted by name and then by join time. Only the leader can answer.
+//
+// The callback selects workflows to hide. The result omits these workflows, their runs, and workers that have no other
+// workflow.
 func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []ConnectedWorker, _ error) {
 	d, err := e.leader()
 	if err != nil {

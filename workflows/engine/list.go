@@ -19,13 +19,13 @@ type Listed struct {
 // The newest runs come first, unless the filter narrows the search only by a range or a prefix of an attribute. In
 // that case the highest attribute value comes first, and runs with equal values are sorted newest first.
 //
-// The argument cursor is empty for the first page. The result more is the cursor for the next page, and is empty after
-// the last page. Relative times in the filter are counted back from the argument now.
+// Pass an empty cursor for the first page. The second result is the cursor for the next page, and is empty after the
+// last page. Relative times in the filter are counted back from the given time.
 func List(v *core.View, now time.Time, filter string, limit int, cursor string) (page []Listed, more string, err error) {
 	return ListVisible(v, now, nil, filter, limit, cursor)
 }
 
-// ListVisible is like List, but omits the workflows for which the hides callback returns true. The callback may be nil.
+// ListVisible is like List, but omits the workflows for which the callback returns true. The callback may be nil.
 func ListVisible(v *core.View, now time.Time, hides func(workflow string) bool, filter string, limit int, cursor string) (page []Listed, more string, err error) {
 	return listPage(&listing.Lister{View: v, Now: now, Hides: hides, Limit: limit, MaxRows: listing.MaxLooked}, filter, cursor)
 }

@@ -20,9 +20,9 @@ type Requests interface {
 type Ender interface {
 	// Name returns the name of the state machine.
 	Name() string
-	// RunEnded is called in the commit that ends a run, unless a new run takes over, as with continue-as-new. The
-	// transaction tx uses the Ender's own table. If the run had predecessors, the argument number identifies the first
-	// of them. An error stops the node.
+	// RunEnded is called in the commit that ends a run, unless a new run takes over, as with continue-as-new. It gets
+	// the run's number, or the number of its first predecessor if it has any. The transaction uses the Ender's own
+	// table. An error stops the node.
 	RunEnded(tx *core.Tx, number uint64) error
 }
 
@@ -83,12 +83,12 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 // CheckStart validates an encoded edri.v1.StartRun. The run's id may be missing.
 func (m *Machine) CheckStart(body []byte) error { return m.applier.CheckStart(body) }
 
-// StartIn starts a run in the transaction of another state machine. The argument id is used if the encoded request has
-// no run id. The argument scheduled is the time for which the run was scheduled.
+// StartIn starts a run in the transaction of another state machine. It uses the given id if the encoded request has no
+// run id. The last argument is the time for which the run was scheduled.
 //
-// The result number identifies the new run, together with any runs that later continue it. It is 0 if an unfinished run
-// with the same id is used instead. The result position is the position of the run's first event. An *event.Error means
-// that nothing was started.
+// It returns the new run's number and the position of its first event. The number also stands for the run's later
+// successors. It is 0 if an unfinished run with the same id is used instead. An *event.Error means that nothing was
+// started.
 func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) (number uint64, position event.Position, err error) {
 	return m.applier.StartIn(tx, body, id, scheduled)
 }

@@ -25,7 +25,7 @@ type Run struct {
 	Paused, Busy   bool
 	Queued         bool  // the run waits until its queue's limits let it start
 	HashedIDs      bool  // the run's effect ids are hashes, not counters
-	Started, Ended int64 // nanoseconds since 1970; 0: not yet
+	Started, Ended int64 // in nanoseconds since 1970; Ended is 0 until the run ends
 	Events         uint64
 	Unread         uint64
 	Open           uint64
@@ -35,11 +35,11 @@ type Run struct {
 
 // Details has the information about a run that Run does not include.
 type Details struct {
-	Attributes, Memo []byte // JSON
+	Attributes, Memo []byte // the search attributes and the user's memo, as JSON
 	Note, Parent     string
 	// Scheduled is the run's scheduled time in nanoseconds since 1970, or 0 if no schedule started the run.
 	Scheduled       int64
-	Result, Failure []byte // JSON
+	Result, Failure []byte // the run's result or its error, as JSON
 	Open            []Open
 	Failing         FailingStep // the first failing step, or the zero value if there is none
 	// PausedBy and CanceledBy are the principals who paused and canceled the run. Each is empty if no named
@@ -65,7 +65,7 @@ func (d *Details) ErrorText() string {
 // OpenKind says what kind of thing a run waits for. Its values match the protobuf schema.
 type OpenKind int
 
-// The values of OpenKind.
+// Each value of OpenKind names something that a run can wait for, such as a timer or the response to a request.
 const (
 	OpenTimer OpenKind = iota
 	OpenRequest
@@ -132,8 +132,8 @@ func publicRun(r *rows.Run) Run {
 	}
 }
 
-// DetailsOf returns the details of a run. It fills in the fields Open and UnreadSignals only if the
-// argument open is true.
+// DetailsOf returns the details of a run. It fills in Details.Open and Details.UnreadSignals only if the last argument
+// is true.
 func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, number))
 	if err != nil {
@@ -259,7 +259,7 @@ type Lineage struct {
 	Undone []workflows.Range
 }
 
-// LineageOf returns the lineage of a run.
+// LineageOf returns a run's Lineage, which says what earlier retries and resets have discarded.
 func LineageOf(v *core.View, number uint64) (Lineage, error) {
 	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, number))
 	if err != nil {
@@ -269,8 +269,8 @@ func LineageOf(v *core.View, number uint64) (Lineage, error) {
 	return Lineage(d.Lineage), err
 }
 
-// RightTo returns the permission needed for an action (the verb) on a run of a workflow. The arguments id and number
-// identify the run as the caller named it, so number may be 0.
+// RightTo returns the permission needed for an action (the verb) on a run of a workflow. Pass the run's id and number
+// as the client gave them. Number 0 means the latest run with the id.
 func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return rights.ToRun(verb, workflow, id, number)
 }

@@ -30,7 +30,7 @@ type Unresolved struct {
 	Number   uint64
 	Workflow string
 	State    workflows.FailureState
-	Error    string // cut after 300 bytes
+	Error    string // the error message, cut after 300 bytes
 	Step     string // the name of the failing step, if the run has not ended
 	// Unfinished describes the work that an ended run has left undone.
 	Unfinished string

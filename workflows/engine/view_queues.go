@@ -12,7 +12,7 @@ func Queues(v *core.View) (list []workflows.QueueStatus, _ error) {
 }
 
 // QueueOf returns the status of a queue and of one key in it. Keys divide a queue's work, for example by customer. If
-// the argument key is empty, the result includes the busiest keys.
+// no key is given, the result includes the busiest keys.
 func QueueOf(v *core.View, name, key string) (workflows.QueueStatus, error) {
 	return queues.Describe(v, name, key)
 }

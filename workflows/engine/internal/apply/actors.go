@@ -13,8 +13,8 @@ import (
 // An input for a run, such as a signal, first waits as an entry in the run's inbox. The entry becomes a history event
 // later, in a commit of the run's worker. So the entry must store who sent it.
 
-// actorOf returns the principal to name as the author (actor) of the event that an inbox entry becomes. If the entry
-// has a sender who is unknown, the result is empty, so that the worker does not appear as the sender.
+// actorOf returns the author (actor) of the history event that records a run's input, such as a signal. If the input
+// has an unknown sender, the result is empty, so that the worker does not appear as the sender.
 func actorOf(tx *core.Tx, e *rows.Entry) string {
 	sent := e.Actor != "" || e.Mail
 	switch string(e.Kind) {
@@ -27,8 +27,7 @@ func actorOf(tx *core.Tx, e *rows.Entry) string {
 	return tx.Principal()
 }
 
-// keepActor stores who has paused or canceled a run. The field callback selects the field of the run's details in which
-// the name is stored.
+// keepActor stores who has paused or canceled a run. The callback chooses the field of rows.Details that gets the name.
 func keepActor(tx *core.Tx, r *rows.Run, field func(*rows.Details) *string, actor string) error {
 	if tx.Feature() < feature.NamedActs {
 		return nil

@@ -17,9 +17,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// advance executes the operation advance_run, by which a worker commits the progress of a run. It fails if another such
-// commit came first, the run has ended or was moved to another workflow version, or a limit is exceeded. It also fails
-// if the run would end before its code has seen certain inbox entries (strict.go).
+// advance executes the operation advance_run, by which a worker commits the progress of a run.
+//
+// It fails if another such commit came first, or if a limit is exceeded. It also fails if the run has ended, has moved
+// to another workflow version, or would end before its code has seen an input such as a signal (strict.go).
 func (x *execution) advance(o runop.Advance) ([]byte, error) {
 	result, err := x.advanceRun(o)
 	return result, markAdvanceError(o.ID, err)
@@ -117,7 +118,7 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	return x.do(r, o)
 }
 
-// consume moves the next inbox entry into the history, unless the worker rejects the entry.
+// consume moves a run's next pending input, such as a signal, into its history, unless the worker rejects the input.
 func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	if o.Entry != r.Read+1 || !r.Unread() {
 		return event.Errorf(event.CodeInvalid, "records: entry %d of run %s is not the next; it has consumed %d of %d", o.Entry, r.Name(), r.Read, r.Last)

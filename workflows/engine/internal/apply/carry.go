@@ -9,10 +9,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A run that continues as new passes its unreceived signals to the next run. These signals are in the history, which
-// the state machine cannot read, so the worker must send them. The first signals come with the end command
-// (EndRun.Signals), and go into the next run's first event. The worker sends the rest ahead, in earlier commits,
-// directly into the next run's inbox. So the final commit does not have to move them, however many there are.
+// A run may hand over to a new run (continue-as-new), which gets the signals that the code has not read yet. The worker
+// must send these signals, because they are in the history, which the state machine cannot read.
+//
+// The first signals come with the end command (EndRun.Signals), and go into the new run's first event. The worker sends
+// the rest ahead, in earlier commits, and they become pending inputs of the new run. So the final commit does not have
+// to move them, however many there are.
 //
 // Signals that were sent ahead become void if the run ends in another way, or if another worker starts sending them
 // again. Void signals belong to no run, and a timer deletes them.
@@ -24,8 +26,8 @@ const (
 	maxVoidedBytes = 4 << 20
 )
 
-// carry stores signals in advance in the inbox of the future run that will continue r. The argument from is the number
-// of signals that the worker has already sent. If that number is 0, any earlier signals are discarded.
+// carry stores a batch of signals for the future run that will replace r (continue-as-new). The worker says how many
+// signals it has sent in earlier batches (from). If that number is 0, any earlier signals are discarded.
 func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) error {
 	c, err := rows.CarryOf(x.tx, r)
 	switch {
@@ -49,7 +51,7 @@ func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) erro
 	return nil
 }
 
-// carryTo puts a signal of the previous run into the inbox of the new run.
+// carryTo passes an unread signal of the previous run to the new run, as a pending input.
 func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 	data := runop.SignalData(s)
 	next.Unreceived++
@@ -57,8 +59,8 @@ func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 	rows.Enter(tx, next, rows.Entry{Actor: s.Actor, Mail: true, Carried: true, Kind: []byte(workflows.KindSignal), Data: data})
 }
 
-// endCarry describes the signals that an ending run has already stored for the next run. The argument signals is their
-// number according to the worker's end command. If that number is 0, the stored signals are discarded.
+// endCarry returns the count and size of the signals that an ending run has already stored for its successor. The last
+// argument is the count that the worker expects. If it is 0, the stored signals are discarded.
 func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
 	c, err := rows.CarryOf(x.tx, r)
 	if err != nil {

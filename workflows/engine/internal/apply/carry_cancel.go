@@ -13,8 +13,10 @@ import (
 
 const canceledBefore = "the run before it was asked to end"
 
-// carryCancel cancels the run that continues a canceled run. If two runs in a row see the cancel and still continue as
-// new, the code ignores cancels. The third run is then ended without calling its code.
+// carryCancel passes a request to cancel r to the run that replaces r (continue-as-new).
+//
+// If two runs in a row see the request and still start a successor, the code evidently ignores cancellation. The
+// cluster then ends the third run without calling its code.
 func (x *execution) carryCancel(r, next *rows.Run) error {
 	if !r.Is(rows.FlagCanceling) && !next.Is(rows.FlagCanceling) {
 		return nil
@@ -23,7 +25,7 @@ func (x *execution) carryCancel(r, next *rows.Run) error {
 	switch {
 	case err != nil:
 		return err
-	case next.Is(rows.FlagCanceling): // r had not consumed the cancel, so the inbox entry has moved to next.
+	case next.Is(rows.FlagCanceling): // r never read the cancel request, so the new run already has it.
 		if isIdle(x.tx, next) {
 			return x.cancelIdle(d.CanceledBy, next, []byte(canceledBefore))
 		}

@@ -14,10 +14,10 @@ import (
 // An update is executed only once in a chain of runs, whichever run receives it. A chain is a run together with the
 // runs that replace it, for example by continue-as-new.
 //
-// An update may reach the workflow's code just after the code has decided to continue as new. The worker cannot leave
-// the update in the inbox, because it consumes inbox entries without gaps. So the worker rejects the update as
-// unhandled, and the state machine defers it: the entry counts as read, but its row stays. When the run ends, the entry
-// is treated as if it had never been read.
+// An update may reach the workflow's code just after the code has decided to continue as new. The worker cannot skip
+// the update, because it must consume a run's inputs in order. So the worker rejects the update as unhandled, and the
+// state machine defers it: the update counts as read, but its row stays. When the run ends, the update is treated as if
+// it had never been read.
 //
 // A caller that has lost its answer sends the update again, perhaps to a later run. So a run that continues as new
 // leaves a row 'U' for each update that it has answered. These rows stay until the run is deleted. The retry or reset
@@ -48,8 +48,7 @@ func AnsweredKey(chain uint64, id []byte) []byte {
 	return append(rows.NumberKey(rows.KindAnswered, chain), id...)
 }
 
-// answeredBefore returns the number of the earlier run in r's chain that has answered an update, or 0 if no run has. A
-// chain is a run together with the runs that replace it, for example by continue-as-new.
+// answeredBefore returns the number of the predecessor of r that has already answered an update, or 0 if there is none.
 func answeredBefore(tx *core.Tx, r *rows.Run, id []byte) (uint64, error) {
 	chain, err := updateChain(tx, r)
 	if chain == r.Number || err != nil {
@@ -58,8 +57,8 @@ func answeredBefore(tx *core.Tx, r *rows.Run, id []byte) (uint64, error) {
 	return rows.ReadNumber(tx, AnsweredKey(chain, id))
 }
 
-// updateChain returns the run number in the keys of the rows 'U' that r uses. These rows list the updates that r's
-// predecessors have answered.
+// updateChain returns the run number under which the answered updates of r's predecessors are listed (rows 'U'). That
+// list is used to recognize repeated updates.
 func updateChain(tx *core.Tx, r *rows.Run) (uint64, error) {
 	if !r.Marked(rows.MarkOldChain) {
 		return r.First, nil

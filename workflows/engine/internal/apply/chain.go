@@ -17,8 +17,8 @@ func extendChain(tx *core.Tx, r *rows.Run) {
 	tx.Put(rows.NumberKey(rows.KindChain, r.First), binary.BigEndian.AppendUint64(nil, r.Number))
 }
 
-// endChain cleans up after run r has ended without a successor. It also adds r's first run to x.ended, so that other
-// state machines are told of the end.
+// endChain is called when r has ended without a successor. It deletes the link from r's first predecessor to r. It also
+// records the end in x.ended, so that other state machines are notified.
 func (x *execution) endChain(r *rows.Run) {
 	if r.First != r.Number {
 		x.tx.Delete(rows.NumberKey(rows.KindChain, r.First))

@@ -54,14 +54,14 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 	return nil
 }
 
-// madeBeforeReset reports whether the child was started by an earlier run, which the given parent has replaced through
-// one or more resets. If the parent's code starts such a child again, the new child replaces the old child.
+// madeBeforeReset reports whether the parent started this child before the parent was reset. If the parent's code
+// starts such a child again, the new child replaces the old child.
 func (x *execution) madeBeforeReset(child, parent *rows.Run) (bool, error) {
 	if child.Parent == 0 || child.Parent == parent.Number {
 		return false, nil
 	}
-	// A run and the runs that reset it share their first event, whose position is Pin. The earlier run may be deleted
-	// by now, so the child stores that position in Root.
+	// A reset keeps a run's first event, so that event's position (Pin) identifies the parent across resets. The child
+	// has its own copy of the position (Root), because the original parent may have been deleted.
 	d, err := rows.ReadDetails(x.tx, child.Number)
 	if err != nil || d.Root != 0 {
 		return d.Root == parent.Pin, err
@@ -98,8 +98,8 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 	return x.cancelForParent(r.Number, child, rows.Clone(c.Reason))
 }
 
-// tellParent delivers the outcome of r to r's parent. If r continues as new, the new run (the argument next) becomes
-// the parent's child instead.
+// tellParent delivers the outcome of r to r's parent. But if r has a successor (next), the parent waits for that
+// successor instead.
 func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) error {
 	if r.Parent == 0 {
 		return nil

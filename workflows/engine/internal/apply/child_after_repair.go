@@ -16,8 +16,10 @@ import (
 //
 //	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
 
-// askChild executes the command start_child. The argument afresh is true if a retry replaces a child that may have
-// undone its work. The new child then gets new effect ids.
+// askChild executes a worker's command to start a child run (start_child).
+//
+// If the last argument is true, the child gets new effect ids. A retry needs that when it replaces a child that may
+// have undone its work.
 func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	c, err := runop.DecodeStartChild(command)
 	if err != nil {
@@ -59,8 +61,8 @@ func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	return x.cancelRun(earlier, []byte(history.ParentReset))
 }
 
-// earlierChild looks for a child from before r's reset or retry that has the run id that c wants to start. It returns
-// nil if there is no such child, or if that child is about to be terminated.
+// earlierChild finds the old child that still has the run id of the new child c. The parent r started the old child
+// before r was reset or retried. The result is nil if there is no such child, or if it is about to be terminated.
 func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
 	last, err := rows.LatestRun(x.tx, c.Start.ID)
 	if last == 0 || err != nil {

@@ -27,7 +27,7 @@ func (x *execution) define(d runop.Definition) ([]byte, error) {
 		if _, err := x.permits.Declared(&d.Queue); err != nil {
 			return nil, err
 		}
-	case d.QueueField == nil && len(have.Queue.Name) > 0: // The worker's release may not know queues.
+	case d.QueueField == nil && len(have.Queue.Name) > 0: // The worker may be too old to declare a queue.
 		kept = have.Queue.Name
 		d.KeepQueue(&have)
 	}

@@ -18,7 +18,7 @@ import (
 // a run at once.
 func isIdle(tx *core.Tx, r *rows.Run) bool {
 	if r.Queued() {
-		return r.Unbegun() // A queued run that has begun comes from a reset, and its code has work to clean up.
+		return r.Unbegun() // A run that was reset may be queued again, and then has work to clean up.
 	}
 	return r.Is(rows.FlagDelayed) && tx.Feature() >= feature.CancelDelayedRuns
 }

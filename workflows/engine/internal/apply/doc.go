@@ -1,9 +1,11 @@
 // Package apply executes the operations and timers of workflow runs, in the same way on every node.
 //
-// table.go lists the operations. Each runs within an execution, which loads a run once and writes its row at the
-// end. Only the goroutine that applies the log calls this code, apart from checks, rights and the Meter. Apply
-// tells the leader about changes through package note, and never reads the leader's memory. The state hash covers
-// the order of writes, so a change of that order needs a feature level.
+// table.go lists the operations. Each operation uses a value of the type execution, which loads a run once and writes
+// its row at the end. Only the goroutine that applies the Raft log calls this code, except for validation, permission
+// checks and the Meter.
+//
+// This package tells the leader about changes through package note, and never reads the leader's memory. Nodes compare
+// a hash of their writes, so a change to the order of writes needs a feature level.
 //
 // Invariants, after every operation:
 //

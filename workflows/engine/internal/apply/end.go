@@ -30,7 +30,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	}
 	came := r.Last
 	if x.tx.Feature() >= feature.EndDespiteOwnEntries {
-		came = r.Came // Ignore inbox entries that this commit itself has caused, such as a child's end.
+		came = r.Came // Ignore inputs that this commit itself has caused, such as a child's end.
 	}
 	if came > r.Read && !c.Insist {
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.Name(), r.Last-r.Read)
@@ -155,7 +155,8 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 		return nil, event.Errorf(event.CodeInvalid, "run %s cannot continue as new: %v", r.Name(), err)
 	}
 	if size := len(o.Input) + len(o.Attributes) + len(o.Memo); event.CodeOf(err) == event.CodeTooLarge && size > limits.MaxPayload {
-		// The inherited memo and attributes passed the size check with a different input, or under a higher limit.
+		// The new run inherits the memo and attributes. They fitted with the old run's input, or under a higher limit,
+		// but are too large together with the new input.
 		return nil, event.TooLarge("input to continue run "+r.Name()+" with, memo and attributes that go along, in bytes", int64(size), limits.MaxPayload)
 	}
 	if err != nil {
@@ -238,14 +239,15 @@ func (x *execution) clear(r *rows.Run, continues bool) (moved []rows.Entry, err 
 	return moved, err
 }
 
-// clearInbox empties a run's inbox, and returns the entries that move to the next run. The other signals and updates go
-// into the history as "unhandled" events. So do the results that a later retry of the run would need.
+// clearInbox removes the pending inputs (the inbox) of an ending run, and returns the inputs that pass to its
+// successor. It records the other signals and updates in the history as "unhandled" events. It does the same with
+// results that a later retry of the run would need.
 func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry, err error) {
 	deferred, err := deferredUpdates(x.tx, r)
 	if err != nil {
 		return nil, err
 	}
-	for len(deferred) > 0 || r.Unread() { // Recording an event may add another entry.
+	for len(deferred) > 0 || r.Unread() { // Recording an event may give the run another input.
 		var key []byte
 		if len(deferred) > 0 {
 			key, deferred = deferred[0], deferred[1:]
@@ -313,7 +315,7 @@ func clearUpdates(tx *core.Tx, r *rows.Run, moved []rows.Entry, continues bool) 
 	return leaveAnswered(tx, r, answered)
 }
 
-// updateID returns the id of the update in an inbox entry. It returns false if the entry is not an update.
+// updateID returns the update's id if a run's pending input is an update. Otherwise it returns false.
 func updateID(e *rows.Entry) ([]byte, bool) {
 	if string(e.Kind) != workflows.KindUpdate {
 		return nil, false

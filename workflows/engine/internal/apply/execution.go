@@ -44,9 +44,10 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	return nil
 }
 
-// execution holds the state of one operation, timer or reaction to an event while the state machine executes it. It
-// loads each run once, and writes the changed runs at its end. Code that needs only the transaction and a given run is
-// a plain function.
+// execution caches the runs that the state machine uses while it handles one operation, timer or appended event. It
+// loads each run once, and writes the changed runs at its end.
+//
+// Code that needs only the transaction and one given run is written as a plain function, not as a method.
 type execution struct {
 	m    *Machine
 	tx   *core.Tx

@@ -40,9 +40,9 @@ func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
 	return changed(r), setNote(x.tx, r, []byte(note))
 }
 
-// supersede is called when a new run takes the id of an earlier run, whose number is the argument last. A failure of
-// the earlier run stays in the list of unresolved failures. But if the argument resolves is true, the new run repeats
-// the work, so the failure is marked as resolved.
+// supersede decides what happens to the failure of an earlier run (last) when a new run takes its id. If the new run
+// repeats the failed work (resolves), the failure is marked as resolved. Otherwise it stays in the list of failures
+// that need attention.
 func (x *execution) supersede(last uint64, resolves bool) error {
 	if x.tx.Feature() < feature.KeepFailures {
 		return nil

@@ -16,9 +16,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// sendSignal puts a signal into a run's inbox, unless the run has too many unreceived signals. The argument start is
-// nil, or the encoded start operation that brought the signal. That operation is stored, so that it can be executed
-// again if the run never reads the signal (see unread.KeepStart).
+// sendSignal adds a signal to a run's pending inputs. It fails if the run has too many unread signals.
+//
+// If the signal came with a start operation, the last argument is that encoded operation, and otherwise nil. The
+// operation is stored, so that it can be repeated if the run never reads the signal (see unread.KeepStart).
 func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	data := runop.SignalData(s)
 	signals, bytes := r.Mail+r.Unreceived, r.MailBytes+r.UnreceivedBytes
@@ -34,8 +35,8 @@ func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	return unread.KeepStart(tx, r, s.Name, start)
 }
 
-// deliverMail puts a signal, an update or a manual step result into a run's inbox. It fails if the inbox is full. It
-// also refuses signals and updates if the history is too long.
+// deliverMail adds a signal, an update or a manually set step result to a run's pending inputs. It fails if too many
+// are pending. It also refuses signals and updates if the history is too long.
 func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byte) error {
 	switch events := r.Events + r.Last - r.Read; {
 	case events >= limits.MaxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
@@ -135,8 +136,10 @@ func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 	return nil, nil
 }
 
-// deliverLoss puts a "worker lost" entry into a run's inbox, unless such an entry is still waiting there. A worker
-// starts no step before it has consumed that entry, so in that case no further step attempt was interrupted.
+// deliverLoss tells a run that its worker is gone, by adding a "worker lost" notice to its pending inputs.
+//
+// It adds nothing if such a notice is still pending. A worker starts no step before it has read the notice, so no
+// further step attempt can have been interrupted.
 func deliverLoss(tx *core.Tx, r *rows.Run) error {
 	for n := r.Last; n > r.Read && tx.Feature() >= feature.SuspectSteps; n-- {
 		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, n))

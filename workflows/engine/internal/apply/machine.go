@@ -30,8 +30,8 @@ type Machine struct {
 	Meter Meter
 }
 
-// New returns a state machine that is registered with the timer table t. The machine reads the argument limits each
-// time it validates an operation.
+// New returns a state machine, and registers it with the timer table. The machine keeps the pointer to the event
+// limits, and reads them each time it validates an operation.
 func New(t *timers.Table, r calls.Requests, limits *event.Limits) *Machine {
 	m := &Machine{timers: t, requests: r, limits: limits}
 	t.Register(m)

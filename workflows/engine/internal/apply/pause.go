@@ -31,8 +31,7 @@ func (x *execution) pause(o runop.Pause) ([]byte, error) {
 		return nil, err
 	}
 	if blocked && !o.Paused {
-		// This inbox entry tells the worker to retry. Without it, a failed step that has paused the run would wait for
-		// ever.
+		// Tell the worker to retry. Otherwise a failed step that has paused the run would wait for ever.
 		rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
 	}
 	return changed(r), nil

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// RequestEnded implements engine.Machine.RequestEnded.
+// RequestEnded gives a waiting run the response to its request, or tells it that the request has expired.
 func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.RequestEnd) error {
 	row, err := tx.Get(rows.NumberKey(rows.KindPosition, uint64(request)))
 	if row == nil || err != nil {

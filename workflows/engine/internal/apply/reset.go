@@ -133,7 +133,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	return next, x.beginAt(next, max(due, notBefore))
 }
 
-// appendInboxSignals appends the signals that still wait in a run's inbox to the given slice.
+// appendInboxSignals appends a run's pending signals, which are not in its history yet, to the given slice.
 func appendInboxSignals(tx *core.Tx, r *rows.Run, signals []runop.Signal) ([]runop.Signal, error) {
 	_, hi := rows.PairsOf(rows.KindEntry, r.Number)
 	it := tx.Scan(rows.PairKey(rows.KindEntry, r.Number, r.Read+1), hi, false)
@@ -221,7 +221,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	return x.continueWork(next, o.Retry)
 }
 
-// replaceChild gives r's parent the new run (the argument next) as its child, in place of r.
+// replaceChild makes r's parent wait for the run that replaces r (next), instead of waiting for r.
 func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 	if r.Parent == 0 {
 		return nil
@@ -236,8 +236,8 @@ func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 		return err
 	}
 	if r.Status != rows.StatusRunning {
-		// r ended after its parent, and the parent's children have not been canceled or terminated yet. Somebody wants
-		// this child to run again, so detach it from the parent.
+		// The parent has ended, and is about to cancel or terminate its children. Somebody wants this child to run
+		// again, so detach it from the parent.
 		tx.Delete(key)
 		return nil
 	}
@@ -266,8 +266,8 @@ func cut(history []workflows.Range, to event.Revision) (kept []workflows.Range, 
 func lineageAfterRepair(l rows.Lineage, r, next *rows.Run, o *runop.Reset) rows.Lineage {
 	l.Original = cmp.Or(l.Original, r.First)
 	kept := event.Revision(o.Revision)
-	// A retry also drops the end of the history. It discards cleanup steps there, but gives the other step results to
-	// the new run, so these results still count.
+	// A retry cuts off the end of the history, but may pass step results from that part to the new run. Only cleanup
+	// steps are lost. In that case, do not mark the part as discarded.
 	isResult := func(e rows.Entry) bool { return string(e.Kind) == workflows.KindStepResolved }
 	if o.Retry != nil && slices.ContainsFunc(o.Retry.Entries, isResult) {
 		kept = r.History[len(r.History)-1].To

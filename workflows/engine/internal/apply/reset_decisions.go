@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// mayFollow reports whether r may be retried or reset. The argument last is the number of the latest run with r's id.
-// If r is an older run, d.Older must be set and the latest run must have ended.
+// mayFollow reports whether r may be retried or reset, given the number of the latest run with its id (last). The
+// latest run always may. An older run may only if the user has allowed that (d.Older), it has no successor, and the
+// latest run has ended.
 func (x *execution) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (bool, error) {
 	if last == r.Number || d == nil || !d.Older || r.Next != 0 {
 		return last == r.Number, nil

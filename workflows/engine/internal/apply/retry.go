@@ -97,8 +97,8 @@ func (x *execution) askAgain(r *rows.Run, o *runop.Record) (bool, error) {
 	case runop.DoSetTimer, runop.DoAwaitEvent, runop.DoStartChild, runop.DoSendRequest, runop.DoSend:
 	default:
 		if string(o.Kind) == workflows.KindStepCompleted || string(o.Kind) == workflows.KindStepFailed {
-			// The next wait for an event may follow from the retried step. That part of the code has missed no events,
-			// so the wait must not look for events from before the retry.
+			// The code may next wait for an event because the retried step has finished. Such a wait was not open while
+			// the run was down, so it must not look for events from before the retry.
 			x.waits.ForgetLateEvent()
 		}
 		return false, nil
@@ -172,8 +172,8 @@ func clearKept(tx *core.Tx, r *rows.Run) error {
 	return nil
 }
 
-// retryNeeds reports whether an unconsumed inbox entry holds the only copy of an operation's result. A later retry of
-// the run needs that result.
+// retryNeeds reports whether a run's unread input holds the only copy of an operation's result. A later retry of the
+// run needs that result.
 func retryNeeds(tx *core.Tx, e *rows.Entry) bool {
 	switch string(e.Kind) {
 	case workflows.KindSendFailed, workflows.KindSendCompleted, workflows.KindStepResolved:
@@ -205,7 +205,7 @@ func (x *execution) restoreAttributes(r *rows.Run, kept *rows.Details, text []by
 	if c == nil || err != nil || bytes.Equal(c.Key, queues.KeyOf(kept.Attributes[string(d.KeyAttribute)])) {
 		return err
 	}
-	return x.permits.Release(c) // The queue key has changed. The run asks for a new permit when it begins.
+	return x.permits.Release(c) // The run's key in its queue has changed, so it must queue again.
 }
 
 // resumer is a state machine that wants to know when an ended run of a schedule is retried or reset.

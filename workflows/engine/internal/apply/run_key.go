@@ -91,8 +91,8 @@ func passKey(tx *core.Tx, r, next *rows.Run, retry bool, data *jsonwrite.Object)
 	return nil
 }
 
-// takeRules stores the version of the replay rules that a worker names in its first commit for a run. The replay rules
-// say how a worker matches the workflow's code with its history.
+// takeRules stores which version of the replay algorithm a run uses. The worker names that version in its first commit
+// for the run.
 func takeRules(r *rows.Run, rules uint32) error {
 	if rules == replayrules.HashedIDs && !r.Undecided() && !r.Marked(rows.MarkHashed) {
 		return event.Errorf(event.CodeRevisionConflict, "run %s has counted ids: an older worker may have begun it", r.Name())

@@ -34,7 +34,7 @@ func (m *Machine) CheckStart(body []byte) error {
 	})
 }
 
-// StartIn implements engine.Machine.StartIn.
+// StartIn starts a run in the transaction of another state machine. See engine.Machine.StartIn for the details.
 func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) (number uint64, position event.Position, err error) {
 	o, err := runop.DecodeStart(rows.Clone(body))
 	if err != nil {
@@ -56,7 +56,7 @@ func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) 
 	return number, position, err
 }
 
-// CancelIn implements engine.Machine.CancelIn.
+// CancelIn cancels a run in the transaction of another state machine. See engine.Machine.CancelIn for the details.
 func (m *Machine) CancelIn(tx *core.Tx, number uint64) (ended bool, err error) {
 	err = m.within(tx.In(rows.Table), func(x *execution) error {
 		r, err := x.Chain(number)

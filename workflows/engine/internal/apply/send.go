@@ -14,7 +14,7 @@ import (
 )
 
 // A run's code may start another run, signal a run, or have an event appended later. Such a "send" is executed in the
-// commit that stores the run's progress. An inbox entry then tells the code whether the send has succeeded.
+// commit that stores the run's progress. The run then gets an input that says whether the send has succeeded.
 
 // Delay registers the state machine that appends delayed events. Call it before the node is opened.
 func (m *Machine) Delay(by core.Machine) { m.delayer = by.StateMachine() }

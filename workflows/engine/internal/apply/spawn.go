@@ -12,9 +12,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// To spawn is to start an independent run that is not a child. A reset does not affect spawned runs, so their ids may
-// be taken when the code spawns them again. So keepSpawns stores a row for each spawn that the reset has removed from
-// the history. If the code repeats such a spawn, it gets the existing run instead of an error.
+// keepSpawns lets a run that was reset find the independent runs (spawns) that it had started earlier. The reset does
+// not stop these runs, so their ids may still be taken.
+//
+// It stores a row for each start that the reset has removed from the history. If the code repeats such a start, it gets
+// the existing run instead of an error.
 
 func keepSpawns(tx *core.Tx, r *rows.Run, spawns []byte) {
 	for spawn := range slices.Chunk(spawns, runop.SpawnBytes) {

@@ -30,12 +30,12 @@ type origin struct {
 	seq    uint64    // the sequence number of the start in parent or sender
 	before *rows.Run // the run that continues as the new run
 	sender *rows.Run // the run that starts the new run as an independent run
-	// replaces is an ended child from before the parent's retry or reset. The new run takes over its id.
+	// The new run takes over the id of this ended child, which is from before the parent's retry or reset.
 	replaces *rows.Run
 	// scheduled is the time for which a schedule starts the run, or 0 if no schedule does.
 	scheduled int64
-	// These fields come from the run that continues as new: its unread signals, the signals that it has already stored
-	// in the new run's inbox, and its attributes.
+	// In a continue-as-new, the new run inherits these values from the old run: its unread signals, a summary of
+	// further signals that are already stored for the new run, and its search attributes.
 	signals    []runop.Signal
 	ahead      rows.Carry
 	attributes map[string]attr.Value
@@ -125,9 +125,8 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 	return r, true, err
 }
 
-// resolveIDConflict decides what a start does if its id is taken. The argument other is the latest run with that id.
-// The function returns true if the start uses that run, or an error if the start is refused. Otherwise a new run may
-// start.
+// resolveIDConflict decides what a start does if an existing run (other) has the same id. It returns true if the caller
+// gets the existing run, or an error if the start is refused. Otherwise a new run may start.
 func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
 	if from.parent != nil {
 		switch made, err := x.madeBeforeReset(other, from.parent); {
@@ -277,7 +276,7 @@ func (x *execution) Proceed(r *rows.Run) error {
 	return err
 }
 
-// mix makes a seed of two numbers (the finalizer of splitmix64).
+// mix combines two numbers into a random seed. It uses the final mixing step of the splitmix64 generator.
 func mix(a, b uint64) uint64 {
 	x := a ^ b*0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

@@ -9,13 +9,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A worker may send the end of a run just after the cluster has acknowledged another signal. From version 2 of the
-// replay rules on, the worker marks such a commit as strict. The cluster then refuses the commit, and the worker calls
-// the workflow's code again with the signal. Meanwhile the leader holds back new signals for the run, so that a steady
-// flow of signals cannot prevent the run from ending.
+// A run must not end without seeing a signal that the cluster has just acknowledged. So from version 2 of the replay
+// algorithm on, a worker marks the commit that ends a run as strict. The cluster refuses a strict commit if a signal is
+// pending, and the worker then calls the workflow's code again with the signal.
+//
+// Meanwhile the leader holds back new signals for the run, so that a steady flow of signals cannot keep it from ending.
 
-// refuseUnseen refuses a worker's commit that has o.Strict set, if the inbox has an entry that the code must see first.
-// It also refuses any commit with the result of a step that a person has completed in the meantime.
+// refuseUnseen refuses a worker's commit if the run's code must first see a pending input, such as a signal. The worker
+// asks for this check with o.Strict.
+//
+// Even without o.Strict, it refuses the result of a step that a person has completed in the meantime.
 func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	next := o.FirstUnconsumed(r)
 	if next > r.Last || !o.Strict && !r.Marked(rows.MarkRepaired) {
@@ -42,8 +45,8 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return it.Err()
 }
 
-// hasResultOf reports whether the worker's commit o has a result for a step that a person has completed by hand. The
-// argument resolved is the data of the inbox entry with the person's result.
+// hasResultOf reports whether the worker's commit has a result for a step that a person has completed by hand. The
+// second argument is the JSON that describes the person's result.
 func hasResultOf(o *runop.Advance, resolved []byte) bool {
 	seq, name := jsonread.NumberOf(resolved, "seq"), jsonread.Member(resolved, "name").Text()
 	for i := range o.Records {

@@ -113,7 +113,7 @@ func inTx[T any](do func(*core.Tx, T) ([]byte, error)) func(*execution, T) ([]by
 	return func(x *execution, o T) ([]byte, error) { return do(x.tx, o) }
 }
 
-// inQueues adapts an operation on queues.
+// inQueues adapts a method of queues.Permits for the table of operations.
 func inQueues[T any](do func(*queues.Permits, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
 	return func(x *execution, o T) ([]byte, error) { return do(&x.permits, o) }
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// nameUnread is called when a run ends. It appends events that count the signals that are in the history, but that the
-// code never read. Signals that are still in the inbox are reported by clearInbox.
+// nameUnread records in the history of an ending run how many signals its code never read. It covers only signals that
+// are already in the history. clearInbox reports the others.
 func (x *execution) nameUnread(r *rows.Run) error {
 	if r.Unreceived == 0 || r.Advance == 0 || x.tx.Feature() < feature.UnreadSignals {
 		return nil
@@ -43,8 +43,8 @@ func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count u
 	return x.record(r, workflows.KindUnhandled, rows.Now(x.tx), data.Done())
 }
 
-// passUnread passes the unread signals of an ended run to a later run. The argument next is the run that continues r,
-// or nil.
+// passUnread passes the unread signals of an ended run to a later run. The last argument is r's successor, or nil if r
+// has none.
 func (x *execution) passUnread(r, next *rows.Run) error {
 	switch r.Status {
 	case rows.StatusContinued:
@@ -57,9 +57,9 @@ func (x *execution) passUnread(r, next *rows.Run) error {
 	return x.startNext(r)
 }
 
-// startAfterFailure is called before a new run takes the id of a failed run. It repeats the stored start operations
-// whose signals the failed run never read. Only the latest run of an id is normally retried, so otherwise no run would
-// read these signals.
+// startAfterFailure saves the unread signals of a failed run, before a new run takes its id. It repeats the stored
+// start operations that brought these signals. Otherwise no run would read them, because normally only the latest run
+// of an id is retried.
 func (x *execution) startAfterFailure(o *runop.Start) error {
 	if o.Kept == nil {
 		return nil
@@ -75,8 +75,8 @@ func (x *execution) startAfterFailure(o *runop.Start) error {
 	return x.startNext(r)
 }
 
-// startNext repeats the stored start operations whose signals the ended run r never read, so that a new run gets these
-// signals.
+// startNext gives a new run the signals that the ended run r never read. It does so by repeating the stored start
+// operations that brought these signals.
 func (x *execution) startNext(r *rows.Run) error {
 	starts, err := unread.KeptStarts(x.tx, r)
 	if err != nil || len(starts) == 0 {

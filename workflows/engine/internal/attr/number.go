@@ -15,7 +15,8 @@ const firstLarge = 1 << 53
 // The index of search attributes stores it under the nearest float64, so a search also visits runs with neighbouring
 // values.
 //
-// A float64 of that size in a row was stored below feature.ExactNumbers, and may have been rounded.
+// A row may also hold such a number as a plain float64, if it was written before the cluster reached the level
+// feature.ExactNumbers. That number may have been rounded.
 type LargeNumber struct {
 	Nearest float64
 	Digits  string

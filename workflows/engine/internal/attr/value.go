@@ -29,8 +29,8 @@ const (
 // nanoseconds since 1970).
 type Value any
 
-// Convert converts the JSON value of a search attribute to type t. If the argument exact is false, large numbers are
-// rounded.
+// Convert converts the JSON value of a search attribute to type t. It rounds large numbers, unless the last argument is
+// true.
 func (t Type) Convert(name string, given jsonread.Value, exact bool) (Value, error) {
 	switch {
 	case given.Kind == 'n':

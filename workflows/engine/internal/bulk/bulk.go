@@ -36,7 +36,7 @@ const MaxKept = 20
 type Repair struct {
 	workflows.BulkProgress
 	Cursor uint64 // the number of the last run that the repair has processed
-	Note   string // stored only while the repair is running
+	Note   string // the person's note; stored only while the repair is running
 }
 
 const bulkWithRisks = 2
@@ -308,7 +308,8 @@ func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
 	return nil, nil
 }
 
-// AddSkipped adds the second count of skipped runs to the first count. The first skipped run stays the example.
+// AddSkipped adds the second count of skipped runs to the first count. Each count names one run as an example, and the
+// first count keeps its example if it has one.
 func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
 	to.Runs += more.Runs
 	to.Number = cmp.Or(to.Number, more.Number)
@@ -319,15 +320,16 @@ func (b *Repair) Selects(state workflows.FailureState, group string) bool {
 	return b.Covers(state) && (b.Group == "" || b.Group == group)
 }
 
-// List returns the bulk repairs of the workflows that the shows callback accepts, newest first. A bulk repair retries
-// or dismisses many failed runs.
+// List returns the bulk repairs, newest first. A bulk repair retries or dismisses many failed runs. The callback
+// selects the workflows to include.
 func List(v *core.View, shows func(workflow string) bool) (list []workflows.BulkProgress, _ error) {
 	all, err := All(v)
 	for _, b := range all {
 		if !shows(b.Workflow) {
 			continue
 		}
-		// The lookup fails if the cluster has refused no run's repair, or if the refused run has been deleted.
+		// Look up the id of the first run that could not be repaired. There may be no such run, or it may have been
+		// deleted.
 		if r, err := rows.ViewRun(v, b.RefusedNumber); err == nil {
 			b.RefusedID = string(r.ID)
 		}

@@ -132,8 +132,8 @@ func countedCall(tx *core.Tx, r *rows.Run, seq uint64, digest ids.Hash) (ids.Has
 	return ids.CountedCall(r.PassedKey(), cluster, seq, digest), err
 }
 
-// earlierCall returns the position of the first request that is stored under the key, if c is a retry of that request.
-// Otherwise it lets the router forget the stored request, and returns 0.
+// earlierCall checks whether c is a retry of the request that is stored under the key. If so, it returns the position
+// of the first attempt. Otherwise it lets the router forget the stored request, and returns 0.
 func (t *Table) earlierCall(key []byte, c *runCall) (event.Position, error) {
 	earlier, err := readCall(t.tx, key)
 	if err != nil || earlier.first == 0 || c.continues(&earlier) {

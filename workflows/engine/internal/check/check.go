@@ -25,10 +25,11 @@ func ID(id []byte) error {
 	return nil
 }
 
-// Note checks a note or reason. The argument what names the field in the error.
+// Note validates the text of a note or reason. The first argument is the field's name, for the error message.
 func Note(what string, note []byte) error { return event.CheckText(what, note, limits.MaxNote) }
 
-// JSON checks that b is empty, or is valid JSON within the size limit. The argument what names the field in the error.
+// JSON checks that b is empty, or is valid JSON within the size limit. The first argument is the field's name, for the
+// error message.
 func JSON(what string, b []byte) error {
 	if len(b) > limits.MaxPayload {
 		return event.TooLarge(what+" in bytes", int64(len(b)), limits.MaxPayload)

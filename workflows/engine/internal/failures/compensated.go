@@ -20,12 +20,12 @@ import (
 const CompensatedWarning = "an earlier run with this cause and input has compensated. The new run has the same effect ids, " +
 	"so a service may drop work that was undone. Check its result, and give new work a new cause"
 
-// CompensatedKey returns the key of a row that names an earlier run: the last run that had the same effect ids as r
-// (the same Key) and executed compensations.
+// CompensatedKey returns a row key for r's effect ids (r.Key). The row names the last run that used these ids and then
+// executed compensations.
 func CompensatedKey(r *rows.Run) []byte { return rows.NameKey(rows.KindCompensated, r.Key[:]) }
 
-// NoteCompensated stores r.Key if the data of the run's last event says that compensations were executed. A later run
-// with the same Key has the same effect ids, and gets a warning.
+// NoteCompensated remembers that an ending run has executed compensations, if its last event says so. A later run with
+// the same effect ids (r.Key) then gets a warning.
 func NoteCompensated(tx *core.Tx, r *rows.Run, s rows.Status, data []byte) {
 	if s != rows.StatusFailed && s != rows.StatusCanceled || r.Key.IsZero() || tx.Feature() < feature.KeepFailures {
 		return

@@ -23,9 +23,11 @@ func ParseForgotten(row []byte, err error) (runs, stamp uint64, _ error) {
 	return rows.ParsePair(row, "count of forgotten failures")
 }
 
-// DismissForgotten executes dismiss_forgotten_failures. It refuses to dismiss more failures than are counted. In that
-// case another person has already dismissed them, and the remaining failures are new. Forgotten failures are failed
-// runs that retention has deleted before anybody dealt with them.
+// DismissForgotten lowers the count of failed runs that retention deleted before anybody dealt with them. It executes
+// the operation dismiss_forgotten_failures.
+//
+// It refuses to subtract more than the current count. In that case another person has already dismissed these failures,
+// and the remaining failures are new.
 func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 	key := rows.NameKey(rows.KindForgotten, o.Type)
 	runs, stamp, err := ParseForgotten(tx.Get(key))
@@ -41,8 +43,8 @@ func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 	return nil, err
 }
 
-// ListForgotten returns the count of forgotten failures for each workflow that the shows callback accepts. Forgotten
-// failures are failed runs that retention has deleted before anybody dealt with them.
+// ListForgotten returns, for each workflow, how many failed runs retention has deleted before anybody dealt with them.
+// The callback selects the workflows to include.
 func ListForgotten(v *core.View, shows func(workflow string) bool) (list []workflows.ForgottenFailures, _ error) {
 	it := v.Scan(rows.Table, []byte{rows.KindForgotten}, []byte{rows.KindForgotten + 1}, false)
 	defer it.Close()

@@ -7,7 +7,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// oldErrorCounts is ErrorCounts for a run that failed before the cluster reached the level feature.KeepFailures.
+// oldErrorCounts reports whether a run's error still needs attention. It serves runs that failed before the cluster
+// reached the level feature.KeepFailures.
 func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, error) {
 	// Such a failure counts only while the run is the latest run with its id.
 	last, err := get(rows.NameKey(rows.KindID, r.ID))
@@ -17,7 +18,8 @@ func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, er
 	if r.Parent == 0 || !r.Key.IsZero() {
 		return true, nil
 	}
-	// The child may have ended before rows.MarkResolved existed. Its failure counts only if the parent ended first.
+	// Older releases did not record that a parent had received its child's failure (rows.MarkResolved). So the failure
+	// needs attention only if the parent ended first.
 	row, err := get(rows.NumberKey(rows.KindRun, r.Parent))
 	if row == nil || err != nil {
 		return false, err

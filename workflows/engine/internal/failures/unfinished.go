@@ -14,12 +14,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// fieldUnfinished indexes the ended runs with unfinished work, unless they have failed or timed out. Unfinished work is
-// work that a run leaves undone when it ends, such as a compensation.
+// fieldUnfinished names the index of ended runs that have left work undone, such as a compensation. Runs that have
+// failed or timed out are not in this index.
 const fieldUnfinished = ".unfinished"
 
-// UnfinishedOf returns the stored unfinished work of a run. Unfinished work is work that a run leaves undone when it
-// ends, such as a compensation.
+// UnfinishedOf returns the stored list of work that a run has left undone, such as compensations.
 func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
 	if !r.Marked(rows.MarkUnfinished) {
 		return nil, nil
@@ -27,8 +26,8 @@ func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
 	return rows.ParseUnfinished(tx.Get(rows.NumberKey(rows.KindUnfinished, r.Number)))
 }
 
-// PutUnfinished stores a run's unfinished work. For an ended run the list may only shrink, because this function does
-// not add the run to the index. Unfinished work is work that a run leaves undone when it ends, such as a compensation.
+// PutUnfinished stores the list of work that a run has left undone, such as compensations. For an ended run the list
+// may only shrink, because this function does not add the run to the index of such runs.
 func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
 	if len(list) == 0 {
 		DropUnfinished(tx, r)
@@ -42,8 +41,7 @@ func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
 	tx.Put(rows.NumberKey(rows.KindUnfinished, r.Number), row)
 }
 
-// DropUnfinished deletes a run's unfinished work and its index row. Unfinished work is work that a run leaves undone
-// when it ends, such as a compensation.
+// DropUnfinished deletes the list of work that a run has left undone, and removes the run from the index of such runs.
 func DropUnfinished(tx *core.Tx, r *rows.Run) {
 	if key := UnfinishedIndex(r); key != nil {
 		tx.Delete(key)
@@ -63,8 +61,8 @@ func UnfinishedIndex(r *rows.Run) []byte {
 	return rows.IndexKey(fieldUnfinished, true, r.Number)
 }
 
-// TakeUnfinished stores the unfinished work that a worker reports with a run's progress. Unfinished work is work that a
-// run leaves undone when it ends, such as a compensation.
+// TakeUnfinished stores which work, such as compensations, a run would leave undone if it ended now. The worker reports
+// that list with the run's progress.
 func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	if o.Block != nil && len(o.Records) == 0 {
 		return nil // The report is unreliable: it follows a refused commit or an incomplete replay.
@@ -76,8 +74,8 @@ func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return err
 }
 
-// CountUnreadFailure examines an inbox entry that an ending run has not consumed. If the entry reports a child's
-// failure, it is counted in the run's list of unfinished work, so that a person sees it.
+// CountUnreadFailure makes sure that a person sees a child's failure that the parent never read. If the ending parent's
+// unread input e is such a failure, it is added to the parent's list of unfinished work.
 func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 	if string(e.Kind) != workflows.KindChildFailed || tx.Feature() < feature.KeepFailures {
 		return nil
@@ -97,9 +95,11 @@ func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 	return nil
 }
 
-// PassUnfinished moves r's list of unfinished work to the run that retries or resets r. The new run may be terminated
-// before its worker reports such a list itself. After a reset, compensations that r still owes stay in r's list. For
-// example, the new run may charge a card again, and its compensations would undo only the new charge.
+// PassUnfinished moves r's list of unfinished work to the run that retries or resets r. This keeps the list even if the
+// new run is terminated before its worker reports one.
+//
+// After a reset, the compensations that r still owes stay in r's list. For example, the new run may charge a card
+// again, and its compensations would undo only the new charge.
 func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 	list, err := UnfinishedOf(tx, r)
 	hadEnded := next.First == next.Number
@@ -112,8 +112,8 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && keepsDebts:
 			stays = append(stays, u)
 		case u.Kind != unfinished.CauseCompensated || next.Events > 1:
-			// Only a reset to the run's start drops the warning CauseCompensated, because all work then gets new effect
-			// ids.
+			// Pass on the warning about reused effect ids (CauseCompensated) too. Only a reset to the run's start drops
+			// it, because all work then gets new effect ids.
 			moves = append(moves, u)
 		}
 	}

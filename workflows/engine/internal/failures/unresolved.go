@@ -26,7 +26,7 @@ type Unresolved struct {
 	Number   uint64
 	Workflow string
 	State    workflows.FailureState
-	Error    string // shortened by history.CutText
+	Error    string // the error message, shortened by history.CutText
 	Step     string // the name of the failing step, if the run has not ended
 	// Unfinished describes the work that an ended run has left undone.
 	Unfinished string
@@ -62,7 +62,8 @@ func (u *Unresolved) Cause() Digest {
 // SDKs and parent runs wrap that refusal in errors of many types, so only the message identifies it.
 func (u *Unresolved) LacksRight() bool { return strings.Contains(u.Error, " lacks the right {may: ") }
 
-// Group returns the id of the failures with the same workflow, state, cause and unfinished work.
+// Group returns an id by which similar failures are grouped. They share the id if they have the same workflow, state,
+// cause and unfinished work.
 func (u *Unresolved) Group() string {
 	return DigestOf(u.Workflow, string(u.State), u.Cause().String()+u.Unfinished).String()
 }

@@ -29,7 +29,8 @@ type BegunStep struct {
 	Ended bool
 }
 
-// Add processes the next event of a history, or an inbox entry that will become an event.
+// Add updates the states of the steps from the next event of a history. It also accepts a pending input of the run,
+// which will become an event later.
 func (s *Begun) Add(at event.Revision, kind string, data []byte) {
 	switch kind {
 	case workflows.KindWorkerLost:

@@ -54,7 +54,7 @@ func NumberList(list []uint64) []byte {
 	return append(b, ']')
 }
 
-// ChildEnd returns the kind and data of the inbox entry that tells a run how a child ended.
+// ChildEnd returns the kind and data of the message that tells a parent run how its child ended.
 func ChildEnd(seq uint64, s rows.Status, o rows.Outcome) (kind string, data []byte) {
 	kind = workflows.KindChildFailed
 	if s == rows.StatusCompleted {
@@ -64,8 +64,7 @@ func ChildEnd(seq uint64, s rows.Status, o rows.Outcome) (kind string, data []by
 	return kind, end.Number("seq", seq).Text("status", []byte(s.String())).JSON("result", o.Result).JSON("error", o.Failure).Done()
 }
 
-// RefusalData returns the data of the inbox entry that tells a workflow's code why the cluster has refused an
-// operation.
+// RefusalData returns the JSON that tells a workflow's code why the cluster has refused an operation.
 func RefusalData(seq uint64, why *event.Error) []byte {
 	var data jsonwrite.Object
 	return data.Number("seq", seq).JSON("error", Failure(event.OwnTypePrefix+string(why.Code), why.Message)).Done()

@@ -29,8 +29,8 @@ const (
 	valueTimestamp = 7
 )
 
-// EncodeEvent encodes the newest event of a run's history in the format of event.AppendEvent. The argument data is
-// JSON, and attributes holds further encoded attributes. This encoding is most of the work that a run causes on a node.
+// EncodeEvent encodes the newest event of a run's history in the format of event.AppendEvent. The data is JSON, and the
+// extra attributes are already encoded. Speed matters here: this is most of the work that a run causes on a node.
 func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attributes []byte) []byte {
 	const rest = 200 // an upper bound for the parts of fixed length
 	b := make([]byte, 0, rest+len(r.ID)+3*len(r.Type)+len(r.Correlated())+len(data)+len(attributes))
@@ -65,8 +65,8 @@ func appendAttribute(dst []byte, name string, value []byte) []byte {
 	return wire.AppendMessage(dst, ceAttributes, wire.AppendMessage(entry, entryValue, value))
 }
 
-// appendEventID appends the id of a run's newest event, which is "run number/event count". If that id was taken, the
-// argument again is above 0, and becomes a third part.
+// appendEventID appends the id of a run's newest event, which is "run number/event count". If that id is taken, the
+// caller tries again with a counter above 0, which becomes a third part of the id.
 func appendEventID(dst []byte, r *rows.Run, again uint64) []byte {
 	dst = append(strconv.AppendUint(dst, r.Number, 10), '/')
 	dst = strconv.AppendUint(dst, r.Events, 10)

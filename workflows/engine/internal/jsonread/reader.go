@@ -28,7 +28,8 @@ type Reader struct {
 
 // Value is a JSON value that a Reader has read.
 type Value struct {
-	// Kind is the value's first byte, except that all numbers have '0'. It is 0 for a missing or invalid value.
+	// Kind is the value's first byte, such as '{', or the character '0' for any number. It is the zero byte for a
+	// missing or invalid value.
 	Kind byte
 	Raw  []byte // the undecoded value; it shares memory with the input
 }

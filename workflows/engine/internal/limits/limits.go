@@ -7,9 +7,9 @@ const (
 	MaxIDBytes = 200
 	// MaxPayload limits an input or a result. It leaves room for the other fields of the history event's data.
 	MaxPayload = event.MaxDataBytes - 4096
-	// MaxMemo and MaxAttributeBytes limit the size of a run's memo (JSON that is shown with the run) and of its search
-	// attributes. A run that continues as new passes both on, and still needs room for the input. The limit is large
-	// enough for all attributes that a workflow may declare.
+	// MaxMemo limits the size of a run's memo, which is JSON that is shown with the run. MaxAttributeBytes limits its
+	// search attributes, and is enough for all attributes that a workflow may declare. Both leave room for the input of
+	// a successor, which inherits the memo and the attributes.
 	MaxMemo           = 32 << 10
 	MaxAttributeBytes = 32 << 10
 	MaxNote           = 8 << 10
@@ -31,19 +31,19 @@ const MaxOpen = 2000
 const (
 	// MaxEvents limits the number of events in a history. The events that end the run may exceed it.
 	MaxEvents = 50_000
-	// MaxMailEvents is the number of history events plus inbox entries at which a run refuses signals and updates. The
-	// remaining room is for the results that the run waits for, and for its end.
+	// A run refuses signals and updates once its history events and pending inputs add up to MaxMailEvents. This leaves
+	// room in the history for the results that the run waits for, and for its end.
 	MaxMailEvents = 45_000
 )
 
-// These constants limit the unconsumed signals and updates in a run's inbox. Results need no limit, because a run gets
-// only the results that it has asked for.
+// These constants limit the signals and updates that wait for a run's worker to take them. Results need no limit,
+// because a run gets only the results that it has asked for.
 const (
 	MaxMail      = 2000
 	MaxMailBytes = 16 << 20
 )
 
-// These constants limit the signals that a run's code has not received, in the inbox and the history together. All
+// These constants limit the signals that a run's code has not read, whether or not they are in its history yet. All
 // these signals move to the next run if the run continues as new.
 const (
 	MaxUnreceived      = 10_000

@@ -28,7 +28,7 @@ func errListCursor() *event.Error {
 //	0    1  version, 1
 //	1    1  0: a number follows, 1: a key of the index
 //	2    8  the first bytes of the filter's SHA-256
-//	10      BE8 number or key: the last that was looked at
+//	10      the last run number (8 bytes) or index key that was scanned
 //	    4  crc32c of the bytes before, big endian
 func Cursor(filter string, key bool, at []byte) string {
 	sum := sha256.Sum256([]byte(filter))

@@ -42,7 +42,8 @@ const (
 	fieldOfGroup      = ".failure_group"
 )
 
-// shadowable lists the built-in fields that a declared attribute with the same name hides.
+// shadowable lists the built-in filter fields whose names a workflow may also use for a search attribute. The attribute
+// then takes precedence.
 var shadowable = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by

@@ -91,9 +91,8 @@ func (l *Lister) look(number uint64) error {
 	return err
 }
 
-// merge visits the runs that the plan's index scans yield, in list order. The argument after holds the last run number
-// of the previous page, or is nil for the first page. merge returns the last number that it has visited, or nil if no
-// runs remain.
+// merge combines the plan's index scans, and visits their runs in list order. It resumes after the given run number,
+// which is nil for the first page. It returns the last number that it has visited, or nil if no runs remain.
 func (l *Lister) merge(p *Plan, after []byte) ([]byte, error) {
 	from, below := p.from, p.below
 	if after != nil {

@@ -29,7 +29,7 @@ type Plan struct {
 // which is stored under another key.
 type source struct {
 	prefix []byte
-	lone   uint64 // the number of that newer run, or 0
+	lone   uint64 // in a search by id, the number of the id's latest run; otherwise 0
 
 	rows   *store.Iterator
 	number uint64 // the current run, or 0 at the end

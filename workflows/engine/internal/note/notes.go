@@ -6,20 +6,20 @@ import "github.com/edri-io/edri/workflows/engine/internal/rows"
 type Run struct {
 	Number        uint64
 	Advance       uint64
-	Last          uint64 // the number of the newest inbox entry
+	Last          uint64 // the number of the run's newest input, such as a signal
 	Ready, Paused bool
 	Blocked       bool // true if the run's code or a failed step has paused it
 	Ended         bool
 	Unfinished    bool          // true if the run has ended with unfinished work
-	Unbegun, Free bool          // see rows.MarkUnbegun and rows.MarkFree
+	Unbegun, Free bool          // no progress is recorded yet; the workflow version may still change
 	Was, Is       rows.Standing // the status before and after the change, for the counts of runs
 	Type          string
 	Version       uint32
-	Rules         uint32 // the version of the replay algorithm that a worker must know, or 0
-	Undecided     bool   // see rows.Run.Undecided
+	Rules         uint32 // the version of the replay algorithm that a worker must know; 0 means any
+	Undecided     bool   // it is not chosen yet how the run's effect ids are made
 
 	Demanded, Demands rows.Demand // the worker that the run needs, before and after the change
-	Stamped           bool        // the cluster has feature.ReadyStamps
+	Stamped           bool        // the cluster stores since when a run needs a worker (feature.ReadyStamps)
 }
 
 // Forgotten says that an ended run has been deleted.

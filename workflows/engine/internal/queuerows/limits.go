@@ -7,10 +7,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A queue with a rate limit gives out its permits to start work at even intervals. Timers fire late, so a permit may
-// count as given slightly earlier than it was. This allowance is the slack. To make up for it, the permits are spread
-// over the period plus the slack. So no period has more permits than the limit, and a queue with a backlog reaches at
-// least 32/33 of its rate.
+// A queue with a rate limit starts work at even intervals. Timers fire late, which would lower the rate. So the queue
+// may backdate a start by a short time, called the slack.
+//
+// To stay within the limit in every period, the starts are spread over the period plus the slack. A queue with a
+// backlog still reaches at least 32/33 of its rate.
 
 // maxSlack is how late a queue's timer may fire without lowering the queue's rate. It covers the delay of a timer in a
 // busy cluster.
@@ -38,8 +39,7 @@ func (r Rate) Take(p *Pace, now int64) {
 	switch {
 	case r.Permits == 0:
 		p.Last = 0
-	// The key's row, with the time of its last start, may have been deleted. So use the current time, and no earlier
-	// time.
+	// The time of the last start is unknown, because its row may have been deleted. So do not backdate this start.
 	case p.Last == 0:
 		p.Last = uint64(now)
 	default:
@@ -96,8 +96,8 @@ func (p *Pace) Fired(now int64) {
 // IsOverdue reports whether the step's total timeout has expired.
 func (c *Claim) IsOverdue() bool { return c.Limited && len(c.Timer) == 0 }
 
-// KeepsOnlyPace reports whether a queue key has neither work nor limits of its own. Its row then serves only the rate
-// limit.
+// KeepsOnlyPace reports whether a queue key's row is needed only to remember its last start, for the rate limit. That
+// is so if the key has no work and no limits of its own.
 func (k *Key) KeepsOnlyPace() bool {
 	return k.Held == 0 && k.Waiting() == 0 && k.Limits == [KeyLimitCount]uint64{}
 }

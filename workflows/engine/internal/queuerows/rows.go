@@ -61,7 +61,7 @@ type Queue struct {
 	ID     uint64
 	Limits [LimitCount]uint64
 	Paused bool
-	// PausedBy is stored as a prefix of the row; see wire.AppendActor.
+	// PausedBy names who paused the queue. It is stored as a prefix of the row; see wire.AppendActor.
 	PausedBy string
 
 	Held, Waiting, Suspended uint64 // how many runs and steps are admitted, wait, or are paused
@@ -74,14 +74,15 @@ type Queue struct {
 	Sweep []byte
 }
 
-// TurnOrder is the round-robin state of one priority, in which the queue's keys (such as customers) take turns. A key
-// that has had its turn goes to the back of the next round. A new key joins the current round, so it does not wait for
-// keys that were already served. Once a new key has had its turn, further new keys join the next round. So new keys
-// cannot starve old keys.
+// TurnOrder lets a queue's keys, such as customers, take turns in rounds. Each priority has its own TurnOrder. A key
+// that has had its turn goes to the back of the next round.
+//
+// A new key joins the current round, so it does not wait for keys that were already served. Once a new key has had its
+// turn, further new keys join the next round. So new keys cannot starve old keys.
 type TurnOrder struct {
 	Turns         uint64 // the number of pending turns (rows 'T')
 	Round, Serial uint64 // the last turn that was taken; no pending turn sorts before it
-	Began         uint64 // the queue's serial when the round began
+	Began         uint64 // the value of Queue.Serial when the round began
 }
 
 // Pace is the state that a rate limit needs to spread starts evenly.
@@ -141,7 +142,7 @@ type Key struct {
 // Line describes the runs and steps that wait in a queue with the same key and priority.
 type Line struct {
 	Waiting uint64 // how many runs and steps wait (rows 'A')
-	Head    uint64 // a lower bound for their arrival numbers
+	Head    uint64 // no waiting run or step has a lower arrival number
 	// Round and Serial identify the key's next turn in the queue's round-robin order. If Serial is 0, the key has no
 	// turn yet, and Round is the earliest round for the next turn.
 	Round, Serial uint64
@@ -197,14 +198,13 @@ func (k *Key) RankNow() uint64 {
 	return 0
 }
 
-// ClaimState says whether a claim waits for a permit, holds it, or is suspended. A claim is the request of a run or
-// step for a queue's permit to start.
+// ClaimState says whether a run or step in a queue is waiting, may execute, or is suspended.
 type ClaimState byte
 
 const (
 	ClaimWaits ClaimState = iota
 	ClaimHolds
-	ClaimSuspended // its run is paused, and must not take permits that it cannot use
+	ClaimSuspended // the run is paused, so the queue lets other work start instead
 )
 
 // Claim is the request of a run or a step for a queue's permit to start. The stored layout is: version | state | the
@@ -216,14 +216,14 @@ type Claim struct {
 	Priority    uint64 // 1 is the most urgent
 	Arrival     uint64
 	Since       uint64
-	Entry       uint64 // the number of the inbox entry that grants a step's permit
+	Entry       uint64 // the number of the run's input that tells the step to start
 	Limited     bool   // the step has a total timeout
 	Pauses      bool   // the total timeout pauses the run
 	Timer       []byte // the timer of the total timeout; empty after it has fired
 }
 
-// ClaimKey returns the row key of a step's claim. If seq is 0, it returns the key of the claim that a run shares with
-// its successors. A claim is the request of a run or step for a queue's permit to start.
+// ClaimKey returns the key of the row that holds a step's place in a queue. If seq is 0, the row holds the place of the
+// run itself, which its successors inherit.
 func ClaimKey(number, seq uint64) []byte {
 	if seq == 0 {
 		return rows.PairKey(rows.KindRunClaim, number, 0)

@@ -1,8 +1,10 @@
 // Package queues grants the permits of queues to runs and steps, and describes queues for people.
 //
-// Permits runs in apply, and reaches other runs only through the interface Runs. Package queuerows has the rows.
+// The type Permits works inside the replicated state machine, and reaches runs only through the interface Runs. Package
+// queuerows defines the stored rows.
 //
-// Apply decides which run or step gets a permit (grant.go), in the commit that asks for it or frees it.
-// After every operation, no grant has exceeded a limit, each claim belongs to a run that is under way, and a
-// waiter that may have a free permit has it or a timer is due.
+// A permit lets a run or step start. The state machine grants it in the commit that asks for a permit or frees one
+// (grant.go). Three things hold after every operation. No grant has exceeded a limit. All work in a queue belongs to
+// runs that have not ended. If the limits let waiting work start, it has its permit, or a timer is due that will grant
+// it.
 package queues

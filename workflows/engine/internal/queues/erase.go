@@ -14,10 +14,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A queue key often names a person. After the key's work has ended, its row and a timer stay until its rate limit
-// allows the next start. Deleting the row and the timer would let the key exceed its rate. So an erasure renames such
-// keys to hashes, and new work for a key takes over the rate state of its hash. The operation erase_queue_keys names
-// only the timers, so the keys do not enter Raft's log again.
+// A queue key often names a person, so an erasure must remove it. But after the key's work has ended, its row and a
+// timer stay until its rate limit allows the next start. Deleting them would let the key exceed its rate.
+//
+// So an erasure replaces the key's name with a hash. New work for the key finds the rate limit's state under that hash.
+// The operation erase_queue_keys names only the timers, so the keys do not enter Raft's log again.
 
 const (
 	maxErasedKeys = 250 // the limit for one operation

@@ -45,8 +45,10 @@ type Permits struct {
 	due    *[]string
 }
 
-// New returns the Permits for one operation. The argument due is a list that outlives the operation. A timer that fires
-// adds the name of its queue to the list. These queues start no work until the caller has emptied the list.
+// New returns the Permits for one operation.
+//
+// The last argument collects the names of the queues whose timers have fired, across operations. These queues start no
+// work until the caller has emptied the list.
 func New(tx *core.Tx, timers *runtimers.Timers, runs Runs, due *[]string) Permits {
 	return Permits{tx: tx, timers: timers, runs: runs, due: due}
 }
@@ -114,8 +116,8 @@ func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error
 	return err
 }
 
-// changeState subtracts a claim from the queue's counts for its current state. A claim is the request of a run or step
-// for a queue's permit to start. The callback must give the claim a new state or delete it.
+// changeState changes the state of a run or step in its queue. It subtracts the work from the queue's counts for its
+// old state. The callback must then give c a new state, or delete it.
 func (p *Permits) changeState(c *queuerows.Claim, then func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim)) error {
 	q, err := p.queue(c.Queue)
 	if err != nil {

@@ -14,9 +14,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// If a workflow has a queue, each run waits like a delayed run until the queue gives it a permit to start. The permit
-// passes to the run's successors, such as after a continue-as-new, and is released when the last successor ends. The
-// run's queue key is the value that a search attribute has when the run enters the queue.
+// If a workflow has a queue, each run waits like a delayed run until the queue gives it a permit to start. The run's
+// successors, such as after a continue-as-new, inherit the permit. It is released when the last successor ends.
+//
+// A queue groups runs by a key, such as the customer. The key is read from a search attribute when the run enters the
+// queue.
 
 // Refusal returns an *event.Error if a queue cannot accept a step or child of r. That is so if the queue is full, or if
 // r or an ancestor is in the same queue and could deadlock. r may be nil. Refusal changes nothing.
@@ -43,8 +45,8 @@ func (p *Permits) Refusal(name []byte, r *rows.Run) error {
 	return err
 }
 
-// ChainClaim returns the claim that a run shares with its predecessors and successors, or nil if there is none. A claim
-// is the request of a run or step for a queue's permit to start.
+// ChainClaim returns a run's place in its workflow's queue, or nil if it has none. A run shares that place with its
+// predecessors and successors.
 func (p *Permits) ChainClaim(r *rows.Run) (*queuerows.Claim, error) {
 	if !r.Marked(rows.MarkQueued) {
 		return nil, nil

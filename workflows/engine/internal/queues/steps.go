@@ -15,9 +15,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A step with a queue needs a permit for each attempt. The worker asks for the permit in a commit, and receives it as
-// an entry in the run's inbox. The permit is released when the attempt has a result, the worker gives the permit up,
-// the worker is lost, or the run ends.
+// A step with a queue needs the queue's permit for each attempt. The worker asks for the permit in a commit, and
+// receives it as an input of the run. The permit is released when the attempt has a result, the worker gives the permit
+// up, the worker is lost, or the run ends.
 
 // grantTime is how long a step's permit to start stays valid in a queue with a rate limit. Permits pile up while no
 // worker is connected, and must not all be used at once. A worker rejects an older permit, and the step waits again.
@@ -60,8 +60,8 @@ func (p *Permits) deliverGrant(r *rows.Run, c *queuerows.Claim, expires bool) {
 	c.Entry = r.Last
 }
 
-// RejectGrant puts a step back into its queue, because its permit to start has reached the worker too late. e is the
-// inbox entry with that permit, and must be the entry that was read last.
+// RejectGrant puts a step back into its queue, because its permit to start has reached the worker too late. The permit
+// (e) must be the input that the run has read last.
 func (p *Permits) RejectGrant(r *rows.Run, e *rows.Entry) error {
 	c, err := p.claim(r.Number, jsonread.NumberOf(e.Data, "seq"))
 	if c == nil || err != nil || c.State != queuerows.ClaimHolds || c.Entry != r.Read {
@@ -86,8 +86,8 @@ func (p *Permits) DropPermit(r *rows.Run, seq uint64) error {
 	return p.Release(c)
 }
 
-// LosePermits is called when a run's worker is gone. It releases the queue permits of the steps that this worker was
-// executing. The next worker uses the permits that are still in the run's inbox.
+// LosePermits is called when a run's worker is gone. It frees the queue capacity of the steps that this worker was
+// executing. Permits to start that the worker had not read yet stay valid for the next worker.
 func (p *Permits) LosePermits(r *rows.Run) error {
 	claims, err := p.stepClaims(r)
 	for _, c := range claims {

@@ -19,8 +19,8 @@ import (
 // sets a timer, and refuses the step if it is still waiting when the timer fires. While an attempt runs, the worker
 // enforces the timeout.
 
-// limitClaim sets the timer for the total timeout of a step that enters a queue. The argument data is the JSON of the
-// history event in which the worker has queued the step.
+// limitClaim sets the timer for the total timeout of a step that enters a queue. It reads the timeout from the JSON
+// data of the history event that queued the step.
 func (p *Permits) limitClaim(c *queuerows.Claim, data []byte) {
 	if p.tx.Feature() < feature.PermitTimeouts {
 		return

@@ -13,19 +13,21 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// When its parent is retried, a canceled child that has cleaned up starts from the beginning, with new effect ids. A
-// child that only stopped has undone nothing, so it continues from the point before its cancel.
+// This file decides how a canceled child continues when its parent is retried. If the child has cleaned up, it starts
+// from the beginning, with new effect ids. If it has only stopped, it has undone nothing, and continues from the point
+// before its cancellation.
 
-// cancellation reads a history, and finds out whether a cancel made the code do more than stop.
+// cancellation reads the history of a canceled run, to find out whether its code cleaned up or only stopped.
 type cancellation struct {
 	before  event.Revision // the last event before the cancel, or 0 if there is no cancel
 	time    time.Time
 	asked   uint64          // the highest sequence number before the cancel
-	exact   bool            // true if the field asked includes the steps that were running
+	exact   bool            // true if the number above also covers the steps that were running
 	cleanup map[uint64]bool // operations that began after the cancel and were not canceled
 }
 
-// add processes the next event. The argument last is the revision of the previous event that a replay reads.
+// add processes the next history event. It also takes the revision of the previous event, not counting events that a
+// replay ignores.
 func (c *cancellation) add(last event.Revision, e *event.Event) {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	if kind == workflows.KindCancelRequested && c.before == 0 {
@@ -60,8 +62,8 @@ func (c *cancellation) addOperation(seq uint64) {
 
 // onlyStopped reports whether a canceled run has ended without any cleanup.
 func (c *cancellation) onlyStopped(r *rows.Run) bool {
-	// Without MarkHashed, a history does not list running steps. So such a run may have been stopped in a cleanup step
-	// that its history does not show.
+	// Only the history of a run with hashed effect ids (MarkHashed) lists running steps. Any other run may have been
+	// stopped in a cleanup step that its history does not show.
 	known := r.Status == rows.StatusCanceled || r.Status != rows.StatusRunning && r.Marked(rows.MarkHashed)
 	return known && c.before != 0 && len(c.cleanup) == 0
 }

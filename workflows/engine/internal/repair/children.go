@@ -163,8 +163,8 @@ func (p *planner) childOf(parent *rows.Run, o *operation) (*rows.Run, error) {
 	}
 }
 
-// checkStillWanted refuses the retry of r if an ancestor repeats r's work. The function calls itself for each ancestor,
-// so the argument child is r or one of r's ancestors.
+// checkStillWanted refuses the retry of r if an ancestor repeats r's work. It walks up the ancestors recursively. The
+// second argument is the run whose parent is checked next, and is r at first.
 func (p *planner) checkStillWanted(r, child *rows.Run) error {
 	var parent *rows.Run
 	for number := child.Parent; number != 0; number = parent.Next {
@@ -203,8 +203,8 @@ func (p *planner) checkIDNotReused(r, ancestor *rows.Run) error {
 	return err
 }
 
-// checkNotCutOff refuses the retry of r if the given parent was reset to a point before it started the given child.
-// That child is r or one of r's ancestors.
+// checkNotCutOff refuses the retry of r if an ancestor no longer needs r. That is so if the given parent was reset to a
+// point before it started the given child, which is r or an ancestor of r.
 func (p *planner) checkNotCutOff(r, child, parent *rows.Run) error {
 	if parent.Number == child.Parent {
 		return nil

@@ -58,7 +58,7 @@ func (p *planner) whyReplaced(r *rows.Run) string {
 	return fmt.Sprintf("run %s works for %s, which has gone on after the failure and may do this work another way", r.Name(), p.wentOn.Name())
 }
 
-// cleanup is the steps that a run began after its last failure, as in a finally block.
+// cleanup lists the steps that a run began after its last failure, for example in a finally block.
 type cleanup struct {
 	steps []string
 	once  map[string]bool // by step name: whether the step runs at most once
@@ -87,8 +87,9 @@ func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (cause
 	last := doubtful[len(doubtful)-1]
 	n.cleanup, err = p.cleanupAfter(r, &last)
 	unnamed := func(name string) bool { return !slices.Contains(p.ask.Repeat, name) }
-	// The user may not have to confirm the steps. A child can start from the beginning instead, and a worker that has
-	// not answered yet may find that the steps belong to another branch of the code.
+	// Do not ask the user to confirm the steps if there may be another way. A child can start from the beginning
+	// instead. And if no worker has replayed the run yet, a replay may show that the steps are unrelated to the
+	// failure.
 	hasOtherWay := string(r.ID) != p.ask.Run || p.verdicts[r.Number].unheard
 	if err != nil || len(n.cleanup.steps) == 0 || hasOtherWay && slices.ContainsFunc(n.cleanup.steps, unnamed) {
 		return nil, 0, err

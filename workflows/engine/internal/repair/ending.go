@@ -22,7 +22,7 @@ import (
 //	forgotten      kept             cut                     delivered again
 type ending struct {
 	failures  []failedWork            // the failures that still count, oldest first
-	quiet     int                     // the index in failures from which on no new work has followed
+	quiet     int                     // the code has started no new work after failures[quiet:]
 	forgotten map[event.Revision]bool // the failures that retries have discarded
 	canceled  map[uint64]bool         // children that the code has asked to end
 	names     map[uint64]string       // names of requests, children and queued steps, by sequence number
@@ -47,10 +47,10 @@ type ending struct {
 // failedWork describes the last, failed attempt of a step, request or other operation.
 type failedWork struct {
 	revision        event.Revision
-	time            time.Time // the time of the failure; zero if the field asked is exact
+	time            time.Time // when the attempt failed; zero if the operation count (asked) is exact
 	kind, name, err string
 	seq             uint64
-	asked           uint64 // how many operations the code had asked for, at least
+	asked           uint64 // a lower bound for the number of operations begun before the failure
 }
 
 // ofStep reports whether a step's attempt has failed. Older workers can ignore only this kind of failure when they
@@ -175,8 +175,8 @@ func (n *ending) remove(gone func(failedWork) bool) {
 	n.failures = slices.DeleteFunc(n.failures, gone)
 }
 
-// cutAfter returns the last event that a retry keeps if it must keep the given revision. This is the event before the
-// code's next reaction, such as ending the run. The result is 0 if no reaction follows.
+// cutAfter returns the last history event that a retry keeps, given a revision that it must keep. The retry stops just
+// before the code next reacts to a failure, for example by ending the run. The result is 0 if no such reaction follows.
 func (n *ending) cutAfter(revision event.Revision) event.Revision {
 	if i, _ := slices.BinarySearch(n.cuts, revision); i < len(n.cuts) {
 		return n.cuts[i]
@@ -228,8 +228,8 @@ func isFailure(kind string, r *history.Record, data []byte) bool {
 	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed || kind == workflows.KindSendFailed
 }
 
-// notRetried returns the error that explains why a run cannot be retried. The argument more describes the work that the
-// run did after its failure, if any.
+// notRetried returns the error that explains why a run cannot be retried. The last argument describes the work that the
+// run did after its failure, and may be empty.
 func notRetried(run, step, more string) error {
 	switch {
 	case more != "":

@@ -24,10 +24,10 @@ import (
 //	                  forgotten      asked for before   the last call: is made again
 type oldFailures struct {
 	list  []failedStep
-	holds event.Revision // the last event before the output of the code's last call
+	holds event.Revision // the last event before the events that the code produced in its final call
 	asked uint64         // the highest number of an operation so far
 	calls []request      // what the code has asked for since its last input
-	more  string         // what the code did after the last failure that is not in the field list
+	more  string         // the work that followed the last failure that a retry cannot discard
 	err   string         // the type of the run's error
 }
 
@@ -97,9 +97,11 @@ func (f *oldFailures) seen(kind string, r *history.Record) {
 	f.drop(func(l failedStep) bool { return r.Seq > l.asked }, request{kind, r.Seq}, r.Name)
 }
 
-// judge processes the history events that one call of the workflow's code has produced. If an event reacts to a
-// failure, a retry cannot discard that failure, so judge removes it from f.list. Cancels in the run's last call do not
-// count as reactions, because the retried run asks for the canceled operations again.
+// judge removes from f.list the failures to which the workflow's code has reacted, because a retry cannot discard them.
+// It examines the history events from one call of the code.
+//
+// Canceling an operation in the run's final call is not a reaction, because the retried run starts that operation
+// again.
 func (f *oldFailures) judge(last bool) {
 	for _, c := range f.calls {
 		f.asked = max(f.asked, c.seq)

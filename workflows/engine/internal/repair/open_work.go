@@ -47,8 +47,8 @@ var outcomes = map[string]bool{
 type operation struct {
 	seq        uint64
 	sort, name string
-	// These fields describe the history event that began the operation. A retry keeps them, and a reset sets the
-	// position to 0.
+	// These fields describe the history event that began the operation. The position is 0 if an earlier reset requires
+	// the operation to start again. A retry leaves the fields unchanged.
 	data     []byte
 	position event.Position
 	time     time.Time
@@ -80,11 +80,11 @@ type openWork struct {
 	cut       event.Revision
 	forgotten map[event.Revision]bool
 	ops       map[uint64]*operation
-	later     []rows.Entry // the results, updates and cancel that came after the revision cut
+	later     []rows.Entry // the results, updates and cancel request in the discarded part of the history
 	canceling bool
-	continues uint64 // the number of the run that has continued as this run
-	// The map attributes has the values of all search attributes at the last event that is kept. The map changed has
-	// the same values, but only for the attributes that were set again later.
+	continues uint64 // the number of this run's predecessor in a continue-as-new, or 0
+	// Both maps hold the values of search attributes at the last event that is kept. The first map has all attributes.
+	// The second has only the attributes that were set again later.
 	attributes, changed map[string][]byte
 }
 
@@ -100,8 +100,7 @@ func (w *openWork) sorted() []*operation {
 	return slices.SortedFunc(maps.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.seq, b.seq) })
 }
 
-// open returns the operations that had not ended at the cut, in order. The cut is the last history event that a retry
-// or reset keeps.
+// open returns, in order, the operations that are unfinished in the part of the history that a retry or reset keeps.
 func (w *openWork) open() []*operation {
 	return slices.DeleteFunc(w.sorted(), func(o *operation) bool { return o.closed })
 }
@@ -234,7 +233,7 @@ func leavesDoubt(typ string) bool {
 	return false
 }
 
-// settle ends an operation, and adds its outcome to the inbox of the new run.
+// settle ends an operation, and passes its outcome to the new run as an input.
 func (w *openWork) settle(o *operation, at int64, kind string, data []byte) {
 	o.settled = true
 	w.deliver(at, kind, data)
@@ -254,8 +253,8 @@ func (w *openWork) setAttributes(data []byte, kept bool) {
 	})
 }
 
-// restored returns ResetRun.attributes: the values at the cut of all attributes that changed later. The cut is the last
-// history event that a retry or reset keeps.
+// restored returns the old values of the search attributes that changed in the discarded part of the history. The
+// result is the JSON for ResetRun.attributes.
 func (w *openWork) restored() []byte {
 	if len(w.changed) == 0 {
 		return nil

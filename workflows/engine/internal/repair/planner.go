@@ -20,7 +20,7 @@ import (
 
 // Plan is a retry or a reset that is ready to be proposed.
 type Plan struct {
-	// Repeats describes the work that is done again, for people.
+	// Repeats has human-readable descriptions of the work that will be done again.
 	Repeats []string
 	// Undecided lists work that may already have taken effect. Before the retry, the user must either allow a repeat of
 	// this work or supply its result.
@@ -91,9 +91,9 @@ type trial struct {
 	input  []byte
 }
 
-// verdict is a worker's answer to the question which failures of a run a retry can discard.
+// verdict is the result of a worker's trial replay of a failed run. It says which failures a retry can discard.
 type verdict struct {
-	fit     uint64 // how many of the failures in question can be discarded, counted from the last
+	fit     uint64 // how many of the tested failures can be discarded, counted from the newest
 	unheard bool   // no worker has answered
 }
 
@@ -144,7 +144,8 @@ type Reset struct {
 	Revision    event.Revision
 	DropSignals bool
 	Reason      string
-	// Accept and Strict are as in Retry. A reset always accepts workflows.RiskRepeat.
+	// Accept holds the kinds of risk that the user accepts. If Strict is true, a reset with any other risk is refused.
+	// A reset always accepts that work is repeated (workflows.RiskRepeat).
 	Accept workflows.Risks
 	Strict bool
 }
@@ -173,7 +174,8 @@ func PlanReset(v *core.View, ask Reset) (Plan, error) {
 	return p.done(), nil
 }
 
-// planReset plans a reset. It also plans a retry below feature.RetryContinues, which is a reset that discards failures.
+// planReset plans a reset. Until the cluster reaches the level feature.RetryContinues, it also plans retries, as resets
+// that discard the given failures.
 func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bool, failures []uint64) error {
 	n, err := p.ending(r, revision)
 	if err != nil {

@@ -28,7 +28,7 @@ type ResetInfo struct {
 }
 
 // maxResetBytes limits the signals and child results that a reset copies from the history, so that they fit in one
-// commit. Signals that are still in the inbox do not count.
+// commit. Pending signals, which are not in the history yet, do not count.
 const maxResetBytes = 4<<20 - 128<<10
 
 // ResetInfoOf collects the ResetInfo for a reset of a run to a revision. Number 0 means the latest run with the id. It

@@ -209,8 +209,9 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	return o, p.checkRisks(r, o, open, n.cleanup.steps)
 }
 
-// continueOperation plans what a retry does with an unfinished operation. It either gives the operation its outcome, or
-// returns how to continue it. If it does neither, the operation starts again when the workflow's code asks for it.
+// continueOperation plans what a retry does with an unfinished operation, such as a timer. If the outcome is known, it
+// passes the outcome to the new run. If the operation can continue, the result says how. Otherwise the operation starts
+// again when the workflow's code asks for it.
 func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	switch {
 	case o.settled && o.sort == sortWait:

@@ -36,8 +36,8 @@ var harmless = map[string]bool{
 
 	// Every retry or reset passes the signals to the new run, unless the user drops them.
 	workflows.KindSignal: true,
-	// checkDecisions checks cancels and terminations. It reads the run's rows, which also show a cancel that the code
-	// has not seen.
+	// These two kinds are left to checkDecisions. It reads the run's rows, which also show a cancel request that the
+	// code has not seen.
 	workflows.KindCancelRequested: true, workflows.KindTerminated: true,
 }
 
@@ -71,8 +71,8 @@ type cutCheck struct {
 	retried  []string // steps and requests whose failures the plan discards
 	updates  []acceptedUpdate
 	finished string // the last work that the plan keeps as done
-	// stop describes the first failure or cancel that the plan discards. The field asked counts the operations that
-	// began before that event.
+	// These fields describe the first failure or cancel request that the plan discards, and count the operations that
+	// began before it.
 	stop     string
 	asked    uint64
 	reaction bool // new work has followed that failure or cancel

@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// cutSpawns lists the independent runs (spawns) that r has started, but whose starts are missing from the history up to
-// the given revision. It also reads the parts of the stream that earlier resets have discarded.
+// cutSpawns lists the independent runs (spawns) whose starts a reset of r to the given revision removes from the
+// history. It includes the starts that earlier resets have removed.
 func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error) {
 	if p.v.Feature < feature.RetryContinues {
 		return nil, nil
@@ -27,7 +27,7 @@ func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error)
 	for records.Next() {
 		rec := records.Record()
 		if rec.Revision > r.History[len(r.History)-1].To {
-			break // later runs of the id follow
+			break // The remaining events belong to later runs with the same id.
 		}
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil {
@@ -49,7 +49,7 @@ func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error)
 			delete(unanswered, seq)
 		}
 	}
-	for seq := range unanswered { // The results of these starts are still in the inbox.
+	for seq := range unanswered { // The results of these starts are not in the history yet.
 		cutOff[asked[seq]] = r.Status == rows.StatusRunning
 	}
 	maps.DeleteFunc(cutOff, func(spawn string, is bool) bool { return !is || spawn == "" })

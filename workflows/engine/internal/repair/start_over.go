@@ -77,8 +77,8 @@ func (w *begunWork) String() string {
 	return "steps such as " + strings.Join(w.steps, ", ") + " could run again with new idempotency keys"
 }
 
-// readBegun collects the steps that r and its descendants have started. It returns the number of the earlier run that
-// has continued as r, or 0.
+// readBegun collects the steps that r and its descendants have started. It returns the number of r's predecessor in a
+// continue-as-new, or 0 if there is none.
 func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ error) {
 	all, err := readOpenWork(p.v, r, r.History[len(r.History)-1].To, nil)
 	if err != nil {
@@ -135,8 +135,8 @@ func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) erro
 	return cmp.Or(err, p.readChain(maker, last, work))
 }
 
-// readChain collects the steps of the run with the given number, and of the earlier runs that it continues. The
-// argument maker is the run that has started them.
+// readChain collects the steps of the run with the given number, and of its predecessors. The first argument is the run
+// that started them.
 func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) error {
 	for number != 0 && !work.read[number] {
 		if work.read == nil {

@@ -8,9 +8,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// Losses implements core.StateMachine.Losses. It lists the runs that still need events that a deletion would remove.
-// Retention stops at the first run that needs events, so only that run is reported. A purge cannot delete a history
-// (purge.go), but it can delete an earlier event that a run waits for. That wait then fails (../../lead_lookback.go).
+// Losses lists the runs that still need events that a deletion would remove. It implements core.StateMachine.Losses.
+//
+// Retention stops at the first run that needs events, so only that run is reported.
+//
+// A purge cannot delete a history (purge.go), but it can delete a past event that a run waits for. That wait then fails
+// (../../lead_lookback.go).
 func Losses(s *core.Search) ([]core.Loss, error) {
 	if s.By == core.ByPurge {
 		return lostWaits(s)

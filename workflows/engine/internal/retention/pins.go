@@ -12,10 +12,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// PinNeeds implements core.StateMachine.Needs. A pin is a position from which a run protects events from retention. A
-// running run needs all events since its start, because its code may wait for any of them (../waits/lookback.go). An
-// ended run needs only its history. In both cases a retention rule stops at the pin, so a rule that is already past the
-// pin cannot affect the history.
+// PinNeeds tells retention where to stop, so that a run keeps the events that it needs. The pin is the position of the
+// first such event. PinNeeds implements core.StateMachine.Needs.
+//
+// A running run needs all events since its start, because its code may wait for any of them (../waits/lookback.go). An
+// ended run needs only its history.
+//
+// A retention rule that affects the history stops at the pin. So a rule that is already past the pin is harmless.
 func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	// This pin protects events from before the run's start, which the run may still read. The run needs the remaining
 	// events even if a retention rule has deleted the first events.
@@ -39,7 +42,8 @@ func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 // overlap reports whether a name can begin with both prefixes.
 func overlap(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 
-// PinOwner implements core.StateMachine.Owner. It names the run that protects events from retention with the pin p.
+// PinOwner names the run that has set a pin. A pin keeps retention from deleting the events from some position on.
+// PinOwner implements core.StateMachine.Owner.
 func PinOwner(v *core.View, p core.Pin) (core.Owner, error) {
 	r, err := rows.ViewRun(v, rows.LastNumber(p.Name))
 	if err != nil {
@@ -57,8 +61,8 @@ func Leftovers(v *core.View, _ event.Position) ([]core.Leftover, error) {
 	return voidSignals(v)
 }
 
-// voidSignals reports whether any void signals (../apply/carry.go) still wait for deletion. These are inbox entries of
-// a run that does not exist and will never start.
+// voidSignals reports whether signals are still stored for a run that will never start. An erasure must wait until a
+// timer has deleted them (../apply/carry.go).
 func voidSignals(v *core.View) ([]core.Leftover, error) {
 	heirs, err := heirsOf(v)
 	if err != nil {
@@ -79,8 +83,8 @@ func voidSignals(v *core.View) ([]core.Leftover, error) {
 	return nil, it.Err()
 }
 
-// heirsOf returns the numbers of the runs that have not started yet, but whose inboxes already hold signals from a run
-// that is about to continue as new.
+// heirsOf returns the numbers of the future runs for which signals are already stored. A run stores such signals for
+// its successor just before it continues as new.
 func heirsOf(v *core.View) (map[uint64]bool, error) {
 	it := v.Scan(rows.Table, []byte{rows.KindCarry}, []byte{rows.KindCarry + 1}, false)
 	defer it.Close()

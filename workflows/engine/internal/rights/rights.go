@@ -32,9 +32,10 @@ func OnRun(verb core.Verb, v *core.View, t rows.Target) ([]core.Right, error) {
 	return core.Found(right), nil
 }
 
-// SignalsStarted returns the permissions to signal a run that an earlier operation of the same commit starts. It
-// returns nil if that operation does not start the run. If apply finds a run of another workflow, apply.byID refuses
-// the signal.
+// SignalsStarted lets one commit both start a run and signal it. If the given earlier operation starts the run, it
+// returns the permissions that the signal needs. Otherwise it returns nil.
+//
+// If the id turns out to belong to a run of another workflow, apply.byID refuses the signal.
 func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
 	t := o.Named()
 	if earlier != ops.StartRun || t.Number != 0 || !v.DefersRights() {
@@ -47,9 +48,9 @@ func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earli
 	return core.Found(On(core.Signal, start.Type)[0])
 }
 
-// verbTo returns the permission that a start needs on the latest run with its id. Terminating that run needs Control,
-// and signaling it needs Signal. Start is needed in all other cases: to use the run, to be refused because of it, or to
-// take its id.
+// verbTo returns the permission that a caller needs on an existing run, in order to start a run with the same id.
+// Terminating the existing run needs core.Control, and signaling it needs core.Signal. All other cases need core.Start,
+// even if the start is then refused.
 func verbTo(o *runop.Start, running, child bool) core.Verb {
 	switch {
 	case running && o.Conflict == runop.ConflictTerminate:
@@ -85,8 +86,8 @@ func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 	return rights, nil
 }
 
-// conflictRights returns the permissions that a start needs only if its id belongs to a run of the workflow typ. They
-// are marked as Deferred, so they are checked when the commit is applied.
+// conflictRights returns the extra permissions that a start needs if a run of the given workflow already has its id.
+// They are marked as Deferred, so they are checked only when the commit is applied.
 func conflictRights(o *runop.Start, typ []byte, of string, child bool) []core.Right {
 	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
 	rights := []core.Right{r}
@@ -96,8 +97,8 @@ func conflictRights(o *runop.Start, typ []byte, of string, child bool) []core.Ri
 	return rights
 }
 
-// MayMeet refuses a start if the caller lacks the permission on the latest run with the same id (the argument other).
-// The error reveals nothing about a run of another workflow.
+// MayMeet refuses a start if an existing run (other) has the same id, and the caller lacks the permission to act on
+// that run. The error reveals nothing about a run of another workflow.
 func MayMeet(o *runop.Start, granted core.Granted, child bool, other *rows.Run) error {
 	verb := verbTo(o, other.Status == rows.StatusRunning, child)
 	switch {
@@ -109,8 +110,8 @@ func MayMeet(o *runop.Start, granted core.Granted, child bool, other *rows.Run) 
 	return event.Errorf(event.CodeDenied, "run %s is under way, and the start lacks the right {may: [%s], workflows: [%q]}", other.Name(), verb, o.Type)
 }
 
-// ToRun returns the permission to act on one run of a workflow. id and number are as the caller gave them; number may
-// be 0.
+// ToRun returns the permission to act on one run of a workflow. Pass the run's id and number as the client gave them.
+// Number 0 means the latest run with the id.
 func ToRun(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Of: "run " + id, Missing: rows.NoRun(rows.Target{ID: []byte(id), Number: number})}
 }
@@ -194,8 +195,10 @@ func ToReset(v *core.View, o runop.Reset) ([]core.Right, error) {
 }
 
 // rightsToContinue returns the permissions that the retry of a run needs on the run's ended children. A caller who
-// controls a run may continue its children, since a reset would even repeat them. But any caller can write a retry
-// operation by hand. So a retry that gives data to a child needs the permission to control that child.
+// controls a run may continue its children, since a reset would even repeat them.
+//
+// But a caller could put made-up data into a retry operation. So a retry that gives data to a child needs the
+// permission to control that child.
 func rightsToContinue(v *core.View, o *runop.Reset) (rights []core.Right, err error) {
 	for _, k := range o.Retry.Work {
 		if k.Retry == nil {

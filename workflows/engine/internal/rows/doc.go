@@ -18,11 +18,11 @@
 //	                                   scheduled
 //	'o' BE8 number                     outcome of a run: result, error
 //	'b' BE8 number                     run that needs a worker, see ready.go
-//	'e' BE8 number, BE8 n              entry of the inbox
+//	'e' BE8 number, BE8 n              pending input of a run (an entry of its inbox)
 //	'S' BE8 number                     counts of a run's unread signals, see ../unread/counts.go
 //	'G' BE8 list, name, 0, BE8 order   a start whose signal is unread, see ../unread/starts.go
-//	's' BE8 number                     signals that went ahead of a run's end, see ../apply/carry.go
-//	't' BE8 number, BE8 seq            timer; seq 0: of the run itself
+//	's' BE8 number                     signals stored for a run's successor, see ../apply/carry.go
+//	't' BE8 number, BE8 seq            timer; seq 0 is the run's delay, timeout or retention timer
 //	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see ../failures/failing.go
 //	'q' BE8 number, BE8 seq            open request: BE8 position
 //	'C' BE8 number, hash or BE8 seq    call: position of its first request, see ../calls/calls.go
@@ -35,7 +35,7 @@
 //	'a' BE8 number, BE8 seq            start of a child that waits for another's end, see ../apply/child_after_repair.go
 //	'u' BE8 number, update id          update and its answer
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
-//	                                   that of the first of its chain; see ../apply/carry_updates.go
+//	                                   the first run of its chain; see ../apply/carry_updates.go
 //	'I' BE8 number                     BE8 number under which the rows 'U' of a repaired chain stand
 //	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see ../waits/awaited.go
 //	'H' BE8 number                     earlier events that a run or its successor may read, see ../waits/backlog.go

@@ -5,7 +5,8 @@ import "encoding/binary"
 // Table is the name of the engine's state machine and of its table.
 const Table = "workflows"
 
-// Kinds of rows, see doc.go.
+// Each row key begins with one of these bytes, which says what kind of row it is. The table in doc.go explains each
+// kind.
 const (
 	KindDefinition = 'd'
 	KindNewRuns    = 'n'
@@ -95,7 +96,7 @@ func TextEnd(kind byte, text []byte) []byte {
 	return append(append([]byte{kind}, text...), 1)
 }
 
-// PrefixEnd returns the first key after all that begin with prefix.
+// PrefixEnd returns an exclusive upper bound for the keys with the given prefix.
 func PrefixEnd(prefix []byte) []byte {
 	end := Clone(prefix)
 	for len(end) > 0 && end[len(end)-1] == 0xff {

@@ -8,8 +8,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Lineage tells readers which output of earlier runs still counts for a run after retries and resets. It is zero until
-// the first retry or reset. All successors inherit it, so it outlives the earlier runs. The stored layout is:
+// Lineage says which parts of a run's history stream were discarded by retries and resets, so that readers can ignore
+// their output. It is zero until the first retry or reset. All successors inherit it, so it outlives the earlier runs.
+// The stored layout is:
 //
 //	uvarint original | uvarint count | count times: uvarint from, uvarint to
 type Lineage struct {

@@ -11,7 +11,7 @@ func Pair(a, b uint64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, 0, 16), a), b)
 }
 
-// ParsePair decodes the result of Pair. The argument what names the row in the error.
+// ParsePair decodes the two numbers that Pair has encoded. The last argument names the row, for the error message.
 func ParsePair(row []byte, what string) (first, second uint64, err error) {
 	b := wire.ReadRow(row)
 	first, second = b.BE8(), b.BE8()

@@ -40,8 +40,9 @@ func (n *RunRange) Include(number uint64) {
 	n.From, n.Below = min(n.From, number), max(n.Below, number+1)
 }
 
-// TakeReady calls f for the runs in the range that need a worker, and moves From past these runs. The argument most
-// limits their number. f also gets the time since which the run needs a worker, or 0 if that time is not stored.
+// TakeReady calls f for one batch of the runs in the range that need a worker, and removes that batch from the range.
+// The second argument limits the batch size. f also gets the time since which the run has needed a worker, or 0 if that
+// time is not stored.
 func (n *RunRange) TakeReady(v *core.View, most int, f func(r *Run, stamp int64)) error {
 	it := v.Scan(Table, NumberKey(KindReady, n.From), NumberKey(KindReady, n.Below), false)
 	defer it.Close()

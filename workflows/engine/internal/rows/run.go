@@ -15,13 +15,13 @@ import (
 
 // Layout versions, which are stored in the first byte of a row. Most rows use Version.
 //
-// In a run's row, version 2 adds the counts of updates, and runVersion adds the counts of unreceived signals. From
-// feature level 2 on, a run has awaitingVersion if its code waits for signals, and markedVersion if it has marks. A run
-// with a key has keyedVersion.
+// A run's row has the layout that its fields need. Version 2 adds the counts of updates, and runVersion adds the counts
+// of unread signals. From feature level 2 on, awaitingVersion adds the names of awaited signals, and markedVersion adds
+// Run.Marks. keyedVersion adds Run.Key.
 //
-// A run's details have rootedVersion if the run is a child, scheduledVersion if a schedule started it (from feature
-// level 2 on), rankedVersion if it has a priority, and actorsVersion if they name who paused or canceled it. From
-// feature level 6 on, they have lineageVersion after a retry or reset.
+// The same holds for the row with a run's Details. rootedVersion adds Root, for a child. scheduledVersion adds the
+// scheduled time (from feature level 2 on), and rankedVersion adds the priority. actorsVersion adds who paused or
+// canceled the run. lineageVersion adds the Lineage after a retry or reset (from feature level 6 on).
 const (
 	Version          = 1
 	runVersion       = 3
@@ -60,7 +60,7 @@ var Statuses = [...]workflows.Status{
 // String returns the name of the status, which is also its value in the index.
 func (s Status) String() string { return string(Statuses[s]) }
 
-// Flags of a run.
+// These constants are the bits of Run.Flags.
 const (
 	FlagBusy      = 1 << iota // steps are running, or the code must be called
 	FlagPaused                // the run is not given to workers
@@ -72,8 +72,8 @@ const (
 	FlagBlocked               // the run's code or a failed step has paused it
 )
 
-// Marks are further flags of a run, for example about its workflow version and replay rules. The replay rules say how a
-// worker matches the workflow's code with its history. Marks exist from feature level 2 on.
+// These constants are the bits of Run.Marks, a second set of flags that exists from feature level 2 on. Several say
+// which version of the replay algorithm (the "replay rules") the run needs.
 const (
 	MarkUnbegun  = 1 << iota // no worker has committed any progress of the run
 	MarkFree                 // the start named no version, and the code was never called
@@ -106,8 +106,8 @@ const (
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
 	MarkUnfinished | MarkCancelCarried | MarkOldChain
 
-// Run is the main row of a run, with the fields that an advance changes. An advance is a worker's commit of the run's
-// progress. The stored layout is:
+// Run is the main row of a run. It has the fields that change when a worker commits the run's progress. The stored
+// layout is:
 //
 //	version | status | flags | uvarints: version, advance, nonce, last, read, mail, bytes,
 //	events, started, ended, parent, seq, first, next, pin, open, from version 2 on updates,
@@ -125,7 +125,7 @@ type Run struct {
 	Advance uint64 // the number of the last commit of progress (advance_run)
 	Nonce   uint64 // identifies that commit, so that a repeat is recognized
 
-	Last, Read uint64 // the numbers of the last inbox entries that arrived and were consumed
+	Last, Read uint64 // the numbers of the newest input (such as a signal) and of the last consumed input
 	Mail       uint64 // unconsumed signals and updates, without signals from the previous run
 	MailBytes  uint64 // the size of the entries that Mail counts
 
@@ -133,7 +133,7 @@ type Run struct {
 	History        []workflows.Range
 	Started, Ended int64 // commit stamps, in nanoseconds since 1970
 	Parent, Seq    uint64
-	First, Next    uint64         // the first run in this line of successors, and the next; see ../apply/chain.go
+	First, Next    uint64         // the run's first predecessor (or itself), and its successor (or 0)
 	Pin            event.Position // the position of the history's first event
 	Open           uint64         // the number of open timers, requests, waits, children and queued steps
 
@@ -163,8 +163,7 @@ func (r *Run) Is(flag byte) bool { return r.Flags&flag != 0 }
 // Marked reports whether the run has any of the given flags in r.Marks.
 func (r *Run) Marked(mark uint32) bool { return r.Marks&mark != 0 }
 
-// Rules returns the version of the run's replay rules, or 0 if the run's first worker has yet to choose it. The replay
-// rules say how a worker matches the workflow's code with its history.
+// Rules returns the version of the replay algorithm that the run uses, or 0 if its first worker has yet to choose it.
 func (r *Run) Rules() uint32 {
 	switch {
 	case r.Marked(MarkHashed):
@@ -177,8 +176,7 @@ func (r *Run) Rules() uint32 {
 	return 0
 }
 
-// Needs returns the version of the replay rules that a worker must know to execute the run, or 0 if any worker can. The
-// replay rules say how a worker matches the workflow's code with its history.
+// Needs returns the version of the replay algorithm that a worker must know to execute the run, or 0 if any worker can.
 func (r *Run) Needs() uint32 {
 	switch {
 	case r.Marked(MarkHashed):
@@ -203,7 +201,7 @@ func (r *Run) Set(flag byte, on bool) {
 	}
 }
 
-// Unread reports whether the inbox has unconsumed entries.
+// Unread reports whether the run has inputs, such as signals, that no worker has consumed yet.
 func (r *Run) Unread() bool { return r.Last > r.Read }
 
 // Correlated returns the correlation id of the run's events. The default is the run's id.

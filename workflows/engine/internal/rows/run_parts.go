@@ -15,9 +15,9 @@ import (
 //	from version 5 on texts: pausedBy, canceledBy | in version 6 lineage | attributes
 type Details struct {
 	Timeout    int64
-	Memo       []byte         // JSON
+	Memo       []byte         // the user's JSON that is shown with the run
 	Note       []byte         // why the run is paused, or who dismissed it
-	Parent     []byte         // ID/number
+	Parent     []byte         // the parent run as ID/number, or empty if there is none
 	Root       event.Position // the position of the parent's first event, or 0 if unknown
 	Scheduled  int64          // the time for which a schedule started the run, or 0
 	Priority   uint64         // the run's priority in queues, or 0 for the default
@@ -132,7 +132,7 @@ func (e *Entry) Append(dst []byte) []byte {
 	return wire.AppendText(wire.AppendText(dst, e.Kind), e.Data)
 }
 
-// ParseEntry decodes an inbox entry. The result shares memory with row.
+// ParseEntry decodes a pending input of a run. The result shares memory with the row.
 func ParseEntry(row []byte) (Entry, error) {
 	actor, row := wire.CutActor(row)
 	b := wire.ReadRow(row)

@@ -16,7 +16,7 @@ func (r *Run) Opens() error {
 	return nil
 }
 
-// ReadNext counts the next entry of the inbox as read, and returns the key of its row.
+// ReadNext marks the run's next pending input, such as a signal, as read. It returns the key of that input's row.
 func (r *Run) ReadNext() []byte {
 	r.Dirty = true
 	r.Read++
@@ -32,7 +32,7 @@ func (r *Run) Standing() Standing {
 	return Standing(r.Status)
 }
 
-// Standing is a run's status, or StandingPaused.
+// Standing is the status under which statistics count a run. It is a Status, or StandingPaused.
 type Standing byte
 
 // StandingPaused is the Standing of a running run that is paused.
@@ -68,8 +68,7 @@ func (r *Run) PassedKey() ids.Hash {
 // or from their sequence numbers.
 func (r *Run) Undecided() bool { return !r.Key.IsZero() && r.Rules() == 0 }
 
-// SetRules sets the version of a run's replay rules, unless it is already set. The replay rules say how a worker
-// matches the workflow's code with its history.
+// SetRules sets the version of the replay algorithm that a run uses, unless it is already set.
 func (r *Run) SetRules(rules uint32) {
 	if r.Rules() != 0 {
 		return
@@ -85,12 +84,13 @@ func (r *Run) SetRules(rules uint32) {
 	}
 }
 
-// LeftUnfinished reports whether the run has ended with unfinished work. Unfinished work is work that a run leaves
-// undone when it ends, such as a compensation.
+// LeftUnfinished reports whether the run has ended and left work undone, such as a compensation.
 func (r *Run) LeftUnfinished() bool { return r.Marked(MarkUnfinished) && r.Status != StatusRunning }
 
-// Unbegun reports whether the run's code has recorded nothing yet. A run from an old release lacks MarkUnbegun. It
-// counts as unbegun only while its history has just the start event, so not after a pause.
+// Unbegun reports whether the run's code has recorded nothing yet.
+//
+// Old releases did not set MarkUnbegun. For their runs, the result is true only if the history has just the start
+// event. Even a pause makes it false.
 func (r *Run) Unbegun() bool { return r.Marked(MarkUnbegun) || r.Advance == 0 && r.Events == 1 }
 
 // IsFailure reports whether the status is failed or timed out.

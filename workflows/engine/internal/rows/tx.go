@@ -48,7 +48,7 @@ func ReadDetails(tx *core.Tx, number uint64) (Details, error) {
 	return ParseDetails(append([]byte(nil), row...))
 }
 
-// ReadEntry returns a copy of an entry of a run's inbox.
+// ReadEntry returns a copy of one pending input of a run, such as a signal.
 func ReadEntry(tx *core.Tx, key []byte) (Entry, error) {
 	row, err := tx.Get(key)
 	if err != nil {
@@ -57,7 +57,7 @@ func ReadEntry(tx *core.Tx, key []byte) (Entry, error) {
 	return ParseEntry(Clone(row))
 }
 
-// Deliver puts an entry into a run's inbox.
+// Deliver adds an entry to a run's pending inputs (its inbox).
 func Deliver(tx *core.Tx, r *Run, kind string, data []byte) {
 	Enter(tx, r, Entry{Kind: []byte(kind), Data: data})
 }
@@ -67,7 +67,7 @@ func DeliverFrom(tx *core.Tx, actor string, r *Run, kind string, data []byte) {
 	Enter(tx, r, Entry{Actor: actor, Kind: []byte(kind), Data: data})
 }
 
-// Enter appends e to a run's inbox with the current time. It checks no limits.
+// Enter adds e to a run's pending inputs (its inbox), with the current time. It checks no limits.
 func Enter(tx *core.Tx, r *Run, e Entry) {
 	r.Dirty = true
 	r.Last++
@@ -75,7 +75,7 @@ func Enter(tx *core.Tx, r *Run, e Entry) {
 	tx.Put(PairKey(KindEntry, r.Number, r.Last), e.Append(nil))
 }
 
-// RemoveEntry deletes an inbox entry that the run has read, and updates the run's count of waiting signals and updates.
+// RemoveEntry deletes an input that the run has read, and updates the run's count of pending signals and updates.
 func RemoveEntry(tx *core.Tx, r *Run, key []byte, e *Entry) {
 	tx.Delete(key)
 	if e.Mail && !e.Carried {

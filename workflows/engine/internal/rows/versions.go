@@ -17,7 +17,7 @@ type NewRuns struct {
 	Set    uint32 // the version that a person has chosen, or 0
 }
 
-// Version returns the workflow version for new runs. The argument highest is the highest defined version.
+// Version returns the workflow version for new runs, given the highest defined version.
 func (n NewRuns) Version(highest uint32) uint32 { return cmp.Or(n.Set, n.Served, highest) }
 
 // Append appends the encoded row to dst.

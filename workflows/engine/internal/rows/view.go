@@ -58,14 +58,14 @@ func OutcomeOf(v *core.View, number uint64) (Outcome, error) {
 	return ParseOutcome(bytes.Clone(row))
 }
 
-// maxEntries and maxEntriesBytes roughly limit how many inbox entries a node sends to a worker at once. The remaining
-// entries follow as the worker consumes the first batch.
+// maxEntries and maxEntriesBytes roughly limit how many of a run's pending inputs a node sends to a worker at once. The
+// remaining inputs follow as the worker consumes the first batch.
 const (
 	maxEntries      = 2000
 	maxEntriesBytes = 4 << 20
 )
 
-// EntriesOf returns one batch of a run's inbox entries for its worker, starting at the given entry number.
+// EntriesOf returns one batch of a run's pending inputs, such as signals, starting at the given input number.
 func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
 	_, hi := PairsOf(KindEntry, number)
 	it := v.Scan(Table, PairKey(KindEntry, number, from), hi, false)
@@ -83,8 +83,8 @@ func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
 	return list, it.Err()
 }
 
-// StartedFrom returns the number and start time of the first run that has at least the given number. If the argument
-// last is true, it uses the last such run. It returns 0 if there is no such run.
+// StartedFrom looks at the runs from the given number on, and returns the number and start time of the oldest. If the
+// boolean argument is true, it picks the newest instead. It returns 0 if there is no such run.
 func StartedFrom(v *core.View, number uint64, last bool) (uint64, int64, error) {
 	it := v.Scan(Table, NumberKey(KindRun, number), []byte{KindRun + 1}, last)
 	defer it.Close()

@@ -28,7 +28,7 @@ type Advance struct {
 	Unfinished                  rows.UnfinishedWork
 }
 
-// FirstUnconsumed returns the number of the first entry that remains in r's inbox after the operation o.
+// FirstUnconsumed returns the number of r's first input, such as a signal, that is still pending after this commit.
 func (o *Advance) FirstUnconsumed(r *rows.Run) uint64 {
 	next := r.Read + 1
 	for i := range o.Records {
@@ -48,7 +48,7 @@ type Record struct {
 	Entry      uint64
 	Reject     []byte
 	Kind, Data []byte
-	Calls      []byte // see ids.CallsAttribute
+	Calls      []byte // the hashes that identify steps and other calls; see ids.CallsAttribute
 	Time       int64
 	Do         CommandKind
 	Seq        uint64 // the operation that a cancel or drop command refers to
@@ -198,7 +198,7 @@ func decodeDo(f *wire.Fields, r *Record) {
 type UnreadName struct {
 	Name      []byte
 	InHistory uint64
-	Kept      uint64 // how many of the newest signals in history and inbox have an unread.KeptStart row
+	Kept      uint64 // how many of the newest signals have an unread.KeptStart row
 }
 
 // decodeUnreadName decodes an edri.v1.UnreadSignals.

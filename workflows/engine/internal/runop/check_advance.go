@@ -220,8 +220,8 @@ func checkEnd(kind string, c *EndRun) error {
 	return cmp.Or(check.JSON("result", c.Outcome.Result), check.JSON("error", c.Outcome.Failure))
 }
 
-// checkNext checks the start in a continue-as-new. The next run inherits its id and type, so placeholders stand in
-// here.
+// checkNext validates the request to start a run's successor (continue-as-new). The request needs no id or workflow
+// name, because the successor inherits them. CheckStart requires both, so it gets dummy values.
 func checkNext(o Start) error {
 	if o.Signal != nil {
 		return check.Invalid("signal: signals go with the end")
@@ -240,7 +240,7 @@ func checkAskPermit(c AskPermit) error {
 	return cmp.Or(checkSeq(c.Seq), CheckQueue(c.Queue), checkKey(c.Key), checkPriority(c.Priority))
 }
 
-// maxUnreadNames is for how many signal names a worker may report counts of unread signals in one commit.
+// maxUnreadNames limits the signal names in a worker's report of unread signals.
 const maxUnreadNames = 100
 
 func checkUnread(o *Advance) error {

@@ -301,8 +301,8 @@ func DecodeSending(b []byte) (Sending, error) {
 	return c, f.Err()
 }
 
-// ParseMatch parses a JSON object of strings with the values that an awaited event must have. It also returns the name
-// and value of the first field in sorted order. The waiting run is indexed under that field.
+// ParseMatch parses the conditions of a wait for an event: a JSON object that maps field names to required strings. It
+// also returns the name that sorts first, and its value. The waiting run is indexed under that pair.
 func ParseMatch(text []byte) (match map[string]string, name, want string, err error) {
 	if noMatch(text) {
 		return nil, "", "", nil
@@ -327,8 +327,7 @@ func ParseMatch(text []byte) (match map[string]string, name, want string, err er
 	return nil, "", "", nil
 }
 
-// noMatch reports whether the JSON with the required values of an awaited event is empty or null, and so accepts every
-// event.
+// noMatch reports whether a wait for an event requires no field values, because its JSON is empty or null.
 func noMatch(text []byte) bool {
 	r := jsonread.Reader{Rest: text}
 	return len(text) == 0 || r.Value().Kind == 'n' && r.Ended()

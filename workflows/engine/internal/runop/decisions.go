@@ -7,9 +7,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Decisions records the dismissal, cancel and updates that the planner of a retry or reset has seen. The state machine
-// refuses the plan if the run was dismissed or canceled since then. Decisions is encoded in ResetRun.decisions. The
-// protobuf fields are:
+// Decisions protects a retry or reset against an outdated plan. It records whether the run was dismissed or canceled
+// when the plan was made. The state machine refuses the plan if that has changed. Decisions also says what happens to
+// the run's updates.
+//
+// It is encoded in ResetRun.decisions. The protobuf fields are:
 //
 //	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older
 type Decisions struct {

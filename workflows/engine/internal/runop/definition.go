@@ -32,8 +32,8 @@ type Definition struct {
 	Wire       []byte
 }
 
-// ParseAttributes reads the attributes that a caller gave, a JSON object, and checks them against the workflow's
-// declaration. A nil value removes an attribute. If the argument exact is false, large numbers are rounded.
+// ParseAttributes parses a JSON object of search attributes, and checks them against the workflow's declaration. A nil
+// value in the result removes an attribute. Large numbers are rounded, unless the last argument is true.
 func (d *Definition) ParseAttributes(text []byte, exact bool) (map[string]attr.Value, error) {
 	if len(text) == 0 {
 		return nil, nil

@@ -19,7 +19,7 @@ import (
 type RetryPlan struct {
 	Flags   uint64
 	Work    []KeptWork
-	Entries []rows.Entry // inputs from the discarded end of the history, for the new run's inbox, oldest first
+	Entries []rows.Entry // inputs for the new run, from the discarded end of the history, oldest first
 }
 
 const (
@@ -42,14 +42,14 @@ type KeptWork struct {
 
 // The values of KeptWork.Mode say what happens when the code of the retried run asks for the operation again.
 const (
-	KeptAsIs    = iota + 1 // nothing happens: the outcome is in the inbox, or the child continues
+	KeptAsIs    = iota + 1 // nothing happens: the run already has the outcome, or the child continues
 	KeptTimer              // the timer is due at the time Value
 	KeptWait               // the wait matches events after the position Value
 	KeptUnbegun            // the child begins at the time Value plus its delay
 	KeptAfresh             // the child starts with new effect ids, unless the earlier child completes
 )
 
-// carriedKinds holds the kinds of inbox entries that a retry may give to the new run.
+// carriedKinds holds the kinds of inputs that a retry may give to the new run.
 var carriedKinds = map[string]bool{
 	workflows.KindStepResolved: true, workflows.KindTimerFired: true, workflows.KindResponse: true, workflows.KindEvent: true,
 	workflows.KindChildCompleted: true, workflows.KindChildFailed: true, workflows.KindSendCompleted: true,
@@ -95,8 +95,8 @@ func (p *RetryPlan) encode() []byte {
 	return b
 }
 
-// decodePlan decodes the RetryPlan in the current protobuf field. The plans of children are nested, and the argument
-// depth is the nesting level.
+// decodePlan decodes the RetryPlan in the current protobuf field. A plan contains the plans of the run's children, so
+// the function limits the depth of nesting.
 func decodePlan(field *wire.Fields, depth int) *RetryPlan {
 	var b []byte
 	field.SetBytes(&b)

@@ -21,7 +21,7 @@ const (
 type Start struct {
 	ID, Type                []byte
 	Version                 uint32
-	Input, Attributes, Memo []byte // JSON
+	Input, Attributes, Memo []byte // each is encoded as JSON
 	Reuse, Conflict         uint32
 	Delay, Timeout          int64
 	Correlation, Cause      []byte
@@ -34,7 +34,7 @@ type Start struct {
 // Signal is the decoded protobuf message edri.v1.RunSignal.
 type Signal struct {
 	Name, Input []byte
-	Actor       string // the sender; set only if a reset takes the signal from an inbox
+	Actor       string // the sender; set only if a reset passes on a pending signal
 }
 
 // WithNote is an operation that consists of a run and a note: cancel, terminate, retry, dismiss or delete.
@@ -75,7 +75,7 @@ type Reset struct {
 	Attributes []byte     // the values at Revision of the attributes that changed later
 	Spawns     []byte     // independent runs whose starts the reset discards; see ../apply/spawn.go
 	Retry      *RetryPlan // nil for a plain reset
-	Decisions  *Decisions // nil below feature.RepairRisks
+	Decisions  *Decisions // guards against an outdated plan; nil below the level feature.RepairRisks
 }
 
 // DecodeStart decodes an edri.v1.StartRun.
@@ -271,8 +271,8 @@ func decodeResetAt(b []byte, depth int) (Reset, error) {
 	return o, f.Err()
 }
 
-// Lost names a run whose worker is gone. Advance is the number of the run's last commit of progress when the leader
-// noticed that.
+// Lost names a run whose worker is gone. Advance identifies the run's last commit that the leader knew of. If the run
+// has made progress since then, the state machine ignores the report.
 type Lost struct{ Number, Advance uint64 }
 
 // EncodeLose encodes the leader's operation lose_runs. Field 1 is repeated, with one message for each run.

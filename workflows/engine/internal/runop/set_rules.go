@@ -2,8 +2,7 @@ package runop
 
 import "github.com/edri-io/edri/internal/format/wire"
 
-// SetRules is the leader's operation that sets the version of the replay rules for runs that have none yet. The replay
-// rules say how a worker matches the workflow's code with its history.
+// SetRules is the leader's operation that sets the version of the replay algorithm for runs that have none yet.
 type SetRules struct {
 	Runs  []uint64
 	Rules uint32

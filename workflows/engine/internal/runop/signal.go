@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// SignalData encodes a signal as the JSON data of an inbox entry or history event.
+// SignalData encodes a signal as the JSON that a run's pending inputs and history events contain.
 func SignalData(s *Signal) []byte {
 	var o jsonwrite.Object
 	return o.Text("name", s.Name).JSON("input", s.Input).Done()
@@ -26,7 +26,7 @@ func SignalList(list []Signal) []byte {
 	return append(b, ']')
 }
 
-// ParseSignal decodes a signal from the JSON data of an inbox entry or history event.
+// ParseSignal decodes a signal from the JSON that SignalData produces.
 func ParseSignal(data []byte) (Signal, error) {
 	name := jsonread.Member(data, "name")
 	if name.Kind != '"' {
@@ -35,9 +35,10 @@ func ParseSignal(data []byte) (Signal, error) {
 	return Signal{Name: []byte(name.Text()), Input: rows.Clone(jsonread.Member(data, "input").Raw)}, nil
 }
 
-// KeptFor returns the encoded start, which is stored so that it can be repeated if r never reads the start's signal.
-// The result may be nil. It is always nil if r belongs to another workflow, because the repeated start would have no
-// permissions on r.
+// KeptFor returns the encoded start operation to store with r, or nil if none is stored. The stored operation is
+// repeated if r never reads the signal that came with it.
+//
+// The result is always nil if r belongs to another workflow, because the repeated start would have no permissions on r.
 func (o *Start) KeptFor(r *rows.Run) []byte {
 	if string(o.Type) != string(r.Type) {
 		return nil

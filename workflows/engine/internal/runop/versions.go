@@ -2,10 +2,11 @@ package runop
 
 import "github.com/edri-io/edri/internal/format/wire"
 
-// Version is the decoded protobuf message edri.v1.SetWorkflowVersion. It is also the leader's operation serve_version,
-// which reports the newest version that workers serve. In that operation, Highest is the highest version that the
-// leader knew. If a higher version was defined since then, its workers are about to connect, so the state machine
-// ignores the report and the leader checks again.
+// Version is the decoded protobuf message edri.v1.SetWorkflowVersion.
+//
+// The leader also uses it to report the newest version that workers serve (serve_version). Highest is then the highest
+// version that the leader knew. If a higher version was defined since then, its workers are about to connect. The state
+// machine then ignores the report, and the leader checks again.
 type Version struct {
 	Type             []byte
 	Version, Highest uint32

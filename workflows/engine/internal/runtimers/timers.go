@@ -16,7 +16,7 @@ const (
 	Forget   = 'f' // BE8 number, BE8 0: delete an ended run
 	Match    = 'w' // deliver an event to further waits; see ../waits/match.go
 	Stamped  = 'W' // like Match, but the payload also has the event's revision and stamp
-	Void     = 'v' // BE8 number, BE8 0: delete the inbox of a run that never started
+	Void     = 'v' // BE8 number, BE8 0: delete the signals for a run that never started
 	Queue    = 'Q' // texts: queue, empty key: the queue may start work again
 	Key      = 'K' // texts: queue, key: the key's rate limit allows another start
 	Claim    = 'P' // BE8 number, BE8 seq: the total timeout of a queued step has expired

@@ -14,8 +14,10 @@ import (
 )
 
 // WatchFirstSignal tracks the signal that starts a run, so that ReportDroppedSignals can report it if the code never
-// reads it. The signal's KeptStart row holds no start operation, so the signal never passes to another run. In the
-// row's key, the order number equals Counts.List. That tells this row from the row of a plain signal.
+// reads it.
+//
+// It writes a KeptStart row without a start operation, so the signal never passes to another run. Plain signals get
+// such rows too, but only this row has a key that ends with the number Counts.List.
 //
 // A signal that only repeats the run's input, as the signal of a subscription does, is not tracked.
 func WatchFirstSignal(tx *core.Tx, r *rows.Run, o *runop.Start) {

@@ -14,17 +14,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A subscription that starts and signals runs acknowledges an event when its signal is in the inbox. If the run ends
-// without reading the signal, the event belongs to the next run. So the event's start operation is stored until the
-// code has read the signal. If the run ends before that, the operation is executed again.
+// A subscription may turn each event into a start operation, which signals the run if it already exists. The event is
+// acknowledged as soon as the signal is stored. If the run ends without reading the signal, the next run must get it.
+// So the start operation is stored until the code has read the signal, and is executed again if the run ends first.
 //
-// The start that makes a run is not kept, because its data is the run's input too. So each run uses
-// at least one event, even if its code reads no signal. dropped.go reports the signals that no run gets.
+// The operation that creates a run is not stored, because its data is also the run's input. So each run uses up at
+// least one event, even if its code reads no signal. dropped.go reports the signals that no run gets.
 
 // KeptStart is a start operation that has signaled an existing run. It is stored while the signal is unread, so that it
-// can be repeated if the run ends. The stored layout is: version | edri.v1.StartRun. A plain signal that follows a kept
-// start with the same signal name gets a row without a start. So the rows always correspond to the newest signals of
-// that name.
+// can be repeated if the run ends. The stored layout is: version | edri.v1.StartRun.
+//
+// The rows must correspond to the newest signals of one name. So a later plain signal with that name gets a row too,
+// which holds no operation.
 type KeptStart struct {
 	order uint64
 	Start runop.Start
@@ -59,8 +60,8 @@ func KeepInherited(tx *core.Tx, sender *rows.Run, o *runop.Start) error {
 	return f.Err()
 }
 
-// KeepStart stores the start operation that has put a signal into r's inbox, so that the start can be repeated if r
-// never reads the signal. The argument start is nil for a plain signal.
+// KeepStart stores the start operation that has signaled r, so that it can be repeated if r never reads the signal. For
+// a plain signal, the encoded operation is nil.
 func KeepStart(tx *core.Tx, r *rows.Run, name, start []byte) error {
 	u, err := Of(tx, r)
 	if err != nil || start == nil && u.of(name).Kept == 0 {
@@ -78,8 +79,8 @@ func putKeptStart(tx *core.Tx, r *rows.Run, u Counts, name, start []byte) {
 	putUnread(tx, r, u)
 }
 
-// dropReadStarts deletes the stored start operations whose signals the run's code has read. The argument from is the
-// number of the first entry that is still in the inbox.
+// dropReadStarts deletes the stored start operations whose signals the run's code has read. The last argument is the
+// number of the run's first input that is still pending.
 func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 	if u.List == 0 {
 		return nil
@@ -103,7 +104,7 @@ func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 	return nil
 }
 
-// trimStarts deletes the oldest KeptStart rows of a signal name. The argument last is how many rows may remain.
+// trimStarts deletes the oldest KeptStart rows of a signal name, until at most the given number (last) remain.
 func trimStarts(tx *core.Tx, list uint64, n *runop.UnreadName, last uint64) error {
 	if n.Kept <= last {
 		return nil

@@ -12,18 +12,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A run's wait for an event is indexed by the event type and by one of the values that the event must have. So the cost
-// of an event depends only on the waits under its values, not on the total number of waits. The stored layout is (row
-// key, then content):
+// A run's wait for an event is indexed by the event type and by one of the values that the event must have. So a new
+// event is compared only with the waits that are indexed by its values, however many other waits exist. The stored
+// layout is (row key, then content):
 //
 //	'W'                                         how many runs wait for any event
 //	'k' text(type) name                         how many waits for the type are indexed by this name
 //	'w' text(type) text(name) text(value)       a wait: filter, match
 //	    BE8 number BE8 seq
-//	'v' BE8 number BE8 seq                      the key of its 'w'
+//	'v' BE8 number BE8 seq                      the key of the wait's row 'w'
 //	'j' BE8 number BE8 seq                      the range of earlier events to search, see lookback.go
 //	'l' type, name, value as in 'w'             BE8 positions of the events that have not
-//	                                            reached all who wait so, each with a timer
+//	                                            reached all these waits yet; each event has a timer
 //
 // Strings are encoded by attr.AppendOrdered, so that no string is a prefix of another.
 

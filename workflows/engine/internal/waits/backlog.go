@@ -14,17 +14,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run protects the events since its start from retention. If it reads events one by one and continues as new, the
-// next run needs events from before its own start. Only the workflow's code knows which events, and it may keep several
-// positions. So for each event type, a Backlog stores the position at which the last waits ended. The next run protects
-// all events from the lowest of these positions on.
+// Retention keeps all events since a run's start. That is not enough for a run that reads events one by one and then
+// hands over to a successor (continue-as-new). The successor needs unread events from before its own start.
+//
+// Only the workflow's code knows which events, and it may read from several positions. So a Backlog stores how far the
+// run has read each event type. Retention keeps all events from the lowest of these positions on.
 
 const (
-	// BacklogKept is how long a run's successors protect unread events of a type from retention, although they no
-	// longer wait for that type. The code may have stopped reading the type for good.
+	// BacklogKept is how long unread events of a type stay protected from retention after a run and its successors have
+	// stopped waiting for that type. A limit is needed because the code may never read the type again.
 	BacklogKept = 7 * 24 * time.Hour
-	// maxReadTypes is for how many event types a Backlog stores separate read positions. All further types share the
-	// entry otherTypes.
+	// maxReadTypes limits the event types that have their own read position in a Backlog. All further types share one
+	// entry (otherTypes).
 	maxReadTypes = 16
 	otherTypes   = 0
 )
@@ -32,14 +33,14 @@ const (
 // Backlog says which earlier events a run and its successors may still read, so that retention keeps these events (row
 // 'H'). The stored layout is: BE8 held | BE8 began | for each type: BE8 hash | BE8 at | BE8 since.
 type Backlog struct {
-	Held event.Position // the position from which the running run protects events from retention, or 0
+	Held event.Position // retention keeps the events from this position on; 0 means that none are held
 	// began is the position at which the run's first predecessor started. It is stored here because that run may have
 	// been deleted. It is 0 in the first run itself.
 	began event.Position
 	types []readType
 }
 
-// readType says how far the last run that waited for a type of event has read.
+// readType says how far one type of event has been read, by the last run that waited for that type.
 type readType struct {
 	hash  uint64
 	at    event.Position // the lowest position at which a wait of that run has ended
@@ -97,8 +98,7 @@ func putBacklog(tx *core.Tx, r *rows.Run, b Backlog) {
 }
 
 // noteRead records how far a wait has read the journal, so that retention keeps the later events for the run's
-// successor. Call it before the wait is removed. The argument at is the position of the event that the wait has
-// received, or 0.
+// successor. Call it before the wait is removed. The position is that of the received event, or 0 if no event arrived.
 func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Position) error {
 	if tx.Feature() < feature.ChainBacklogs {
 		return nil
@@ -129,8 +129,8 @@ func searchedTo(tx *core.Tx, r *rows.Run, seq uint64) (event.Position, error) {
 	return event.Position(after), err
 }
 
-// PassBacklog is called when r has ended. r then stops protecting unread events from before its start against
-// retention. If r has a successor (the argument next), the successor protects the events that it may still read.
+// PassBacklog is called when r has ended. It lets retention delete the older events that were kept for r to read. If r
+// has a successor (next), the events that the successor may still read stay protected.
 func PassBacklog(tx *core.Tx, r, next *rows.Run) error {
 	b, err := readBacklog(tx, r)
 	if err != nil {

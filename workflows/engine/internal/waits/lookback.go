@@ -9,15 +9,17 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run may wait for an event after an earlier position (AwaitRunEvent.after). The state machine cannot read the
-// journal, so the leader searches for the first matching event and proposes a Finding. Until then the wait has a row
-// 'j' with the range of positions to search. The table shows how each change (left) affects that row (right). "looked"
-// is the operation that carries a Finding.
+// A run may wait for an event that is already in the journal, by giving a past position (AwaitRunEvent.after). The
+// state machine cannot read the journal. So the leader searches for the first matching event, and commits the result (a
+// Finding) with the operation "looked".
+//
+// Until then, a row 'j' holds the range of positions to search. The table shows how each change (left) affects that row
+// (right).
 //
 //	await_event, after A, journal ends at N      'j' A … N
-//	a matching event is appended at M            'j' A … M: it has to wait for its turn
-//	looked: there is none up to T                'j' T … M, or, if T is M, an ordinary wait
-//	looked: there is one                         entry of the inbox, the wait is over
+//	a matching event is appended at M            'j' A … M: earlier events are searched first
+//	looked: no match up to T                     'j' T … M, or, if T is M, an ordinary wait
+//	looked: an event matches                     the run gets the event, and the wait ends
 //
 // A finding depends only on the journal, so any node may propose it, any number of times. A change of leader loses only
 // the search since the last proposal.
@@ -31,7 +33,7 @@ type Finding struct {
 	revision     uint64 // the event's revision; 0 below feature.AwaitedStamps
 	Stamp        int64  // the event's stamp; encoded only together with a revision
 	stream       []byte
-	Data, Failed []byte // JSON
+	Data, Failed []byte // the matching event, or the wait's error, as JSON
 }
 
 // Encode returns the body of the operation "looked", by which the leader commits the result of its search.

@@ -89,8 +89,10 @@ func (o *Finding) Find(v *core.View, query log.Query, selects func(*log.Record) 
 	return err
 }
 
-// findFirst stores the first matching event in o. It returns event.CodeCompacted if that event was appended after the
-// run or its first predecessor started, and has been purged.
+// findFirst stores the first matching event in o.
+//
+// It returns event.CodeCompacted if that event was purged. This applies only to events since the start of the run, or
+// of its first predecessor.
 func (o *Finding) findFirst(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
 	r, err := rows.ViewRun(v, o.Number)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // the remaining waits.
 const MaxMatched = 1000
 
-// MaxMatchedBytes limits the bytes that an event adds to inboxes in one transaction.
+// MaxMatchedBytes limits the total size of the copies of an event that waiting runs get in one transaction.
 const MaxMatchedBytes = 16 << 20
 
 // Runs gives the Matcher access to the runs of the current operation.
@@ -128,8 +128,8 @@ func putLate(tx *core.Tx, prefix []byte, list []uint64) {
 // LateKey returns the key of the row that lists the events still to be delivered to the waits under a WaiterPrefix.
 func LateKey(prefix []byte) []byte { return rows.NameKey(rows.KindLate, prefix[1:]) }
 
-// matchLater sets a timer, due at once, that delivers an event to the waiting runs under a key prefix. The argument
-// after is the key of the last wait that was handled, or nil.
+// matchLater sets a timer, due at once, that delivers an event to the waiting runs under a key prefix. Delivery resumes
+// after the given row key, or starts at the first wait if that key is nil.
 func (m *Matcher) matchLater(e *core.Appended, prefix, after []byte) {
 	// The payload includes the whole event, because the state machine cannot read the journal.
 	payload := wire.AppendText([]byte{runtimers.Match}, prefix)
@@ -143,8 +143,8 @@ func (m *Matcher) matchLater(e *core.Appended, prefix, after []byte) {
 	m.timers.SetPayload(rows.Now(m.tx), append(payload, e.Event...))
 }
 
-// matchFrom delivers an event to one batch of the waits under a key prefix. The argument after is the key of the last
-// wait that was handled, or nil. If more waits may remain, it sets a timer for them and returns true.
+// matchFrom delivers an event to one batch of the waiting runs under a key prefix. It resumes after the given row key,
+// or starts at the first wait if that key is nil. If more waits may remain, it sets a timer for them and returns true.
 func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte) (more bool, err error) {
 	lo := prefix
 	if len(after) > 0 {
@@ -205,8 +205,8 @@ func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []b
 	return true, nil
 }
 
-// receivedEvent returns an event as JSON for an inbox entry. If the event is too large, the second result holds a JSON
-// error instead.
+// receivedEvent returns an event as the JSON that a waiting run receives. If the event is too large, the second result
+// holds a JSON error instead.
 func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err error) {
 	if data, err = history.EventJSON(e.Event); err != nil {
 		return nil, nil, err
@@ -217,7 +217,7 @@ func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err 
 	return data, nil, nil
 }
 
-// receive puts an awaited event into a run's inbox, and removes the run's wait.
+// receive adds an awaited event to a run's pending inputs, and removes the run's wait.
 func receive(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, e *core.Appended, data, failed []byte) error {
 	r.Open--
 	if err := noteRead(tx, r, seq, waiter, e.Position); err != nil {

@@ -13,16 +13,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A late event is an event that arrived between a run's failure and its retry. If the run's next wait began now, the
-// run would miss all late events but the first. So a wait without a position begins after the last late event, and is
-// called a late wait, if:
+// A retried run must not miss the events that arrived between its failure and its retry (late events). Its open wait
+// gets only the first of them. So its next wait begins after the last late event that the run has consumed, unless the
+// code gives a position. This is called a late wait. A wait is late if:
 //
 //   - the run opens the wait in the commit that consumes the event, or
 //   - it selects the same events as the wait before. If the code took some time between the two, the wait
 //     begins that long after the event, as it would have without the failure.
 //
-// This ends when a late wait finds no event in the journal. A history does not say to which branch any other
-// wait belongs. Such a wait begins now, and the plan warns of it.
+// The run has caught up when a late wait finds no event in the journal.
+//
+// All other waits accept only new events, because a history does not say to which branch of the code they belong. The
+// retry's plan warns of this.
 
 // LateWait is the row of a wait that also accepts events that arrived between the run's failure and its retry (row
 // 'L').
@@ -52,8 +54,8 @@ func SelectorOf(data []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// AwaitNext executes the command await_event, which lets a run wait for an event. In a retried run, the wait may also
-// accept events from before the retry. The argument data is the JSON of the command's history event.
+// AwaitNext executes the command await_event, which lets a run wait for an event. It also takes the JSON data of the
+// command's history event. In a retried run, the wait may also accept events from before the retry.
 func (m *Matcher) AwaitNext(r *rows.Run, c runop.AwaitEvent, data []byte) error {
 	if !r.Marked(rows.MarkRetried) || c.After != 0 {
 		return Open(m.tx, r, c)
@@ -88,9 +90,8 @@ func putNextWait(tx *core.Tx, r *rows.Run, selector, after uint64, since int64) 
 	tx.Put(rows.PairKey(rows.KindNextWait, r.Number, selector), rows.Pair(uint64(since), after))
 }
 
-// PassLateEvent is called before an inbox entry is consumed. If the entry is the event of a late wait, it records that
-// the next wait must begin after this event. A late wait also accepts events that arrived between the run's failure and
-// its retry.
+// PassLateEvent lets a retried run read, one by one, the events that arrived between its failure and its retry. Call it
+// before the run consumes an input. If the input is such an event, the run's next wait begins right after that event.
 func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
 	if !r.Marked(rows.MarkRetried) {
 		return nil
@@ -126,8 +127,8 @@ func DropLateWait(tx *core.Tx, r *rows.Run, seq uint64) error {
 	return err
 }
 
-// catchUp turns a late wait into an ordinary wait when the journal has no event for it. A late wait also accepts events
-// that arrived between the run's failure and its retry.
+// catchUp is called when a retried run's wait finds no more events from between the run's failure and its retry. The
+// wait then becomes an ordinary wait for new events.
 func catchUp(tx *core.Tx, number, seq uint64) error {
 	l, err := parseLateWait(tx.Get(rows.PairKey(rows.KindLateWait, number, seq)))
 	if l.After != 0 {
@@ -151,6 +152,5 @@ func (o *Finding) beginning(v *core.View) (int64, error) {
 	return rows.Later(rec.Stamp, l.pause), err
 }
 
-// ForgetLateEvent clears m.lateEvent. The next wait then does not begin at the last consumed event from before the
-// run's retry.
+// ForgetLateEvent clears m.lateEvent, so that the run's next wait does not go back to that event from before the retry.
 func (m *Matcher) ForgetLateEvent() { m.lateEvent = 0 }
