@@ -35,9 +35,9 @@ type Role struct {
 	ReadyMade bool
 }
 
-// Grant is a set of permissions. It allows each verb in May on each object in Names, if the verb applies to that kind
-// of object. The verbs are append, read, write, define, control, consume, respond, produce, start, signal, work,
-// connect, push and use.
+// Grant is a set of permissions. The field May lists actions (verbs), and the field Names lists objects. Each action is
+// allowed on each object to which it applies. The verbs are append, read, write, define, control, consume, respond,
+// produce, start, signal, work, connect, push and use.
 //
 // The keys of Names are the kinds of objects: streams, sources, subscriptions, keys (BUCKET/KEY), schedules, workflows,
 // queues, links, producers, types, urls, secrets, cluster. A name is exact, or a prefix followed by *.
@@ -46,8 +46,8 @@ type Grant struct {
 	Names map[string][]string
 }
 
-// RoleLimit is a rate limit, per node and second, that all callers with the role share. 0 means no limit. The node
-// refuses calls above the limit with the error code overloaded, and the client retries them.
+// RoleLimit limits the traffic per second at each node. All callers with the role share the limit. 0 means no limit.
+// The node refuses calls above the limit with the error code overloaded, and the client retries them.
 type RoleLimit struct {
 	Requests uint64 // each commit counts as one request
 	Bytes    uint64 // total size of requests and responses
@@ -104,14 +104,14 @@ func (c *Client) BindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
 }
 
-// UnbindRole takes a role from a principal. After it returns, no commit of that principal is
-// executed if it needs the role.
+// UnbindRole takes a role from a principal. After it returns, the cluster refuses that principal's commits if they need
+// the role.
 func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
 }
 
-// CreateToken creates a token for the principal token/NAME. The argument ends is the token's expiry time; zero means
-// that it never expires. Save the token: the cluster keeps only its hash.
+// CreateToken creates a token for the principal token/NAME. The token expires at the given time, or never if that time
+// is zero. Save the token: the cluster keeps only its hash.
 func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (token string, err error) {
 	var random [32]byte
 	_, _ = rand.Read(random[:]) // never fails (crypto/rand)
@@ -133,8 +133,8 @@ func (c *Client) DeleteToken(ctx context.Context, t TokenInfo) error {
 	return changeAccess(ctx, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash}, accessDeleteToken)
 }
 
-// RevokeKey makes all nodes refuse the certificates of a public key. key is the SHA-256 of their
-// RawSubjectPublicKeyInfo, and name is a label for people.
+// RevokeKey makes all nodes refuse the certificates of a public key. Identify the key by the SHA-256 of a certificate's
+// RawSubjectPublicKeyInfo. The name is only a label for display.
 func (c *Client) RevokeKey(ctx context.Context, key [32]byte, name string) error {
 	return changeAccess(ctx, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name}, accessRevokeKey)
 }
@@ -144,8 +144,8 @@ func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
 	return changeAccess(ctx, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
 }
 
-// changeAccess makes an RPC that changes access control. The argument by is the retry policy: Client.repeat for an
-// idempotent change, or else Client.once.
+// changeAccess makes an RPC that changes access control, with the given retry policy. Pass Client.repeat for an
+// idempotent change, and Client.once for any other change.
 func changeAccess[Req any](ctx context.Context, by retryPolicy,
 	request *Req, procedure unary[Req, edriv1.AccessChanged],
 ) error {

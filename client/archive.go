@@ -23,10 +23,10 @@ type Archive struct{ c *Client }
 type ArchiveStatus struct {
 	// State is one of:
 	//
-	//	off       no archive is set
-	//	waiting   for the upgrade of all nodes, or for the first base backup
-	//	writing
-	//	restored  the cluster only reads the archive until Resume
+	//	off       no archive is configured
+	//	waiting   the leader waits for the upgrade of all nodes, or for the first base backup
+	//	writing   the leader uploads new writes
+	//	restored  the cluster was restored, and only reads the archive until Resume is called
 	//	stopped   another cluster writes to the archive
 	State string `json:"state"`
 	// Place is the directory or URL where the archive is stored.
@@ -37,7 +37,8 @@ type ArchiveStatus struct {
 	Lag time.Duration `json:"lag"`
 	// ArchivedUntil is the time up to which all writes have been uploaded.
 	ArchivedUntil time.Time `json:"archivedUntil,omitzero"`
-	// Ranges are the times that a restore can reach, oldest first. Between two ranges is a gap.
+	// Ranges lists the periods to which the cluster can be restored, oldest first. Times between two ranges cannot be
+	// restored.
 	Ranges []RestorableRange `json:"ranges,omitempty"`
 	// Objects and Bytes are the number and total size of the files that this cluster has in the archive.
 	Objects uint64 `json:"objects,omitempty"`
@@ -100,7 +101,8 @@ func (a Archive) SetKeep(ctx context.Context, keep time.Duration) error {
 	return err
 }
 
-// SetKeepNow is SetKeep, but a shorter time takes effect at once and cannot be undone.
+// SetKeepNow sets how far back a restore can go, like SetKeep, but a shorter time takes effect at once and cannot be
+// undone.
 func (a Archive) SetKeepNow(ctx context.Context, keep time.Duration) error {
 	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep), Now: true})
 	return err

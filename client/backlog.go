@@ -15,7 +15,7 @@ type Backlog struct {
 	// is true, there may be more such events.
 	Matching int
 	More     bool
-	// Pending are the oldest pending events, in the order of positions.
+	// Pending lists the oldest events that the subscription has reached but not finished, sorted by position.
 	Pending []PendingEvent
 }
 
@@ -29,14 +29,14 @@ type PendingEvent struct {
 	Next time.Time
 	// InFlight is true while a member of the subscription is handling the event.
 	InFlight bool
-	// Behind is the position of an event with the same ordering key that must be done first, or 0. Held is true if that
-	// event is a dead letter.
+	// Behind is the position of the event that blocks this event, or 0 if there is none. The blocking event has the
+	// same ordering key, and must be finished first. Held is true if the blocking event is a dead letter.
 	Behind event.Position
 	Held   bool
 }
 
-// SubscriptionBacklog is like Subscription, but also sets Backlog. The argument pending says how
-// many pending events to list, at most 1,000. Servers of earlier releases return no Backlog.
+// SubscriptionBacklog is like Subscription, but also sets Backlog. The backlog lists up to the given number of pending
+// events, at most 1,000. Servers of earlier releases return no Backlog.
 func (c *Client) SubscriptionBacklog(ctx context.Context, name string, pending int, consistency Consistency) (info SubscriptionInfo, err error) {
 	if err := event.CheckName("subscription", name); err != nil {
 		return info, err

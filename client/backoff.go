@@ -51,9 +51,10 @@ const (
 	lasting callLength = true // the node may answer late, because it waits for other programs
 )
 
-// try makes one attempt at a call. If earlier attempts failed and the call is long-running, try also polls the node's
-// status, and resets the backoff once the node knows a leader. An open call alone does not prove that the outage is
-// over, because a frozen node also keeps calls open.
+// try makes one attempt at a call, and detects the end of an outage while a long-running call is still open.
+//
+// An open call does not prove that the outage is over, because a frozen node also keeps calls open. So after earlier
+// failures, try also polls the node's status. It resets the backoff once the node knows a leader.
 func (b *backoff) try(ctx context.Context, n *server, length callLength, call func(context.Context, *server) error) error {
 	if length == brief || b.since.IsZero() {
 		return call(ctx, n)
@@ -77,8 +78,8 @@ func (b *backoff) try(ctx context.Context, n *server, length callLength, call fu
 	return call(ctx, n)
 }
 
-// pause waits before the next attempt. err is the last attempt's error, whose RetryAfter may extend the wait. pause
-// returns false immediately if ctx has ended or it is time to give up.
+// pause waits before the next attempt. The RetryAfter of the last attempt's error may extend the wait. pause returns
+// false immediately if ctx has ended or it is time to give up.
 func (b *backoff) pause(ctx context.Context, err *event.Error) bool {
 	now := time.Now()
 	if b.since.IsZero() {

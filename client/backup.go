@@ -13,8 +13,8 @@ const adminBackup download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1
 
 // BackupOptions say how a backup is made.
 type BackupOptions struct {
-	// Since lists earlier backups, for an incremental backup. The new backup omits the journal files that the earlier
-	// backups contain, so a restore needs those backups too.
+	// The field Since lists earlier backups, for an incremental backup. The new backup omits the journal files that the
+	// earlier backups contain, so a restore needs those backups too.
 	Since []EarlierBackup
 	// Rate limits the bytes that the node reads in a second; 0 means no limit.
 	Rate int64

@@ -18,12 +18,12 @@ const (
 
 // BucketConfig holds the limits of a bucket. The zero value is the default.
 type BucketConfig struct {
-	// History is how many changes of a key are kept, the last included; default 1, at
-	// most 1,000.
+	// History is the number of changes that are kept for each key, including the latest change. The default is 1, and
+	// the maximum is 1,000.
 	History int
 	// TTL is the time to live of keys that are put without one; 0 means that they never expire.
 	TTL time.Duration
-	// MaxValueBytes is the size of the largest value; default and at most 1 MiB.
+	// MaxValueBytes limits the size of a value. The default is 1 MiB, which is also the maximum.
 	MaxValueBytes int
 	// MaxKeys is the maximum number of keys; 0 means no limit.
 	MaxKeys uint64
@@ -116,7 +116,7 @@ func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) i
 	return c.BucketsAfter(ctx, prefix, "", o)
 }
 
-// BucketsAfter is like Buckets, but resumes the list: the argument after is the last name to skip.
+// BucketsAfter is like Buckets, but starts after the given bucket name. Use it to resume a listing.
 func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
 	return func(yield func(BucketInfo, error) bool) {
 		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}

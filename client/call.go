@@ -4,9 +4,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// call tracks one commit until it has a result. The pool owns the fields until it assigns the call to a lane, which
-// is a queue of commits with its own stream. Then the lane's mu guards the fields. After the done channel is closed,
-// they belong to the caller.
+// call tracks one commit until it has a result.
+//
+// At first the pool owns the fields. Once the commit is in a send queue (a lane), that queue's mutex guards them. After
+// the done channel is closed, they belong to the caller.
 type call struct {
 	ops  []byte // the encoded operations
 	n    int    // how many operations
@@ -15,14 +16,14 @@ type call struct {
 	// events. It is 0 if there was no search. See Producer.CommitSearched.
 	unsearched event.Position
 
-	// first and last are the range of sequence numbers that the commit uses in its session. A Producer sets both
-	// fields itself. Otherwise they are 0 until the commit is first sent.
+	// These fields hold the range of sequence numbers that the commit uses in its session. A Producer sets both fields
+	// itself. Otherwise they are 0 until the commit is first sent.
 	first, last uint64
-	// The field sends counts how often the commit was written to a stream. The field void counts how many of these
-	// attempts certainly had no effect, because there was no connection or because the node said so.
+	// These fields count how often the commit was sent (sends), and how many of these attempts certainly had no effect
+	// (void). An attempt had no effect if there was no connection, or if the node said so.
 	sends, void int
-	// heard is the value that the counter sends had when a node last answered this commit. If heard is lower than
-	// sends, the latest attempt is still unanswered.
+	// This field records how often the commit had been sent when a node last answered it. If the commit has been sent
+	// more often by now, the latest attempt is still unanswered.
 	heard int
 	// settled is true once the caller has a result or an error.
 	settled bool

@@ -32,9 +32,9 @@ const (
 	streamlessTime = 30 * time.Second
 )
 
-// calls tracks a client's open calls at one server. Concurrent calls share a stream, which costs both
-// sides far less than one HTTP request for each call. If the stream breaks, its calls fail as if their own
-// connections had broken.
+// The type calls tracks a client's open calls at one server. Concurrent calls share a stream, which costs both sides
+// far less than one HTTP request for each call. If the stream breaks, its calls fail as if their own connections had
+// broken.
 type calls struct {
 	client *Client
 	server *server
@@ -180,7 +180,7 @@ func (c *calls) take(dst []byte) ([]byte, bool) {
 }
 
 // takeFrame removes up to maxFrame bytes of complete protobuf fields from a queue, and returns them. If that empties
-// the queue, the argument spare becomes the queue's new buffer.
+// the queue, the queue switches to the spare buffer.
 func takeFrame(queue *[]byte, spare []byte) ([]byte, bool) {
 	frame, rest := fields.Cut(*queue, maxFrame)
 	*queue = rest

@@ -41,8 +41,8 @@ type Client struct {
 	cancel  context.CancelCauseFunc
 	running sync.WaitGroup // the background goroutines, which send commits, read keys and discover nodes
 
-	// These intervals are fields so that tests can change them. Their defaults are the constants watchInterval,
-	// firstPatience and leastPatience.
+	// These intervals control how quickly the client notices a failed node or a new leader. They are fields so that
+	// tests can change them. Their defaults are the constants watchInterval, firstPatience and leastPatience.
 	watchEvery, silenceAfter, monitorPatience time.Duration
 
 	mu       sync.Mutex
@@ -83,7 +83,7 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// start starts the goroutine that sends the commits queued in l until the client is closed.
+// start launches the goroutine that sends the commits of one queue. The goroutine runs until the client is closed.
 func (c *Client) start(l *lane) {
 	c.running.Go(l.run)
 }

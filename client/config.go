@@ -34,19 +34,21 @@ type Config struct {
 	// machine. A client with such an address and neither TLS nor Token calls only the listed
 	// servers. Other servers would see it as a different caller with different rights.
 	Servers []string
-	// TLS returns the certificates for a new connection by https: RootCAs are the authorities that
-	// the client trusts, Certificates its own. It is called for each connection, so that
-	// certificates can change while the program runs; see TLSFolder. Default: the authorities that
-	// the system trusts, and no certificate.
+	// TLS returns the certificates for a new HTTPS connection. In the result, RootCAs has the authorities that the
+	// client trusts, and Certificates has the client's own certificates. The function is called for each connection, so
+	// that certificates can change while the program runs; see TLSFolder. Default: the authorities that the system
+	// trusts, and no certificate.
 	//
 	// If TLS is set, the client calls every member by https, even if the cluster lists it with
 	// http, as it does while moving to TLS. Only servers listed in Servers with http:// are called
 	// in plain text. The client then also ignores proxy settings in the environment.
 	TLS func() (*tls.Config, error)
-	// Token returns the token that names the caller, without "Bearer". It is called for each request and must be
-	// quick; see TokenFile. The token goes to other machines only by https. New refuses the URLs of other machines if
-	// they begin with http://, and the client uses https even for members that the cluster lists with http://. The
-	// token is not sent to a socket, which needs none.
+	// Token returns the token that names the caller, without "Bearer". It is called for each request and must be quick;
+	// see TokenFile.
+	//
+	// The token is sent to other machines only over HTTPS. The function New refuses the URLs of other machines if they
+	// begin with http://, and the client uses https even for members that the cluster lists with http://. The token is
+	// not sent to a socket, which needs none.
 	Token func(context.Context) (string, error)
 	// HTTPClient sends all requests except those to sockets. It must support HTTP/2, for http:// URLs also without
 	// TLS. It must not have a Timeout, which would end long-lived reads such as Client.Tail. It brings its own
@@ -55,12 +57,12 @@ type Config struct {
 	// Logger gets a debug line for each reconnect, and warnings, for example if no server has been available for 3 s.
 	// If Logger is nil, slog.Default still gets the warnings about missing events, starts of runs and restores.
 	Logger *slog.Logger
-	// GiveUpAfter is how long a call retries while no server is available. The call then fails as
-	// if its context had ended. It fails at once if TLS fails with all servers for a permanent
-	// reason, such as an unknown authority. 0: the call retries until its context ends.
+	// GiveUpAfter is how long a call retries while no server is available. The call then fails as if its context had
+	// ended. It fails at once if TLS fails with all servers for a permanent reason, such as an unknown authority. If
+	// GiveUpAfter is 0, the call retries until its context ends.
 	GiveUpAfter time.Duration
-	// Source of the events that the functions Append, Call and Send make: a URI reference of
-	// your program, such as "/shop". Default: "/edri/client".
+	// Source is the source attribute of the events that the functions Append, Call and Send create. It is a URI
+	// reference for your program, such as "/shop". Default: "/edri/client".
 	Source string
 
 	err error // an error from FromEnv, which New returns

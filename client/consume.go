@@ -15,7 +15,7 @@ var (
 	_ managers.EpochReader = (*Client)(nil)
 )
 
-// Defaults of a managers.Consumer.
+// These defaults apply to unset fields of a managers.Consumer.
 const (
 	defaultHandleTimeout = 30 * time.Second
 	defaultGrace         = 5 * time.Second
@@ -34,8 +34,9 @@ var (
 	errEnding  = errors.New("the member leaves")
 )
 
-// Consume joins a subscription as a member and handles deliveries until ctx ends; see managers.Cluster. It also
-// returns when the client is closed, or with the last error when no server has been available for Config.GiveUpAfter.
+// Consume joins a subscription as a member and handles deliveries until ctx ends; see managers.Cluster. It also returns
+// when the client is closed, or with the last error when no server has been available for Config.GiveUpAfter.
+//
 // The callback k.Refused may be called from several goroutines, and the member receives nothing while that callback
 // runs.
 func (c *Client) Consume(ctx context.Context, subscription string, k managers.Consumer) error {
@@ -134,8 +135,10 @@ func (m *member) run() error {
 }
 
 // unsettledError returns the error of Consume if the member stops before the cluster has confirmed its last handler
-// results. It returns nil if the caller asked Consume to stop, because the cluster has either committed those results
-// or will deliver the events again.
+// results.
+//
+// It returns nil if the caller asked Consume to stop. That is safe: the cluster has either committed those results, or
+// will deliver the events again.
 func (m *member) unsettledError() error {
 	if m.asked.Err() == nil || m.client.ctx.Err() != nil {
 		return withCause(event.Errorf(event.CodeUnavailable, "consumer stopped"), context.Cause(m.life))

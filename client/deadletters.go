@@ -22,7 +22,7 @@ const (
 // DeadLetter is an event that a subscription has stopped trying to deliver.
 type DeadLetter struct {
 	Position event.Position
-	// Event is nil if retention has removed it, or if it is hidden.
+	// Event is nil if retention has deleted the event, or if the caller may not read it.
 	Event *event.Recorded
 	// Stamp is when the event became a dead letter.
 	Stamp    time.Time
@@ -43,7 +43,7 @@ func (c *Client) DeadLetters(ctx context.Context, subscription string, consisten
 	return c.DeadLettersAfter(ctx, subscription, 0, consistency)
 }
 
-// DeadLettersAfter is like DeadLetters, but resumes the list: the argument after is the last position to skip.
+// DeadLettersAfter is like DeadLetters, but starts after the given position. Use it to resume a listing.
 func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, after event.Position, consistency Consistency) iter.Seq2[DeadLetter, error] {
 	return func(yield func(DeadLetter, error) bool) {
 		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after), Consistency: consistency.wire()}
@@ -82,10 +82,11 @@ func newDeadLetter(m *edriv1.DeadLetter) (DeadLetter, error) {
 	return letter, err
 }
 
-// Dismiss deletes dead letters that nobody has to handle any more, and returns how many. An event
-// in the dead-letter stream records the reason. The events that the dead letters held back are
-// delivered. Without positions it deletes all dead letters, at most 1,000 a call. After an
-// outcome_unknown it may have taken effect.
+// Dismiss deletes dead letters that nobody has to handle any more, and returns how many. An event in the dead-letter
+// stream records the reason. The events that the dead letters held back are delivered.
+//
+// If no positions are given, Dismiss deletes all dead letters, up to 1,000 per call. If the error is outcome_unknown,
+// the call may have taken effect.
 func (c *Client) Dismiss(ctx context.Context, subscription, reason string, positions ...event.Position) (count int, err error) {
 	request := &edriv1.Dismiss{Subscription: subscription, Reason: reason}
 	for _, p := range positions {
@@ -95,9 +96,11 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 	return int(response.GetCount()), err
 }
 
-// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. Without positions it
-// redrives all dead letters, at most 1,000 a call. After an outcome_unknown it may have taken effect: its events are
-// then waiting, handled, or dead letters again.
+// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. If no positions are
+// given, it redrives all dead letters, up to 1,000 per call.
+//
+// If the error is outcome_unknown, the call may have taken effect. The events are then waiting, handled, or dead
+// letters again.
 func (c *Client) Redrive(ctx context.Context, subscription string, positions ...event.Position) (count int, err error) {
 	request := &edriv1.Redrive{Subscription: subscription}
 	for _, p := range positions {

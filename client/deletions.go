@@ -32,7 +32,8 @@ type DeletionPreview struct {
 // Loss describes the events that a deletion would remove although one reader, such as a subscription, still needs
 // them.
 type Loss struct {
-	// Kind is "subscription", "push", "dead_letter", "request", "link", "run" or "tunnel".
+	// Kind says what still needs the events: "subscription", "push", "dead_letter", "request", "link", "run" or
+	// "tunnel".
 	Kind string `json:"kind"`
 	// Name is the name of the subscription or link, the id of the run, or the position of the request or tunnel. It is
 	// empty for a run whose workflow the caller may not read.
@@ -50,9 +51,14 @@ type Loss struct {
 
 // Unreached is a place with data that a purge or an erasure does not delete.
 type Unreached struct {
-	// Kind is "link" for the other side of a link, "delayed" for delayed events of purged streams, "queue" for
-	// keys with limits of their own, or "hidden" for streams of a prefix that the caller may not read.
-	// It is "requests" for old requests whose responses were not found, and "responses" for responses to deleted requests.
+	// Kind says where the data remains:
+	//
+	//	link       in the cluster at the other side of a link
+	//	delayed    in delayed events for the purged streams
+	//	queue      in the keys of a queue that have their own limits
+	//	hidden     in streams that match the prefix, but that the caller may not read
+	//	requests   with old requests whose responses were not found
+	//	responses  in responses to deleted requests
 	Kind string `json:"kind"`
 	// Name is the name of the link or queue, or the position of the first request or response.
 	Name string `json:"name,omitempty"`
@@ -82,7 +88,7 @@ func (c *Client) PreviewRetentionRule(ctx context.Context, r RetentionRule) (Del
 	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Rule{Rule: rule}})
 }
 
-// PreviewErase is the dry run of Erase. It sets only Unreached.
+// PreviewErase is the dry run of Erase. The result lists only the places that the erasure would not clean (Unreached).
 func (c *Client) PreviewErase(ctx context.Context) (DeletionPreview, error) {
 	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Erase{Erase: &edriv1.EraseRequest{}}})
 }
@@ -118,8 +124,8 @@ func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
 	return slices.DeleteFunc(losses, func(l Loss) bool { return l.Kind == "link" && cursors[l.Name] >= l.To })
 }
 
-// LinkBacklog counts the events that are not yet copied to the other side of a link. Take l from Link or Links. After
-// DeleteLink, these events are never copied.
+// LinkBacklog counts the events that are not yet copied to the other side of a link. Pass a result of Client.Link or
+// Client.Links. After DeleteLink, these events are never copied.
 func (c *Client) LinkBacklog(ctx context.Context, l Link) (Loss, error) {
 	m, err := askIfKnown(ctx, c, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
 	if err != nil {

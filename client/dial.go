@@ -36,7 +36,7 @@ func (r *refusals) note(scheme, address string, refused bool) {
 	r.last[scheme+"://"+address] = true
 }
 
-// of reports whether the last connection to a server failed for a reason that a person must fix.
+// This method reports whether the last connection to a server failed for a reason that a person must fix.
 func (r *refusals) of(server string) bool {
 	u, err := url.Parse(server)
 	if err != nil {

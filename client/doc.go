@@ -55,16 +55,16 @@
 // [Client.Consume] joins a subscription as a member, over one Deliver stream to the leader. A settlement reports a
 // handler's result, such as an acknowledgement. A credit allows the leader to send one more delivery. The member's
 // sender puts all pending settlements, effects, credits and lease extensions into one frame. Its receiver starts a
-// goroutine for each delivery. The member keeps a settlement until its result arrives. If the stream breaks, the
-// member connects to another node, presents the tokens of its deliveries and resends the unanswered settlements.
+// goroutine for each delivery. The member keeps a settlement until its result arrives. If the stream breaks, the member
+// connects to another node, presents the tokens of its deliveries and resends the unanswered settlements. The error
 // already_acked then means that an earlier try succeeded. See member.go for the life of a delivery.
 //
 // # Silent streams
 //
 // One loop, in package duplex, runs every two-way stream and watches it for silence. Reads of keys and settlements have
-// the same timeouts as commits. A call, a wait for a run and a worker may get no frame for any time. After 12 s without
-// one, the client asks the node for its status. It gives the stream up if the node does not answer or knows no leader,
-// twice in a row.
+// the same timeouts as commits. A stream for calls, for waits on runs or for a worker may be silent indefinitely. After
+// 12 s without a frame, the client asks the node for its status. It gives the stream up if the node does not answer or
+// knows no leader, twice in a row.
 //
 // # Lost hosts
 //
@@ -86,10 +86,9 @@
 //
 // # After a restore
 //
-// A restored cluster gives old revisions to new changes. A client that finds another epoch logs a
-// warning. From then on it refuses an expected revision above 0 with epoch_changed, until it has read
-// or written that stream or key in the new epoch. A commit in doubt stays outcome_unknown, since the
-// backup may have it.
+// A restored cluster gives old revisions to new changes. A client that finds another epoch logs a warning. From then on
+// it refuses an expected revision above 0 with epoch_changed, until it has read or written that stream or key in the
+// new epoch. A commit whose result was lost still fails with outcome_unknown, because the backup may contain it.
 //
 // # Authentication
 //
@@ -118,8 +117,9 @@
 // # How tunnels travel
 //
 // [OpenTunnel] opens a conversation with one handler. All tunnels of a client, including the tunnels of its managers,
-// share one Connect stream to any node. If that stream breaks, each tunnel joins again on the next stream, and its ends
-// resend what the other lacks. A kept tunnel's messages are commits, and travel in lanes.
+// share one Connect stream to any node. If that stream breaks, each tunnel joins again on the next stream, and each end
+// resends the messages that the other end lacks. If a tunnel stores its messages, they are sent as commits, through the
+// lanes.
 //
 // # Concurrency
 //

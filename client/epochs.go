@@ -15,21 +15,23 @@ import (
 // epochHeader is the HTTP response header in which a node reports its cluster's epoch.
 const epochHeader = "Edri-Epoch"
 
-// maxSeen limits the size of each of the maps epochs.seen and epochs.older. If a stream or key is evicted, the
-// program must read it again before a write may require a revision of it.
+// maxSeen limits how many streams and keys the client tracks after a restore, in each of the two maps of the type
+// epochs. If a stream or key is evicted, the program must read it again before a write may require a revision of it.
 const maxSeen = 50_000
 
-// epochs detects when the cluster's epoch changes, as after a restore. A restored cluster reuses revision numbers for
-// new changes. So after a change, epochs records the highest revision that the client has seen of each stream and key
-// in the new epoch. The client refuses a higher expected revision, and the cluster refuses a lower one.
+// The type epochs keeps a program from relying on revisions that it read before a restore. A restored cluster has a new
+// epoch, and reuses revision numbers for new changes.
+//
+// After the epoch changes, this type records the highest revision that the client has seen of each stream and key. The
+// client refuses a write that expects a higher revision. The cluster refuses a write that expects a lower one.
 type epochs struct {
 	logger *slog.Logger
 	moves  atomic.Uint64
 
 	mu      sync.Mutex
 	current event.Epoch
-	// The maps seen and older hold the highest revision of each stream and key that the client has seen in the
-	// current epoch. When the map seen is full, it replaces the map older. Both are nil until the epoch first
+	// These maps hold the highest revision of each stream and key that the client has seen in the current epoch. New
+	// entries go into the first map. When that map is full, it replaces the second. Both are nil until the epoch first
 	// changes.
 	seen, older map[revised]uint64
 }
@@ -51,8 +53,8 @@ func (e *epochs) meet(n *server, epoch event.Epoch) {
 	}
 }
 
-// of returns the epoch of a server's last response. Older nodes report their epoch only in their status. If a server
-// has not reported an epoch yet, the result is the current epoch.
+// This method returns the epoch of a server's last response. Older nodes report their epoch only in their status. If a
+// server has not reported an epoch yet, the result is the current epoch.
 func (e *epochs) of(n *server) event.Epoch {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -113,8 +115,8 @@ type epochClient struct {
 	next   connect.HTTPClient
 }
 
-// over wraps an HTTP client for calls to the server. The wrappers track the server's epoch, announce the size limit
-// for responses, and fail open requests if the node becomes unreachable.
+// This method wraps an HTTP client for calls to the server. The wrappers track the server's epoch, announce the size
+// limit for responses, and fail open requests if the node becomes unreachable.
 func (n *server) over(next connect.HTTPClient) connect.HTTPClient {
 	if n.epochs != nil {
 		next = epochClient{n, next}

@@ -24,9 +24,9 @@ func (c *Client) Erase(ctx context.Context) (position event.Position, err error)
 	return event.Position(response.GetPosition()), err
 }
 
-// WaitErased waits until all nodes have finished an erasure. The optional callback waiting gets the nodes that have
-// not finished: at the start, and whenever their number changes. If a node is down, WaitErased waits until that node
-// returns or is removed.
+// WaitErased waits until all nodes have finished an erasure. The optional callback receives the unfinished nodes, at
+// the start and whenever their number changes. If a node is down, WaitErased waits until that node returns or is
+// removed.
 func (c *Client) WaitErased(ctx context.Context, position event.Position, waiting func(servers []string)) error {
 	told := -1
 	stayed := c.epochs.stay("it may have the events again; purge and erase them again")

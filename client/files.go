@@ -37,9 +37,9 @@ const (
 // OfferFiles lets the handlers of a request read the request's uploaded files, until ctx ends. It then returns nil.
 // Gateways call it.
 //
-// The argument stream is the request's stream, and key is the value of the request's httpfiles attribute. The map
-// files holds each file under its SHA-256 in hex. OfferFiles reads the files from several goroutines. OfferFiles
-// outlasts every outage of the cluster, and returns an error only if the cluster refuses it or a file cannot be read.
+// Pass the request's stream, and the value of its httpfiles attribute as the key. The map holds each file under its
+// SHA-256 in hex. OfferFiles reads the files from several goroutines. It keeps retrying during an outage of the
+// cluster, and returns an error only if the cluster refuses it or a file cannot be read.
 func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[string]io.ReaderAt) error {
 	offering, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -84,8 +84,8 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 	return context.Cause(offering)
 }
 
-// readPiece returns the piece of the file that a reader requested, reusing buffer. It is empty if file is nil or too
-// short.
+// readPiece returns the piece of the file that a reader requested, and reuses the given buffer. The piece is empty if
+// the file is nil or too short.
 func readPiece(buffer []byte, file io.ReaderAt, wanted *edriv1.OfferFilesResponse) ([]byte, error) {
 	if file == nil {
 		return nil, nil
@@ -135,8 +135,8 @@ func callForFile[Req, Res any](ctx context.Context, l *fileTransfer, p unary[Req
 // OpenFile reads an uploaded file from the gateway that holds it. Handlers use managers.File.Open, which
 // calls OpenFile and checks the digest. Close the reader when done.
 //
-// subscription is the subscription that delivered the request, and key is the request's attribute httpfiles. The reader
-// reads 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
+// Pass the subscription that delivered the request, and the value of the request's httpfiles attribute as the key. The
+// reader reads 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
 	r := &fileReader{line: fileTransfer{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)
@@ -154,7 +154,8 @@ type fileReader struct {
 	cancel                    context.CancelFunc
 
 	asked int64 // offset of the next piece to request
-	// The requested pieces, in the file's order. A goroutine fetches each piece, and ends with ctx.
+	// pending has a result channel for each requested piece, in the file's order. Each piece is fetched by its own
+	// goroutine, which stops when ctx ends.
 	pending []chan piece
 	piece   // the unread part of the current piece
 }

@@ -15,7 +15,7 @@ const (
 	eventsListStreams unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = edriv1connect.EventsListStreamsProcedure
 )
 
-// ReadOptions say how fresh an answer must be. The zero value is Stale.
+// ReadOptions say how fresh an answer must be. The zero value allows an answer that lacks the latest writes.
 type ReadOptions struct {
 	Consistency Consistency // how fresh the answer must be; default Stale
 	// MinPosition makes the server wait until it has applied the position.
@@ -74,8 +74,8 @@ func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, e
 	}
 }
 
-// StreamPage returns one page of the streams whose names begin with prefix, and whether more follow. The argument
-// after is the last name to skip. The argument limit is the page size, at most 10,000; 0 means 1,000.
+// StreamPage returns one page of the streams whose names begin with prefix, and whether more follow. The page starts
+// after the given name. The limit is the page size, at most 10,000; 0 means 1,000.
 func (c *Client) StreamPage(ctx context.Context, prefix, after string, limit uint32) (streams []Stream, more bool, err error) {
 	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{Prefix: prefix, After: after, Limit: limit})
 	for _, s := range page.GetStreams() {
@@ -138,7 +138,7 @@ func (c *Client) askFrom(ctx context.Context, next func() *server, call func(con
 	return c.retry(ctx, next, brief, call)
 }
 
-// await retries a read-only call that may wait indefinitely, such as for the end of a run. The next callback chooses
+// await retries a read-only call that may wait indefinitely, such as for the end of a run. A callback (next) chooses
 // the server for each attempt.
 func (c *Client) await(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
 	return c.retry(ctx, next, lasting, call)

@@ -14,7 +14,8 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// beginLocked starts the handler for a new delivery, or queues the delivery. The argument now is its arrival time.
+// beginLocked starts the handler for a new delivery, or queues the delivery. The given time is when the delivery
+// arrived.
 func (m *member) beginLocked(d *delivery, now time.Time) {
 	m.credits = max(0, m.credits-1)
 	if old := m.held[d.Position]; old != nil {
@@ -85,8 +86,9 @@ func (m *member) work(w worker) {
 		if isHosted {
 			effects = s.Hosted.Ops()
 		} else if err == nil {
-			// Check only Go handlers. A handler in another language reads through its own client, so this client does
-			// not know which revisions that handler has seen.
+			// Refuse effects that expect a revision from before a restore, but only for Go handlers. A handler in
+			// another language reads through its own client, so this client does not know which revisions that handler
+			// has seen.
 			err = m.client.epochs.checkEffects(effects)
 		}
 		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// Once makes a request or a commit take effect once per key, whichever programs and nodes it comes from.
-// Each principal has its own keys; anonymous callers share theirs. The cluster's nodes must all be upgraded.
+// Once makes a request or a commit take effect once per key, whichever programs and nodes it comes from. Each principal
+// has its own keys; anonymous callers share theirs. All nodes must run a release that supports idempotency keys.
 type Once struct {
 	// Key is an idempotency key of 1 to 255 bytes, such as the id of an order.
 	Key string

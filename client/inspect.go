@@ -16,7 +16,7 @@ const (
 	inspectCountRuns unary[edriv1.CountRunsRequest, edriv1.CountRunsResponse] = edriv1connect.InspectCountRunsProcedure
 )
 
-// Identity is who the client is to the cluster, and what it may do.
+// Identity describes the principal as which the client is authenticated, and its permissions.
 type Identity struct {
 	// Principal has one of these forms: token/NAME, client/NAME, cert/NAME, oidc/NAME, node/NAME, local or anonymous.
 	Principal string
@@ -29,7 +29,7 @@ type Identity struct {
 	Person Person
 }
 
-// Identity returns who the client is. A client with a credential needs no role for it.
+// Identity returns the client's principal and permissions. Any authenticated client may call it, even without a role.
 func (c *Client) Identity(ctx context.Context) (Identity, error) {
 	m, err := invoke(ctx, c.ask, inspectWhoAmI, &edriv1.WhoAmIRequest{})
 	return Identity{
@@ -43,7 +43,8 @@ type RateSample struct {
 	End      time.Time
 	Interval time.Duration
 	Events   uint64
-	// Deliveries counts finished attempts. It includes FailedDeliveries, which includes DeadLetters.
+	// Deliveries counts finished delivery attempts. FailedDeliveries counts the attempts among them that failed.
+	// DeadLetters counts the failed attempts that made their event a dead letter.
 	Deliveries, FailedDeliveries, DeadLetters uint64
 	// RunsFailed includes runs that timed out.
 	RunsStarted, RunsCompleted, RunsFailed uint64
@@ -67,7 +68,7 @@ func (c *Client) Rates(ctx context.Context) ([]RateSample, error) {
 	return list, err
 }
 
-// RunCounts has the numbers of the runs that the cluster knows.
+// RunCounts counts the cluster's runs by workflow and status.
 type RunCounts struct {
 	Counts []RunCount // sorted by workflow, then by status; counts of 0 are omitted
 	// Complete is false while the node is still counting runs after startup. The counts are too low then.

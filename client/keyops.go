@@ -35,7 +35,7 @@ type DeleteOptions struct {
 
 // KeyChanged is the result of a put or a delete.
 type KeyChanged struct {
-	// Revision of the change; 0 means that the key to delete was not there.
+	// Revision is the revision of the change. It is 0 if the key to delete did not exist.
 	Revision event.Position
 	// Previous is the key's revision before the change; 0 means that the key did not exist.
 	Previous event.Position
@@ -62,7 +62,7 @@ func deleteMessage(bucket, key string, o DeleteOptions) *edriv1.DeleteKey {
 	return &edriv1.DeleteKey{Bucket: bucket, Key: key, Revision: (*uint64)(o.Expected), Purge: o.Purge}
 }
 
-// KeyCondition is a condition of a commit or a transaction on a key.
+// KeyCondition is a condition on a key, which a commit or a transaction can check.
 type KeyCondition struct{ message *edriv1.CompareKey }
 
 // KeyAt returns the condition that the key has the given revision. Revision 0 requires that the key does not exist.
@@ -70,7 +70,7 @@ func KeyAt(bucket, key string, revision event.Position) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Revision{Revision: uint64(revision)}}}
 }
 
-// KeyExists returns the condition that the key exists. If the argument exists is false, the key must not exist.
+// KeyExists returns the condition that the key exists. Pass false to require that the key does not exist.
 func KeyExists(bucket, key string, exists bool) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Exists{Exists: exists}}}
 }

@@ -23,8 +23,8 @@ const (
 // keyReads batches concurrent linearizable reads of keys over one stream. A node needs only one quorum round for a
 // batch, however many keys it has. A single read is sent without delay.
 //
-// When a read is sent, it moves from the field waiting to a batch in the field sent. It moves back if the stream
-// breaks, or if the response covers only the first part of the batch.
+// A read waits in a queue until it is sent as part of a batch. It returns to the queue if the stream breaks, or if the
+// response covers only the first part of the batch.
 type keyReads struct {
 	client *Client
 	wake   chan struct{} // wakes the sender; capacity 1

@@ -24,8 +24,8 @@ type KeyEntry struct {
 	Value []byte
 	// ContentType is a media type; empty means that none was given.
 	ContentType string
-	// Revision is the position of the change. Created is the revision that created the key; a watch
-	// does not set it.
+	// Revision is the position of the change. The field Created is the revision that created the key; a watch does not
+	// set it.
 	Revision, Created event.Position
 	// Stamp is when the change was committed. Expires is when the key expires, or zero if it never does.
 	Stamp, Expires time.Time
@@ -35,7 +35,7 @@ type KeyEntry struct {
 // KeyKind is the kind of a change.
 type KeyKind int
 
-// The kinds of changes. BucketDeleted occurs only in a watch, and means that all keys are gone.
+// These constants say how a key has changed. BucketDeleted occurs only in a watch, and means that all keys are gone.
 const (
 	KeyPut KeyKind = iota
 	KeyDeleted
@@ -65,7 +65,7 @@ type KeyReadOptions struct {
 	// MinPosition makes the server wait until it has applied the position. The read may then miss
 	// later writes.
 	MinPosition event.Position
-	// At asks for the key as it was at this position; 0 means now. Only for Get.
+	// The field At selects the key's value as of this position; 0 means the current value. Only Get supports it.
 	At event.Position
 }
 
@@ -95,8 +95,8 @@ func (b *Bucket) Put(ctx context.Context, key string, value []byte, o PutOptions
 	return b.change(ctx, PutKeyOp(b.name, key, value, o))
 }
 
-// CompareAndSet sets a key if it is at the revision. Revision 0 means that the key must not exist. Otherwise the error
-// is revision_conflict, which has the actual revision.
+// CompareAndSet sets a key only if the key has the given revision. Revision 0 means that the key must not exist. If the
+// check fails, the error is revision_conflict, and includes the actual revision.
 func (b *Bucket) CompareAndSet(ctx context.Context, key string, revision event.Position, value []byte, o PutOptions) (event.Position, error) {
 	o.Expected = &revision
 	return b.change(ctx, PutKeyOp(b.name, key, value, o))
@@ -182,14 +182,14 @@ type KeyPage struct {
 	Position event.Position
 }
 
-// Page returns the keys that begin with prefix, in byte order. The argument after is the last key to skip. It returns
-// at most limit keys (0 means 1,000), and fewer if the values are large.
+// Page returns keys that begin with prefix, in byte order, starting after the given key. The limit is the page size; 0
+// means 1,000. The page is shorter if the values are large.
 func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o KeyReadOptions) (page KeyPage, err error) {
 	return b.page(ctx, prefix, after, false, limit, o)
 }
 
-// PageReverse is like Page, but in descending order. It returns only keys that are less than the argument before, or
-// the last keys if that argument is empty. The client treats nodes that are too old for reverse order as unavailable.
+// PageReverse is like Page, but in descending order. It starts below the given key (before). If that key is empty, it
+// starts at the last key. The client treats nodes that are too old for reverse order as unavailable.
 func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit int, o KeyReadOptions) (KeyPage, error) {
 	return b.page(ctx, prefix, before, true, limit, o)
 }
@@ -239,7 +239,7 @@ func (b *Bucket) List(ctx context.Context, prefix string, o KeyReadOptions) iter
 	}
 }
 
-// History returns the kept changes of a key, oldest first, with its deletions. The result cut is true if earlier
+// History returns the kept changes of a key, oldest first, with its deletions. The boolean result is true if earlier
 // changes are no longer kept.
 func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (list []KeyEntry, cut bool, err error) {
 	request := &edriv1.KeyHistoryRequest{Bucket: b.name, Key: key, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}

@@ -18,7 +18,7 @@ type WatchOptions struct {
 	Key, Prefix string
 	// From is the first position whose changes are returned; 0 means from now on.
 	From event.Position
-	// Cursor, instead of From, continues an earlier watch of the same keys.
+	// Cursor resumes an earlier watch of the same keys. Set it instead of From.
 	Cursor string
 }
 
@@ -133,8 +133,8 @@ func (w *KeyWatch) disconnect() {
 	w.stream = nil
 }
 
-// again handles a failed attempt. If a retry may help, it waits for the backoff, so that the watch can try another
-// server. Otherwise it ends the watch by setting w.err.
+// This method handles a failed attempt. If a retry may help, it waits for the backoff, so that the watch can try
+// another server. Otherwise it ends the watch by setting w.err.
 func (w *KeyWatch) again(e *event.Error, answered bool) {
 	w.tried.failed(w.ctx, failure{w.server, e, answered})
 	if w.ctx.Err() == nil && retryable(e.Code) {

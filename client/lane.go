@@ -20,9 +20,9 @@ const (
 	maxFrame     = 1 << 20 // a larger commit is sent in its own frame
 )
 
-// lane is a queue of commits that many callers share. It has one session, in which the commits are numbered, so that
-// the cluster recognizes a resent commit. The method run sends the commits, and the code in settle.go removes the
-// finished commits.
+// A lane is a queue of commits that many callers share. Its commits are numbered within one session, so that the
+// cluster recognizes a resent commit. The method run sends the commits, and the code in settle.go removes the finished
+// commits.
 //
 // The queue is ordered by sequence number:
 //
@@ -39,8 +39,8 @@ type lane struct {
 	onRoom func()
 	// wake tells the sending goroutine (lane.run) that there is something to send, or that the lane is closed.
 	wake chan struct{}
-	// The channel opened is closed once a producer's session is open. The channel gone is closed once the lane
-	// accepts no more commits.
+	// The first channel is closed once a producer's session is open. The second is closed once the queue accepts no
+	// more commits.
 	opened, gone chan struct{}
 	patience
 
@@ -110,9 +110,10 @@ func (l *lane) idle() bool {
 	return len(l.queue) == 0 && (l.producer == "" || l.session != 0 || l.dead != nil)
 }
 
-// rewind prepares to resend all unfinished commits on a new stream. A commit whose caller no longer waits is resent
-// without its operations, only to use up its sequence number. A producer's commits keep their operations, because
-// each of its sequence numbers identifies specific operations.
+// rewind prepares to resend all unfinished commits on a new stream.
+//
+// A commit whose caller no longer waits is resent without its operations, only to use up its sequence number. A
+// producer's commits keep their operations, because each of its sequence numbers identifies specific operations.
 func (l *lane) rewind(n *server) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -208,10 +209,11 @@ func (l *lane) drained() bool {
 	return l.sent == 0
 }
 
-// hearsOut reports whether to keep reading a stream after the server has refused a commit. That is useful while later
-// commits are unanswered, although the server does not execute them before the refused commit. Only an answer on this
-// stream proves that they had no effect. If they were refused on the next stream instead, their callers would get
-// outcome_unknown.
+// hearsOut reports whether to keep reading a stream after the server has refused a commit. It is worth reading on while
+// later commits are unanswered.
+//
+// The server does not execute those commits, but only its answers on this stream prove that. Without the answers, a
+// refusal on the next stream would give their callers outcome_unknown.
 func (l *lane) hearsOut() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 // leaveTimeout bounds the closing of a session when the client is closed.
 const leaveTimeout = 300 * time.Millisecond
 
-// run sends the queued commits to the cluster until l is stopped, and opens a new stream after each failure.
+// run sends the queued commits to the cluster until the queue is stopped, and opens a new stream after each failure.
 func (l *lane) run() {
 	pause := l.client.newBackoff(maxWriteWait)
 	for {
@@ -100,8 +100,8 @@ func (l *lane) serve(ctx context.Context) (progress bool, f failure) {
 	return progress, f
 }
 
-// open opens a session at server n, unless l already has one. The cluster uses the session to recognize resent
-// commits.
+// open opens a session at server n, unless this queue of commits already has one. The cluster uses the session to
+// recognize resent commits.
 func (l *lane) open(ctx context.Context, n *server, epoch []byte) error {
 	l.mu.Lock()
 	session := l.session

@@ -19,8 +19,8 @@ const (
 	schedulesCancelLater unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = edriv1connect.SchedulesCancelLaterProcedure
 )
 
-// AppendLater makes the cluster append an event to a stream at the given time, or at once if that time has passed.
-// The stream's revision is not checked. The result duplicate is true if the event was already waiting. An event
+// AppendLater makes the cluster append an event to a stream at the given time, or at once if that time has passed. The
+// stream's revision is not checked. The boolean result is true if the same event was already scheduled. An event
 // without an ID gets a new one, so a second call adds a second event.
 func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, at time.Time) (duplicate bool, err error) {
 	if spans.On() {
@@ -68,8 +68,8 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 	return m, nil
 }
 
-// CancelLater cancels an event of AppendLater. The error is not_found if no such event is waiting;
-// it may have been appended already.
+// CancelLater cancels an event that AppendLater has scheduled. The error is not_found if no such event is waiting; it
+// may have been appended already.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	request := &edriv1.CancelLater{Source: source, Id: id}
 	_, err := invoke(ctx, c.once, schedulesCancelLater, request)

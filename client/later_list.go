@@ -27,8 +27,8 @@ type DelayedQuery struct {
 	Consistency          Consistency // how fresh the answer must be; default Stale
 }
 
-// DelayedEvents lists the events of AppendLater that still wait, in no particular order. It leaves out the
-// streams that the caller may not read. The sequence ends after the first error.
+// DelayedEvents lists the events that AppendLater has scheduled and that are not appended yet, in no particular order.
+// It leaves out the streams that the caller may not read. The sequence ends after the first error.
 func (c *Client) DelayedEvents(ctx context.Context, q DelayedQuery) iter.Seq2[DelayedEvent, error] {
 	return func(yield func(DelayedEvent, error) bool) {
 		request := &edriv1.ListLaterRequest{Stream: q.Stream, StreamPrefix: q.StreamPrefix, Consistency: q.Consistency.wire()}

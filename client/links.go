@@ -24,11 +24,12 @@ const (
 // LinkConfig has the settings of a link to another cluster. A pattern is an exact event type, or a prefix followed by
 // *.
 type LinkConfig struct {
-	// To has the addresses of the other cluster. The link dials no other address. The default port is 7420.
+	// The field To lists the addresses of the other cluster. The link dials no other address. The default port is 7420.
 	// The default scheme is https, but http for this machine if CA and Cert are empty.
 	To []string
-	// Token, CA, Cert and Key name files in each node's secrets directory: the token, the authorities to trust
-	// (default: the system's), and a client's certificate with its key.
+	// These fields name files in each node's secrets directory. Token names the file with the token. CA names the file
+	// with the trusted authorities; by default the system's authorities are trusted. Cert and Key name a client
+	// certificate and its private key.
 	Token, CA, Cert, Key string
 	// Send has the type patterns of the events that are copied to the other cluster. Receive has the patterns of the
 	// events that are copied from it.
@@ -36,16 +37,16 @@ type LinkConfig struct {
 	// Ask has the type patterns of the requests that this cluster forwards to the other cluster. Answer has the
 	// patterns of the requests that this cluster answers for the other cluster.
 	Ask, Answer []string
-	// Share has type patterns that count for all of the fields Send, Receive, Ask and Answer. They apply only to the
-	// event types that subscriptions ask for.
+	// Share lists patterns of event types that cross the link on demand, in both directions. A pattern works as if it
+	// were in Send, Receive, Ask and Answer, but only for the types that subscriptions ask for.
 	Share []string
 	// StreamPrefix makes the link copy only events whose stream name begins with this prefix.
 	StreamPrefix string
 	// Prefix is prepended to the stream name of each copied event.
 	Prefix string
-	// As is the link's name at the other side. Default: the name of the token or certificate.
+	// The field As is the link's name in the other cluster. The default is the name of the token or certificate.
 	As string
-	// Rate bounds the compressed bytes a second in each direction; 0 means no limit.
+	// Rate limits each direction, in compressed bytes per second. 0 means no limit.
 	Rate int64
 	// Retention does not delete events that the link has yet to copy. MaxHoldAge and MaxHoldBytes limit the age and
 	// total size of the events that a cluster keeps for that reason. Defaults: 7 days and 10 GiB.
@@ -80,15 +81,16 @@ type Link struct {
 	Config LinkConfig
 	// Accepted is true if the other side opens the connection.
 	Accepted bool
-	// Actor is the principal that set the config, or the principal that the other side authenticates as. It is empty if
-	// anonymous.
+	// Actor is the principal that set the config, or the principal that the other side authenticates as. It is empty
+	// for an anonymous caller.
 	Actor string
 	// Cluster and Peer are the ids of this cluster and of the other side. Peer is empty before the first contact.
 	Cluster, Peer string
 	// PeerName is the link's name at the other side.
 	PeerName string
 	State    LinkState
-	// Since is when the link entered State. It is never earlier than the start of the current leader's term.
+	// Since is the time at which the link entered its current state. It is never earlier than the start of the current
+	// leader's term.
 	Since time.Time
 	// Reason says why the link is not connected, or why a connected link is stalled.
 	Reason         string
@@ -106,7 +108,7 @@ type LinkFlow struct {
 	Behind uint64
 	// Lag is the age of the oldest event that waits to be copied.
 	Lag time.Duration
-	// Rate is in events a second.
+	// Rate is the number of events that are copied per second.
 	Rate float64
 	// Events and Bytes are totals since the current leader of the connecting cluster took over. Bytes is the
 	// compressed size.
@@ -122,9 +124,11 @@ type LinkRefusal struct {
 	Source, ID, Type, Reason string
 }
 
-// CreateLink creates a link, and waits a few seconds for its first contact with the other cluster. The argument from
-// says where in the journal copying begins. CreateLink succeeds even if the other cluster is unreachable: see the
-// link's State. It fails with the error code exists if the name is taken, or if the two clusters already have a link.
+// CreateLink creates a link, and waits a few seconds for its first contact with the other cluster. Copying begins at
+// the given start point in the journal.
+//
+// CreateLink succeeds even if the other cluster is unreachable: see the link's State. It fails with the error code
+// exists if the name is taken, or if the two clusters already have a link.
 func (c *Client) CreateLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
 	return callLinks(ctx, c.once, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from)})
 }
@@ -186,8 +190,7 @@ func (c *Client) DeleteLink(ctx context.Context, name string) error {
 	})
 }
 
-// callLinks calls a procedure that returns a link. The argument try is the retry policy: Client.ask, Client.repeat or
-// Client.once.
+// callLinks calls a procedure that returns a link. Pass Client.ask, Client.repeat or Client.once as the retry policy.
 func callLinks[Req any](ctx context.Context, try retryPolicy,
 	procedure unary[Req, edriv1.Link], request *Req) (l Link, err error) {
 	m, err := invoke(ctx, try, procedure, request)

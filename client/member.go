@@ -29,7 +29,8 @@ import (
 // up to at most Concurrency. If unconfirmed settlements are counted too, the limit is twice as high. So the member
 // can send a new credit together with a settlement, without waiting for that settlement's commit.
 type member struct {
-	// Lets a host process hold back new handler calls. It is nil unless the handlers are written in another language.
+	// The gate lets a host process hold back new handler calls. It is nil unless the handlers are written in another
+	// language.
 	gate *foreign.Gate
 
 	client       *Client
@@ -40,8 +41,8 @@ type member struct {
 	base         context.Context // the parent of all handlers' contexts
 	stopHandles  context.CancelCauseFunc
 	handles      sync.WaitGroup
-	// epoch is the cluster's epoch for the member's deliveries, or zero before the first stream. The field moved is
-	// true if the cluster now has another epoch. Only the goroutine of member.run uses these fields.
+	// These fields hold the epoch to which the member's deliveries belong, and whether the cluster has moved to another
+	// epoch since. The epoch is zero before the first stream. Only the goroutine of member.run uses the fields.
 	epoch event.Epoch
 	moved bool
 	// wake tells the goroutine that sends on the stream to check for new work.
@@ -56,9 +57,8 @@ type member struct {
 	waiting []*delivery
 	busy    int      // the number of goroutines that are running a handler
 	idle    []worker // handler goroutines without a delivery; member.renew stops them
-	// unanswered has the deliveries whose handler result (settlement) the cluster has not confirmed, by settlement
-	// id. The slice out lists the settlements to send now. The slice again lists the settlements to resend after a
-	// pause.
+	// These fields track the handler results (settlements) that the cluster has not confirmed. The map has all of them,
+	// by settlement id. The slices list the results to send now (out), and the results to resend after a pause (again).
 	unanswered map[uint64]*delivery
 	out, again []*delivery
 	setbacks   timing.Backoff // the pause before a resend; grows until a settlement gets its result
@@ -73,9 +73,10 @@ type member struct {
 // delivery is an event that the leader has sent to this member for handling. The member's mu guards the fields,
 // unless a field says otherwise.
 type delivery struct {
-	// Not guarded by mu. Only Lease changes, and never after the handler has received the delivery.
+	// The mutex does not guard this field. Only its Lease changes, and never after the handler has received the
+	// delivery.
 	managers.Delivery
-	// Not guarded by mu. The context limited is passed to the handler, and has the handler's deadline.
+	// The mutex does not guard these contexts. The second one is passed to the handler, and has the handler's deadline.
 	ctx, limited lazyContext
 	token        []byte
 	space        [32]byte   // backing array of token, which saves an allocation
@@ -121,8 +122,8 @@ func (m *member) end() {
 	wakeup.Send(m.wake)
 }
 
-// endingLocked reports whether the member is stopping. It also checks the context of Consume (m.asked), so that the
-// member requests no more deliveries in the moment before member.end is called.
+// endingLocked reports whether the member is stopping. It also checks whether the context of Consume has ended. That
+// happens a moment before member.end is called, and the member must request no deliveries in between.
 func (m *member) endingLocked() bool { return m.ending || m.asked.Err() != nil }
 
 func (m *member) giveBackLocked(d *delivery) {
@@ -221,8 +222,8 @@ func (m *member) takeCreditsLocked(dst []byte) []byte {
 	return wire.AppendMemberCredits(dst, uint32(free))
 }
 
-// writeAgain queues for resending the handler results that the cluster could not commit. It is called when their
-// backoff is over.
+// writeAgain schedules another attempt for the handler results that the cluster could not commit. It is called when
+// their backoff is over.
 func (m *member) writeAgain() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

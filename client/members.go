@@ -18,22 +18,22 @@ const (
 type MemberChange struct {
 	// Text describes the change for people; Kind is join, remove or replace.
 	Text, Kind string
-	// NewID and OldID are server ids, empty if there is none.
+	// NewID and OldID are the server ids of the joining node and of the leaving node. Each is empty if there is no such
+	// node.
 	NewID, OldID string
 	Began        time.Time
 }
 
-// RemoveMember permanently removes a member, given by name or server id, and then returns its
-// server id. Unless force is true, it fails with check_failed if the cluster would lose its quorum.
-// If another change of members is in progress, it waits, up to Config.GiveUpAfter.
+// RemoveMember permanently removes a node, given by name or server id, and then returns its server id. Unless force is
+// true, it fails with check_failed if the cluster would lose its quorum. If another change of members is in progress,
+// it waits, up to Config.GiveUpAfter.
 func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (serverID string, err error) {
 	response, err := invoke(ctx, c.repeat, clusterRemoveMember, &edriv1.RemoveMemberRequest{Member: member, Force: force})
 	return response.GetServerId(), err
 }
 
-// ReplaceMember prepares to replace a member that has lost its disk. The next node that joins as
-// nodeName takes its place; the default is the member's own name. It returns the member's server
-// id.
+// ReplaceMember prepares to replace a node that has lost its disk, and returns that node's server id. The next node
+// that joins under nodeName takes its place. If nodeName is empty, the old node's name is used.
 func (c *Client) ReplaceMember(ctx context.Context, member, nodeName string) (serverID string, err error) {
 	return c.replaceMember(ctx, &edriv1.ReplaceMemberRequest{Member: member, NodeName: nodeName})
 }

@@ -22,8 +22,8 @@ const (
 	// firstLook is the delay before the client starts to monitor a node for failure. Short-lived programs have exited
 	// by then.
 	firstLook = 100 * time.Millisecond
-	// lossWait is how long a node keeps an AwaitLoss request open, which waits for the failure of another node.
-	// Proxies often end a request after a minute.
+	// lossWait limits how long one AwaitLoss request waits for a node to fail. Proxies often end a request after a
+	// minute.
 	lossWait = 50 * time.Second
 	// leastPatience is how long a node may take to answer a liveness check, in addition to two round trips.
 	leastPatience = 50 * time.Millisecond
@@ -35,10 +35,10 @@ var errNodeLost = errors.New("the node is silent, and its cluster has lost it")
 
 // monitor fails all open requests to a node when the node's host becomes unreachable.
 //
-// While any request to the node is open, the monitor long-polls another node, the witness, with AwaitLoss. The
-// witness answers when the cluster has a leader that gets no response from the node. If the node does not answer
-// the client either, its requests fail as if the connection had broken. So callers need no failure detection of
-// their own, requests to a slow leader continue, and an idle client does not poll.
+// While any request to the node is open, the monitor long-polls another node, the witness, with AwaitLoss. The witness
+// answers when the leader has lost contact with the monitored node. If the node does not answer the client either, its
+// requests fail as if the connection had broken. So callers need no failure detection of their own, requests to a slow
+// leader continue, and an idle client does not poll.
 type monitor struct {
 	client *Client
 	server *server
@@ -61,7 +61,7 @@ func newMonitor(c *Client, n *server) *monitor {
 	return &monitor{client: c, server: n, open: map[*watched]struct{}{}}
 }
 
-// over wraps an HTTP client, so that the monitor can cancel its requests when the node becomes unreachable.
+// This method wraps an HTTP client, so that the monitor can cancel its requests when the node becomes unreachable.
 func (l *monitor) over(next connect.HTTPClient) connect.HTTPClient {
 	if l == nil {
 		return next

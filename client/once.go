@@ -46,7 +46,7 @@ func (c *Client) repeat(ctx context.Context, call func(context.Context, *server)
 	return c.repeatAt(ctx, c.servers.any, brief, call)
 }
 
-// repeatAt retries an idempotent write like Client.repeat. The next callback chooses the server for each attempt.
+// repeatAt retries an idempotent write like Client.repeat. A callback (next) chooses the server for each attempt.
 func (c *Client) repeatAt(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	unknown := false
 	err := c.retry(ctx, next, length, func(ctx context.Context, n *server) error {
@@ -115,8 +115,9 @@ type unsentError struct{ error }
 func (e *unsentError) Unwrap() error { return e.error }
 
 // markUnsent makes a call, and wraps its error in *unsentError if the call never got a connection. The error alone
-// cannot show that, because a context's error is the same whether or not the call was sent. With a custom HTTP client,
-// the call counts as unsent only if httptrace reported an attempt to get a connection.
+// cannot show that, because a context's error is the same whether or not the call was sent.
+//
+// With a custom HTTP client, the call counts as unsent only if httptrace reported an attempt to get a connection.
 func (c *Client) markUnsent(ctx context.Context, n *server, call func(context.Context, *server) error) error {
 	ctx, unsent := c.watchConnection(ctx)
 	err := call(ctx, n)

@@ -29,8 +29,8 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 }
 
 // CheckStreamOp returns the operation that fails its commit unless a stream is as expected, and appends nothing. The
-// argument expected works as in AppendOp, but must not be event.ExpectAny. The check sees the earlier operations of
-// its commit, and needs the right to read the stream.
+// expected revision works as in AppendOp, but must not be event.ExpectAny. The check sees the earlier operations of its
+// commit, and needs the right to read the stream.
 //
 // The stream is checked even if the commit's events are duplicates. Begin the commit with OnceOp if your
 // program may send it again.
@@ -39,8 +39,8 @@ func CheckStreamOp(stream string, expected event.Expected) Op {
 	return Op{encoded: encoded, err: err}
 }
 
-// Appends returns the stream and the event that were given to AppendOp; ok is false for
-// another operation, and for an event that is not valid.
+// Appends returns the stream and the event that were given to AppendOp. The boolean result is false for any other
+// operation, and for an invalid event.
 func (o Op) Appends() (stream string, e event.Event, ok bool) {
 	stream, encoded := wire.SplitAppendOp(o.encoded)
 	e, err := event.DecodeEvent(encoded)
@@ -56,7 +56,7 @@ type Appended struct {
 }
 
 // OpResult is the result of one operation. An append sets Appended; operations on keys and runs set the other fields.
-// Err is set only by Producer.Commit if its argument each is true.
+// Err is set only if Producer.Commit was told to let each operation fail separately.
 type OpResult struct {
 	Appended
 	// Key is the result of a put or delete of a key. Txn is the result of a transaction.
@@ -76,7 +76,8 @@ type OpResult struct {
 
 // Result is the result of a commit.
 type Result struct {
-	// Position, passed as MinPosition, makes a read see the commit's effects.
+	// Position is a journal position at which the commit has taken effect. Pass it as a read's MinPosition to see the
+	// commit's changes.
 	Position event.Position
 	// Results has one entry per operation, in order.
 	Results []OpResult

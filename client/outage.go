@@ -11,8 +11,8 @@ const outageAdvice = "If most nodes are down or cannot reach each other, see doc
 // lastFailures maps each node's URL to its last failure during the retries of one call.
 type lastFailures map[string]failure
 
-// outage lists what each node answered, if the cluster may lack a majority: a node has no leader, or most nodes are
-// unreachable. Otherwise it returns "".
+// outage describes each node's last failure if the cluster may have lost its quorum, and returns "" otherwise. It
+// suspects a lost quorum if a node knows no leader, or if most nodes are unreachable.
 func (all lastFailures) outage() string {
 	var answers []string
 	leaderless, unreached := false, 0

@@ -11,10 +11,10 @@ const peopleLock unary[edriv1.LockPersonRequest, edriv1.AccessChanged] = edriv1c
 
 // Person is a user of single sign-on, as their newest token described them.
 type Person struct {
-	Principal string   // oidc/NAME
+	Principal string   // has the form oidc/NAME
 	Name      string   // for display only; users can often choose it themselves
-	Groups    []string // without the prefix group/
-	Locked    bool     // see LockPerson
+	Groups    []string // the user's groups, without the prefix group/
+	Locked    bool     // LockPerson has taken away all permissions of the user
 }
 
 // LockPerson takes all permissions from the principal oidc/NAME, whatever its roles and groups are.

@@ -7,8 +7,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxLanes limits the number of lanes, not counting those of producers. A lane is a queue of up to 256 unanswered
-// commits, with its own stream. If all lanes are full, further callers wait.
+// maxLanes limits the number of send queues (lanes) that a client's callers share. Each queue has its own stream, and
+// holds up to 256 unanswered commits. The queues of producers do not count. If all queues are full, further callers
+// wait.
 const maxLanes = 16
 
 // pool distributes the client's commits over lanes. A lane is a queue of commits with its own stream and session.

@@ -40,7 +40,7 @@ func (p *Problem) Error() string {
 }
 
 // AsProblem returns a *Problem if the response is an error in the "problem details" format, and nil otherwise. It
-// ignores JSON members of the wrong type, as RFC 9457 requires.
+// ignores JSON fields of the wrong type, as RFC 9457 requires.
 func AsProblem(r *event.Recorded) error {
 	mediaType, _, err := mime.ParseMediaType(r.DataContentType)
 	if err != nil || mediaType != problemType {

@@ -69,10 +69,11 @@ func (p *Producer) Name() string { return p.name }
 // Last returns the last sequence number that the cluster had executed when the producer was opened, or 0.
 func (p *Producer) Last() uint64 { return p.last }
 
-// Commit sends the operations as one commit, which uses the sequence numbers in the range [first, last]. These
-// numbers have no gaps: the first commit begins at Last()+1, and each later one right after the previous commit. An
-// empty commit uses up its numbers too. If the argument each is true, every operation succeeds or fails on its own.
-// Otherwise all take effect or none.
+// Commit sends the operations as one commit, which uses the sequence numbers in the range [first, last]. These numbers
+// must have no gaps: the first commit begins at Last()+1, and each later one right after the previous commit. An empty
+// commit uses up its numbers too.
+//
+// If the flag (each) is true, every operation succeeds or fails on its own. Otherwise all take effect or none.
 //
 // Commit does not wait for the result, but it blocks while too many commits are unanswered. Commits
 // take effect in order.
@@ -81,8 +82,8 @@ func (p *Producer) Commit(ctx context.Context, first, last uint64, each bool, op
 }
 
 // CommitSearched is like Commit, for events that must be unique in the whole history, not only in the deduplication
-// window. The caller must have searched the history for these events without finding them. The argument searched is
-// the last position of that search.
+// window. The caller must have searched the history for these events without finding them. Pass the last position that
+// the search covered.
 //
 // If there is a gap between that position and the window, the commit fails with the error code compacted and the
 // producer ends. Open it again, search further and resend the commit. CommitSearched needs a cluster that reports

@@ -27,7 +27,7 @@ type Query struct {
 	// is meant for Client.Tail, which follows new events.
 	StreamPrefixes Prefixes
 	Type           string // events of exactly this type
-	Types          Types  // events of any of these types, and of Type if that is given too
+	Types          Types  // events of any of these types, or of the type in the field Type
 	TypePrefix     string // events whose type starts with this prefix
 	Subject        string // events with this subject
 	Source         string // events with this source
@@ -37,9 +37,9 @@ type Query struct {
 	EventID string
 	// HideOwn leaves out edri's own events, such as the histories of runs and the changes of keys.
 	HideOwn bool
-	// From and To are positions, both included.
+	// From and To limit the read to a range of positions. Both ends are included.
 	From, To event.Position
-	// Since and Until are commit times, both included.
+	// Since and Until limit the read to a range of commit times. Both ends are included.
 	Since, Until time.Time
 	// Reverse reads from the newest event to the oldest. Client.Tail does not support it.
 	Reverse bool
@@ -55,17 +55,19 @@ type Query struct {
 	// MinPosition makes the read wait until the node has applied the position, such as the position of your own write.
 	MinPosition event.Position
 
-	// Where is a condition that the node checks for each event that the other fields select. It uses no index.
+	// The field Where is a condition that the node checks for each event that the other fields select. It uses no
+	// index.
 	//
 	//	data.customer = "c-17" and data.items[*].price > 9.5 and time >= "2026-03-01"
 	//
-	// Its fields are paths into JSON data, id, type, source, subject, stream, ext.NAME and the event's
-	// time. It has =, !=, <, <=, >, >=, in (a, b), prefix, contains, exists FIELD, and, or and not. A missing
-	// value, or a value of another type, is neither equal, less nor greater. A relative time such as "1d" counts
-	// from the beginning of the read, also after a Cursor.
+	// A condition can test paths into the JSON data, id, type, source, subject, stream, ext.NAME and the event's time.
+	// The operators are =, !=, <, <=, >, >=, "in (a, b)", "prefix", "contains", "exists FIELD", "and", "or" and "not".
+	// A missing value, or a value of another type, is neither equal, less nor greater. A relative time such as "1d"
+	// counts from the beginning of the read, also after a Cursor.
 	//
-	// <, <=, > and >= compare a number and a numeric string as numbers, and two strings that are times as times.
-	// An event without a time is compared by its stamp. See also Reader.OnWhereWarnings.
+	// The operators <, <=, > and >= compare a number with a numeric string by value. They compare two strings
+	// chronologically if both are times. An event without a time is compared by its stamp. See also
+	// Reader.OnWhereWarnings.
 	Where string
 	// StrictWhere evaluates the Where condition as clusters did before feature level 6. Comparisons then do not
 	// convert strings to numbers or times, and do not use the stamp of an event that has no time.

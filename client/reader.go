@@ -62,14 +62,14 @@ type Reader struct {
 	epoch  event.Epoch // epoch of the first batch; the cursor is valid in no other epoch
 	stream *connect.ServerStreamForClient[responseFrame]
 
-	// batch[at:] has the events that were received but not yet returned. The field before is the cursor at the start
-	// of the batch, and query.Cursor is the cursor at its end.
+	// batch[at:] has the events that were received but not yet returned. Two cursors mark the batch's start (before)
+	// and its end (query.Cursor).
 	batch  [][]byte
 	at     int
 	before string
 
-	// progress is the callback of OnProgress. Its argument is the field looked, which is the last position that the
-	// server has scanned.
+	// progress is the callback that OnProgress has set. It receives the last position that the server has scanned
+	// (looked).
 	progress func(event.Position)
 	looked   event.Position
 
@@ -119,20 +119,22 @@ func (r *Reader) fill() bool {
 	return !r.done
 }
 
-// OnProgress makes Next call f with a position whenever the caller has all matching events up to it. In a tail, f is
-// also called within about 20 ms after an event that does not match. Call OnProgress before Next. Older servers report
-// no progress, so f is not called.
+// OnProgress sets a callback that reports how far the read has got. Next calls f with a position once the caller has
+// received all matching events up to that position. In a tail, f is also called within about 20 ms after an event that
+// does not match. Call OnProgress before Next. Older servers report no progress, so f is not called.
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
 // OnWarning makes Next call f if deleted events affect the read. That is the case if retention or a purge has deleted
 // the beginning of the query's Stream. It is also the case if events may have been deleted after the query's Since,
-// From or Cursor, even during the read. Without f, Config.Logger gets the warning. To get an error for a Stream
-// instead, set From. Call OnWarning before Next.
+// From or Cursor, even during the read.
+//
+// Without a callback, the warning goes to Config.Logger. To make the read of a stream fail instead, set Query.From.
+// Call OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
 // OnWhereWarnings makes Next call f if a path in the query's Where was missing from every event, or if values could not
-// be compared. That happens at the end of a read, or when a tail has caught up. The counts include the events before
-// the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before Next.
+// be compared. That happens at the end of a read, or when a tail has caught up. The counts in the warnings include the
+// events before the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before Next.
 func (r *Reader) OnWhereWarnings(f func(warnings []string)) { r.warnOfWhere = f }
 
 // Event returns the current event.
@@ -142,9 +144,10 @@ func (r *Reader) Event() event.Recorded { return r.current }
 func (r *Reader) Err() error { return r.err }
 
 // Cursor lets another reader with the same filter continue from here, without skipping an event.
-// The cursor advances only after the last event of each batch from the server. So a cursor from the
-// middle of a batch repeats that batch. To continue a forward read exactly after one event, also set
-// From to its position + 1. A position alone would not notice a restore.
+//
+// The cursor advances only after the last event of each batch from the server. So a cursor from the middle of a batch
+// repeats that batch. To continue a forward read exactly after one event, also set From to its position + 1. Pass the
+// cursor in that case too, because it lets the read detect a restore.
 func (r *Reader) Cursor() string {
 	if r.at < len(r.batch) {
 		return r.before
@@ -287,8 +290,8 @@ func (r *Reader) accept(b []byte) bool {
 	return true
 }
 
-// again handles a failed attempt, and reports whether the read should try another server. If so, it first waits for
-// the backoff. Otherwise it sets r.err.
+// This method handles a failed attempt, and reports whether the read should try another server. If so, it first waits
+// for the backoff. Otherwise it sets r.err.
 func (r *Reader) again(e *event.Error, answered bool) bool {
 	if r.query.Where != "" && e.Code == event.CodeInvalid && strings.HasSuffix(e.Message, "bytes of unknown fields") {
 		e = r.refusedByOlder()
@@ -308,15 +311,15 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 	return false
 }
 
-// refusedByOlder records that the current server is too old for Query.Where. It returns the retryable error code
-// unavailable while another server may support Where, and the code invalid after that.
+// refusedByOlder records that the current server is too old for Query.Where. While another server may still support
+// Where, the returned error is retryable (code unavailable). Otherwise the error is permanent (code invalid).
 func (r *Reader) refusedByOlder() *event.Error {
 	if !slices.Contains(r.older, r.server.url) {
 		r.older = append(r.older, r.server.url)
 	}
 	code := event.CodeUnavailable
 	if _, err := r.client.consult(r.ctx, r.server); err == nil && r.client.servers.allAmong(r.older) {
-		// All nodes are too old. The call of consult has just refreshed the list of nodes.
+		// All nodes are too old. The list of nodes is current, because it was just refreshed.
 		code = event.CodeInvalid
 	}
 	return event.Errorf(code, "where: the node at %s runs a release that cannot select by data; upgrade it", r.server.url)

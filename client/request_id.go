@@ -55,8 +55,8 @@ func (c *Client) RequestOutcomeID(ctx context.Context, id RequestID) (Outcome, e
 	return c.attach(ctx, id.Position, id.Epoch[:], -1)
 }
 
-// attach asks for the outcome of a request. The arguments epoch and wait have the same meaning as the fields of
-// edri.v1.AttachRequest.
+// attach asks for the outcome of a request. See edri.v1.AttachRequest for the meaning of the epoch and of the waiting
+// time.
 func (c *Client) attach(ctx context.Context, request event.Position, epoch []byte, wait time.Duration) (outcome Outcome, err error) {
 	err = c.await(ctx, c.servers.any, func(ctx context.Context, n *server) error {
 		m := &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait), Epoch: epoch}

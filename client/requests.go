@@ -31,11 +31,11 @@ const callSlack = 5 * time.Second
 
 // CallOptions say how a request is made.
 type CallOptions struct {
-	// Timeout is how long the request stays open, counted from the commit of the request; 1 ms to
-	// 30 days, by default DefaultRequestTimeout.
+	// Timeout is how long the request stays open, counted from the commit of the request. It may be from 1 ms to 30
+	// days. The default is DefaultRequestTimeout.
 	Timeout time.Duration
-	// Once gives the request an idempotency key. If the key was used before, no new request is
-	// made, and the call returns the answer to the first one. Gather has no such option.
+	// The field Once gives the request an idempotency key. If the key was used before, no new request is made, and the
+	// call returns the answer to the first one. Gather has no such option.
 	Once *Once
 }
 
@@ -92,8 +92,8 @@ func (c *Client) CallOutcome(ctx context.Context, stream string, e event.Event, 
 	return c.call(ctx, stream, e, o, 1)
 }
 
-// Gather sends a request and returns the first n responses. The argument window limits the wait, so there may be
-// fewer. A response may report an error; see AsProblem.
+// Gather sends a request and returns the first n responses. It returns fewer if the given time window ends first. A
+// response may report an error; see AsProblem.
 func (c *Client) Gather(ctx context.Context, stream string, e event.Event, n int, window time.Duration) ([]event.Recorded, error) {
 	if n < 1 || n > maxGather {
 		return nil, event.Errorf(event.CodeInvalid, "%d responses: must be 1 to %d", n, maxGather)
@@ -109,12 +109,12 @@ func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallO
 	return sent.Position, err
 }
 
-// SendID is like Send. Its id never names another request, not even after a restore.
+// SendID is like Send, but returns an id that never refers to another request, not even after a restore.
 func (c *Client) SendID(ctx context.Context, stream string, e event.Event, o CallOptions) (RequestID, error) {
 	return c.sendID(ctx, stream, e, o, func(RequestID) {})
 }
 
-// sendID sends a request. It passes the request's id to the remember callback if the node has reported its epoch.
+// sendID sends a request. If the node has reported its epoch, sendID also passes the request's id to the callback.
 func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o CallOptions, remember func(RequestID)) (id RequestID, err error) {
 	if spans.On() {
 		end := startSending(ctx, "send", spans.Producer, &e)

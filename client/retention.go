@@ -71,9 +71,10 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 }
 
 // PurgeStream removes the events of a stream before a revision. From then on, no read on any node returns them. The
-// numbering of the stream's revisions continues. The error is check_failed if the events include the history of a run
-// that still exists; see DeleteRun. Other readers that still need the events lose them, and the cluster tells those
-// readers. PreviewPurge lists the affected readers.
+// numbering of the stream's revisions continues.
+//
+// The error is check_failed if the events include the history of a run that still exists; see DeleteRun. Other readers
+// that still need the events lose them, and the cluster tells those readers. PreviewPurge lists the affected readers.
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	_, err := invoke(ctx, c.repeat, clusterPurgeStream, request)
@@ -83,11 +84,12 @@ func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Re
 // purgesAtOnce is how many streams PurgeStreams purges at a time.
 const purgesAtOnce = 16
 
-// PurgeStreams removes all events of the streams whose names begin with prefix, such as those of
-// one tenant. Events that are appended meanwhile may stay. It returns how many streams it has
-// purged. If one stream fails, it returns the error of PurgeStream, and other streams may be purged
-// already. Call it again to continue. Streams that the caller may not read stay. Config.Logger then gets a
-// warning, and PreviewPurges counts them.
+// PurgeStreams removes all events of the streams whose names begin with prefix, such as those of one tenant. Events
+// that are appended meanwhile may stay. It returns how many streams it has purged.
+//
+// If a purge fails, PurgeStreams returns its error. Other streams may be purged already; call it again to continue.
+//
+// Streams that the caller may not read are skipped, with a warning to Config.Logger. PreviewPurges counts such streams.
 func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, err error) {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return 0, err

@@ -14,11 +14,13 @@ type RetentionHolder struct {
 	StreamPrefix, TypePrefix string
 	// Position is the position of the first event that is kept.
 	Position event.Position
-	// Kind is "subscription", "dead_letter", "request" or "run".
+	// Kind says what still needs the events: "subscription", "dead_letter", "request" or "run".
 	Kind string
-	// Name is the subscription's name, also for a dead letter; the request's position; or the run's id. It is empty if
-	// the caller may not read that object. A caller with the right to control retention sees all names except the ids
-	// of runs.
+	// Name identifies the reader by a subscription's name, a request's position or a run's id. For a dead letter, it is
+	// the name of the subscription.
+	//
+	// Name is empty if the caller may not read that object. A caller with the right to control retention sees all names
+	// except the ids of runs.
 	Name string
 }
 

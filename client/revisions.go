@@ -11,11 +11,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// revised names something that has revisions: a key, or a stream if bucket is empty.
+// The type revised identifies a key or a stream, so that the client can track its revision. For a stream, the bucket is
+// empty.
 type revised struct {
 	bucket, name string
-	// refused is true in the map key of a second entry for the same stream or key. That entry holds the highest
-	// expected revision that the client has rejected after a restore; see sawEmptyRead.
+	// This flag selects a separate map entry for the same stream or key. That entry holds the highest expected revision
+	// that the client has rejected after a restore; see sawEmptyRead.
 	refused bool
 }
 
@@ -91,9 +92,11 @@ func (e *epochs) sawEffects(epoch event.Epoch, encoded []byte) {
 	}
 }
 
-// sawEmptyRead records a read of a stream that found no events, such as a read after an aggregate's snapshot. After a
-// restore, such a read lets writes expect a revision only if the client has already rejected that revision once. The
-// snapshot may be from the old epoch, so the program must get one error that tells it about the restore.
+// sawEmptyRead lets a program append to a stream again after a restore, even if its read of the stream found no events.
+// That happens if the program reads only the events after its own snapshot.
+//
+// The snapshot may date from before the restore, so the program must get one error that tells it about the restore. An
+// empty read therefore allows only the expected revisions that the client has already rejected once.
 func (e *epochs) sawEmptyRead(epoch event.Epoch, stream string) {
 	if e.moved() {
 		e.saw(epoch, revisedStream(stream), e.highest(epoch, revised{name: stream, refused: true}))

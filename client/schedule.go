@@ -11,7 +11,8 @@ import (
 // Overlap is the policy for a schedule that fires while its previous request or run has not ended.
 type Overlap int
 
-// The overlap policies. OverlapDefault is OverlapSkip for requests. Appended events never overlap.
+// These are the policies for a schedule that fires while its previous action is still running. For requests,
+// OverlapDefault means OverlapSkip. An action that only appends an event never overlaps.
 const (
 	OverlapDefault     Overlap = iota
 	OverlapSkip                // the schedule skips the new action
@@ -35,7 +36,8 @@ func ParseOverlap(s string) (Overlap, error) {
 // CatchUp is the policy for scheduled times that the cluster has missed by more than 10 s.
 type CatchUp int
 
-// The catch-up policies. CatchUpDefault is CatchUpLast.
+// These are the policies for missed times. CatchUpNone skips them all. CatchUpLast fires only for the latest missed
+// time, and is the default.
 const (
 	CatchUpDefault CatchUp = iota
 	CatchUpNone
@@ -76,8 +78,8 @@ type ScheduleSpec struct {
 	// Cron is a cron expression with five fields, or with six if the first field gives the seconds. It may also be a
 	// descriptor such as @daily.
 	Cron string
-	// Every is a fixed interval between executions, at least 1 s. It counts from Start, or from the creation of the
-	// schedule.
+	// The field Every is a fixed interval between executions, at least 1 s. It counts from Start, or from the creation
+	// of the schedule.
 	Every time.Duration
 	At    time.Time
 	// Zone is the IANA time zone for Cron, ExcludeDates and ExcludeCron; default UTC.
@@ -85,7 +87,7 @@ type ScheduleSpec struct {
 	// ExcludeDates lists days on which the schedule does not fire. An item is one day ("2026-12-24"), or an inclusive
 	// range ("2026-12-24/2026-12-31").
 	ExcludeDates []string
-	// ExcludeCron are expressions at whose times the schedule does not fire.
+	// ExcludeCron lists cron expressions. The schedule does not fire at times that match any of them.
 	ExcludeCron []string
 	// Jitter is the longest random delay that is added to each scheduled time, up to 24 h.
 	Jitter time.Duration
@@ -116,7 +118,7 @@ type ScheduleAction struct {
 	// Event is the event to append or send. Leave its ID and Time empty, because the schedule sets them each time it
 	// fires. Default source: /edri/schedules.
 	Event event.Event
-	// Request sends the event as a request, which accepts a response for Timeout.
+	// If Request is true, the event is sent as a request. Timeout is how long that request accepts a response.
 	Request bool
 	Timeout time.Duration // default 30 s
 }
@@ -139,7 +141,8 @@ type Schedule struct {
 	Next, Due time.Time
 	// Left is how many more times the schedule may fire, if Spec.Limit is set.
 	Left uint64
-	// Counts of the scheduled times by outcome. Fired includes Late.
+	// These fields count the scheduled times by their outcome. Late counts the executions that were more than 1 s late.
+	// They are also counted in Fired.
 	Fired, Skipped, Missed, Late, Failed uint64
 	// Running counts the schedule's unfinished requests or runs. Buffered counts the executions that wait for them to
 	// end.

@@ -42,8 +42,8 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 	return s, err
 }
 
-// UpdateSchedule replaces a schedule's spec, from now on. It fails with revision_conflict if the argument revision is
-// neither 0 nor the schedule's current revision. The schedule keeps its Incarnation and its counters, and stays
+// UpdateSchedule replaces a schedule's spec, from now on. Unless the given revision is 0, it must be the schedule's
+// current revision, or the error is revision_conflict. The schedule keeps its Incarnation and its counters, and stays
 // paused if it was paused.
 func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint64, spec ScheduleSpec) (Schedule, error) {
 	m, err := specMessage(spec)
@@ -82,7 +82,7 @@ func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedul
 	return s, err
 }
 
-// changeSchedule calls an idempotent procedure that returns the schedule. The result unsure is true if a failed
+// changeSchedule calls an idempotent procedure that returns the schedule. The boolean result is true if a failed
 // attempt may have taken effect.
 func changeSchedule[Req any](ctx context.Context, c *Client,
 	procedure unary[Req, edriv1.Schedule], request *Req,
@@ -125,17 +125,20 @@ func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) 
 }
 
 // Backfill begins to fire a schedule for its past times in the inclusive range [from, to]. It returns the backfill's
-// batch number, which is part of the id of each execution. No time is skipped: each request or run waits for the
-// previous one to end, while the schedule also keeps firing at its regular times. After outcome_unknown the backfill
-// may have begun, and a second call would fire for the same times again.
+// batch number, which is part of the id of each execution.
+//
+// No time is skipped: each request or run waits for the previous one to end, while the schedule also keeps firing at
+// its regular times.
+//
+// After outcome_unknown the backfill may have begun, and a second call would fire for the same times again.
 func (c *Client) Backfill(ctx context.Context, name string, from, to time.Time) (batch uint64, err error) {
 	return c.BackfillWith(ctx, name, from, to, BackfillOptions{})
 }
 
 // BackfillOptions are the options of a backfill.
 type BackfillOptions struct {
-	// Overlap is OverlapBufferAll if the backfill's requests or runs must wait for each other, or OverlapAllow. By
-	// default they wait, unless the schedule has OverlapAllow.
+	// Overlap says whether the backfill's requests or runs wait for each other (OverlapBufferAll) or run concurrently
+	// (OverlapAllow). By default they wait, unless the schedule has OverlapAllow.
 	Overlap Overlap
 }
 
@@ -182,7 +185,7 @@ func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consi
 	return c.SchedulesAfter(ctx, prefix, "", consistency)
 }
 
-// SchedulesAfter is like Schedules, but resumes the list: the argument after is the last name to skip.
+// SchedulesAfter is like Schedules, but starts after the given schedule name. Use it to resume a listing.
 func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
 		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
@@ -204,14 +207,14 @@ func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consi
 	}
 }
 
-// PreviewSchedule returns up to n times at which a schedule fires after the given time (zero: now).
-// n is 1 to 1,000.
+// PreviewSchedule returns up to n times at which a schedule fires after the given time. The zero time means now. The
+// count must be from 1 to 1,000.
 func (c *Client) PreviewSchedule(ctx context.Context, name string, after time.Time, n int) ([]time.Time, error) {
 	return c.preview(ctx, &edriv1.PreviewScheduleRequest{Name: name, After: nanoseconds(after), Count: uint32(max(n, 0))})
 }
 
-// PreviewSpec is like PreviewSchedule for a spec. It assumes that the schedule is created at the
-// given time.
+// PreviewSpec is like PreviewSchedule, but for a schedule that does not exist yet. It assumes that the schedule is
+// created at the given time.
 func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.Time, n int) ([]time.Time, error) {
 	m, err := specMessage(spec)
 	if err != nil {

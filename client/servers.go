@@ -174,7 +174,7 @@ func (s *servers) allRefuse() bool {
 	return !slices.ContainsFunc(s.urls, func(url string) bool { return !s.callers.refused(url) })
 }
 
-// allAmong reports whether the argument urls contains the URL of every known server.
+// allAmong reports whether the given list contains the URL of every known server.
 func (s *servers) allAmong(urls []string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -193,7 +193,7 @@ func (s *servers) currentLocked() *server {
 
 func (s *servers) markUsed() { s.used.Store(true) }
 
-// any returns the server for a call that every node can answer.
+// This method returns the server for a call that every node can answer.
 func (s *servers) any() *server {
 	s.markUsed()
 	s.mu.Lock()
@@ -214,8 +214,7 @@ func (s *servers) alternatives() (current *server, others []*server) {
 	return current, others
 }
 
-// forgetLeaderUnless forgets the known leader unless it matches url, which a node has just reported as the leader's
-// URL.
+// forgetLeaderUnless forgets the cached leader if a node has just reported a different URL for the leader.
 func (s *servers) forgetLeaderUnless(url string) {
 	base, err := s.cfg.memberURL(url)
 	s.mu.Lock()
@@ -280,8 +279,8 @@ func (s *servers) failedAt(n *server) {
 	}
 }
 
-// witness returns a server that the client can ask whether n has failed, or nil if n is the only server. Increasing
-// the argument turn rotates through the other servers.
+// witness returns a server that the client can ask whether n has failed, or nil if n is the only server. Increasing the
+// counter (turn) rotates through the other servers.
 func (s *servers) witness(n *server, turn int) *server {
 	s.mu.Lock()
 	defer s.mu.Unlock()

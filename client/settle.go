@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// resolve passes the server's results to the commits that wait for them. If err is not nil, the caller must open a
-// new stream. The result progress is true if at least one commit got its final result.
+// resolve passes the server's results to the commits that wait for them. If err is not nil, the caller must open a new
+// stream. The boolean result is true if at least one commit got its final result.
 func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, err *event.Error) {
 	l.mu.Lock()
 	before := len(l.queue)
@@ -100,8 +100,8 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	}
 }
 
-// expireLocked abandons the session, after the cluster has answered the commit l.queue[i] that the session no longer
-// exists.
+// expireLocked abandons an expired session. The cluster has reported the expiry in its answer to the commit at index i
+// of the queue.
 //
 // An unanswered commit earlier in the queue may have been executed before the session expired. A commit at index i or
 // later was not executed on this stream, because a stream's commits are executed in order. But it may have been

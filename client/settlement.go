@@ -74,8 +74,8 @@ type refusal struct {
 	err      error
 }
 
-// accept processes a frame from the server. The result progress is true if the frame had a delivery, or the final
-// answer to a handler's result.
+// accept processes a frame from the server. The boolean result is true if the frame had a delivery, or the final answer
+// to a handler's result.
 func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error) {
 	now := time.Now()
 	deliveries, bad := m.decode(frame.Deliveries, now)
@@ -101,7 +101,7 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 	return progress || len(deliveries) > 0, bad
 }
 
-// decode decodes the deliveries in a frame. The argument now is their arrival time, from which their leases count.
+// decode decodes the deliveries in a frame. Their leases begin at the given arrival time.
 func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Error) {
 	if len(encoded) == 0 {
 		return nil, nil
@@ -192,9 +192,10 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 	return refused, progress, bad
 }
 
-// settlementError returns the reason why the cluster refused a handler's result (settlement). A commit with effects
-// fails with check_failed, which lists an error for each failed operation. The settlement is the first operation. If
-// only effects failed, settlementError returns e unchanged.
+// settlementError returns the reason why the cluster refused a handler's result (settlement).
+//
+// If the result had effects, the given error is check_failed, and lists each failed operation of the commit. The
+// settlement is the first operation. If only effects failed, the given error is returned unchanged.
 func settlementError(e *event.Error) *event.Error {
 	if len(e.Violations) > 0 && e.Violations[0].Op == 0 {
 		return e.Violations[0].Err

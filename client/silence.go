@@ -35,8 +35,8 @@ type silenceWatch struct {
 	patience *patience
 }
 
-// watch blocks until the stream has been silent for too long, and then returns an error. It returns nil when ctx
-// ends. The receiving goroutine sets the flag heard whenever a frame arrives.
+// watch blocks until the stream has been silent for too long, and then returns an error. It returns nil when ctx ends.
+// The receiving goroutine sets the given flag whenever a frame arrives.
 func (w silenceWatch) watch(ctx context.Context, heard *atomic.Bool) error {
 	tick := time.NewTicker(w.look)
 	defer tick.Stop()

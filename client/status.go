@@ -47,7 +47,7 @@ type Status struct {
 	FeatureLevel uint32
 	// Diverged is true if some member's state differs from this node's state.
 	Diverged bool
-	// Paused is true if the cluster was restored and does nothing by itself until ResumeCluster.
+	// Paused is true if the cluster was restored, and starts no work automatically until ResumeCluster is called.
 	Paused bool
 	// Lineage has the cluster's epochs, and the position of each restore. It is empty if the node is
 	// too old to report it.
@@ -74,8 +74,9 @@ type Member struct {
 	// Pulse is this node's health, as known to the server that answered the status request.
 	Pulse Pulse
 	// MatchIndex is the index up to which the member's Raft log matches the leader's. It is 0 unless the asked server
-	// is the leader and knows that index. Silent is the time since the member last answered the leader; negative if
-	// it never did.
+	// is the leader and knows that index.
+	//
+	// Silent is the time since the member last answered the leader. It is negative if the member has never answered.
 	MatchIndex uint64
 	Silent     time.Duration
 }
@@ -87,7 +88,7 @@ type Pulse struct {
 	Known bool
 	// Age is the time since the member's last report.
 	Age time.Duration
-	// ClockSkew is how far the member's clock is ahead of the cluster's time.
+	// ClockSkew is how far the member's clock is ahead of the cluster's time. It is valid only if ClockKnown is true.
 	ClockKnown bool
 	ClockSkew  time.Duration
 	// Stalled is true if a write to the member's Raft log hangs.

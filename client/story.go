@@ -16,8 +16,8 @@ const inspectStory unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1conn
 // Story is the causal history of an event: the events that caused it, the event itself, and the events that it
 // caused.
 type Story struct {
-	// Events are in the order of positions, so each event comes after its cause. There are at most 1,000: the events
-	// that are the fewest causal steps away from the chosen event.
+	// Events are in the order of positions, so each event comes after its cause. The list is limited to the 1,000
+	// events that are most closely related to the chosen event.
 	Events []StoryEvent
 	// Missing counts the related events that are not listed in Events. If More is true, the node stopped its search,
 	// and even more may be missing.
@@ -38,9 +38,9 @@ type StoryEvent struct {
 	Kind                              string // the event's edrikind attribute
 	Actor                             string
 	Origin                            string // CLUSTER:POSITION, if a link copied the event from another cluster
-	Data                              []byte // the first 512 bytes
+	Data                              []byte // the first 512 bytes of the event's data
 
-	// Subscription and Schedule say what made the event, as far as that is known.
+	// These fields name the subscription or the schedule that created the event, if it is known.
 	Subscription, Schedule string
 
 	// These fields are set for an event in a run's history. Run has the form ID/NUMBER. Name is the step, signal,

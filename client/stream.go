@@ -14,8 +14,8 @@ import (
 type stream struct {
 	lane  *lane
 	abort context.CancelCauseFunc
-	// The channel moved receives the new leader's URL when another node becomes leader. The sending goroutine stores
-	// that URL in the field leader.
+	// When another node becomes leader, its URL arrives on this channel. The sending goroutine then stores the URL in
+	// the next field.
 	moved  chan string
 	leader string
 
@@ -52,7 +52,8 @@ func (l *lane) stream(ctx context.Context, n *server) (progress bool, _ failure)
 	return s.progress, failure{n, streamEnd(err), false}
 }
 
-// followLeader aborts the stream if another node leads, once all results have come.
+// followLeader prepares the move to a new leader, if there is one. It stops sending commits, and aborts the stream once
+// all outstanding results have arrived.
 func (s *stream) followLeader() (done bool) {
 	select {
 	case s.leader = <-s.moved:

@@ -41,17 +41,18 @@ type SubscriptionInfo struct {
 	// they match or not.
 	Behind        uint64
 	Pending, Dead int
-	// OldestPosition and OldestStamp describe the oldest event that is not done; zero means that none is pending.
+	// OldestPosition and OldestStamp describe the oldest unfinished event. They are zero if no event is pending.
 	OldestPosition event.Position
 	OldestStamp    time.Time
 
-	// Only the leader reports the next fields. Members counts the members, and InFlight their
-	// deliveries. Matched is the position up to which the leader has searched for matching events.
+	// Only the leader reports the next fields. Members counts the members, and InFlight counts the events that they are
+	// handling. Matched is the position up to which the leader has searched for matching events.
 	Members, InFlight int
 	Matched           event.Position
-	// Blocked is true if no new events are delivered because MaxPending events are pending. BlockingKey is the
-	// ordering key of the oldest pending event. It is set if Blocked is true. SubscriptionBacklog also sets it if
-	// that event has failed.
+	// Blocked is true if no new events are delivered because MaxPending events are pending.
+	//
+	// BlockingKey is the ordering key of the oldest pending event. It is set if the subscription is blocked.
+	// SubscriptionBacklog also sets it if that event has failed.
 	Blocked     bool
 	BlockingKey string
 
@@ -90,9 +91,10 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	return info, err
 }
 
-// EnsureSubscription makes a subscription that begins at the given start point, or gives the existing one this config
-// and keeps its progress. It fails with the error code exists if the existing one has a newer Version. Settings that
-// this client does not know stay as they are.
+// EnsureSubscription creates a subscription that begins at the given start point. If the subscription exists, it gets
+// this config and keeps its progress. Settings that this client does not know stay unchanged.
+//
+// The error code is "exists" if the existing subscription has a newer Version.
 func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	info, _, err := c.ensureSubscription(ctx, s, start)
 	return info, err
@@ -221,7 +223,7 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 	}
 }
 
-// changeSubscription calls an idempotent procedure that returns the subscription. The result unsure is true if a
+// changeSubscription calls an idempotent procedure that returns the subscription. The boolean result is true if a
 // failed attempt may have taken effect.
 func changeSubscription[Req any](ctx context.Context, c *Client,
 	procedure unary[Req, edriv1.Subscription], request *Req,
@@ -279,7 +281,7 @@ func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency C
 	return c.SubscriptionsAfter(ctx, prefix, "", consistency)
 }
 
-// SubscriptionsAfter is like Subscriptions, but resumes the list: the argument after is the last name to skip.
+// SubscriptionsAfter is like Subscriptions, but starts after the given subscription name. Use it to resume a listing.
 func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
 	return func(yield func(SubscriptionInfo, error) bool) {
 		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}

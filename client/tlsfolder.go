@@ -10,10 +10,10 @@ import (
 	"github.com/edri-io/edri/internal/pki"
 )
 
-// TLSFolder returns a [Config.TLS] with the certificates of a folder that `edri certs` made: ca.crt
-// with client.crt and client.key, or with a node's certificate and key. A client with a token needs
-// only ca.crt. Changed files are read again within a second. If the new files do not match each
-// other, the previous certificates stay in use.
+// TLSFolder returns a [Config.TLS] with the certificates of a folder that `edri certs` made. The folder has ca.crt, and
+// either client.crt and client.key or a node's certificate and key. A client with a token needs only ca.crt. Changed
+// files are read again within a second. If the new files do not match each other, the previous certificates stay in
+// use.
 func TLSFolder(dir string) (func() (*tls.Config, error), error) {
 	files, err := pki.In(dir)
 	if errors.Is(err, pki.ErrNoCertificate) {

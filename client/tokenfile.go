@@ -16,9 +16,9 @@ import (
 // tokenCacheTime is how long a token is cached before its file is read again.
 const tokenCacheTime = time.Second
 
-// TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end, in
-// UTF-8 or UTF-16. It is read again within a second of a change. If the file then is unreadable or
-// has no token, the previous token stays in use.
+// TokenFile returns a [Config.Token] that reads the token from a file. The file may be in UTF-8 or UTF-16, and may end
+// with a newline. It is read again within a second of a change. If the file then is unreadable or has no token, the
+// previous token stays in use.
 func TokenFile(path string) (func(context.Context) (string, error), error) {
 	token, err := readToken(path)
 	if err != nil {

@@ -87,7 +87,8 @@ type ownTransport struct {
 	bulk     atomic.Pointer[http.Transport] // the transport for large transfers; nil until a call needs it
 }
 
-// of returns the transport for a request. Large transfers, whose context comes from inBulk, get a separate transport.
+// This method returns the transport for a request. Large transfers, whose context comes from inBulk, get a separate
+// transport.
 func (t *ownTransport) of(r *http.Request) *http.Transport {
 	if r.Context().Value(bulkKey{}) == nil {
 		return t.Transport
@@ -178,7 +179,7 @@ func newCallers(cfg Config) callers {
 	return c
 }
 
-// of returns the HTTP client for a server, and the base URL of its procedures.
+// This method returns the HTTP client for a server, and the base URL of its procedures.
 func (c callers) of(server string) (*http.Client, string) {
 	if !isSocket(server) {
 		return c.network, server

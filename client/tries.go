@@ -8,17 +8,17 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// tries keeps the most useful error from the failed attempts of a call. An error from a server says more than a
-// connection error: "no leader is known" tells a user what to do, but "connection refused" does not. So an error
-// from a server is kept until a server returns another error, or until that server becomes unreachable.
+// The type tries keeps the most useful error from the failed attempts of a call. An error from a server says more than
+// a connection error: "no leader is known" tells a user what to do, but "connection refused" does not. So an error from
+// a server is kept until a server returns another error, or until that server becomes unreachable.
 type tries struct {
 	best  *event.Error
-	by    *server // the server that returned the error in the field best; nil for a connection error
+	by    *server // the server that returned the most useful error; nil for a connection error
 	nodes lastFailures
-	last  *event.Error // like the field best, but lists the errors of all nodes during an outage
+	last  *event.Error // the most useful error; during an outage it also lists the errors of all nodes
 }
 
-// failure describes a failed attempt. The field answered is true if err came from the server itself.
+// failure describes a failed attempt, and whether its error came from the server itself (answered).
 type failure struct {
 	server   *server
 	err      *event.Error
@@ -44,7 +44,8 @@ func (t *tries) failed(ctx context.Context, f failure) {
 	t.last = t.withOutage(t.best)
 }
 
-// withOutage returns e. During an outage, it returns a copy whose message lists the errors of all nodes.
+// withOutage adds the last errors of all nodes to a copy of the given error, if the cluster may have lost its quorum.
+// Otherwise it returns the error unchanged.
 func (t *tries) withOutage(e *event.Error) *event.Error {
 	outage := t.nodes.outage()
 	if outage == "" || !retryable(e.Code) {
@@ -85,8 +86,8 @@ func LastTry(err error) *event.Error {
 	return nil
 }
 
-// ended returns the error for a call that had no effect, and whose context has ended. The argument last says why
-// earlier attempts failed, and may be nil.
+// ended returns the error for a call that had no effect, and whose context has ended. The given error says why earlier
+// attempts failed, and may be nil.
 func ended(ctx context.Context, last *event.Error) *gaveUp {
 	code := event.CodeUnavailable
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -121,9 +122,9 @@ func explainSlowRun(ctx context.Context, err error, message string) error {
 	return &gaveUp{error: withCause(event.Errorf(event.CodeOf(err), "%s", message), context.Cause(ctx))}
 }
 
-// unavailable handles a call that was retried until its context ended. If a server last answered with the code
-// unavailable, it returns that answer instead of err. Use it if that code is a meaningful result, as for a query to a
-// run that has no worker.
+// This function chooses the error for a call that was retried until its context ended. If a server last answered with
+// the code unavailable, it returns that answer instead of err. Use it if that code is a meaningful result, as for a
+// query to a run that has no worker.
 func unavailable(ctx context.Context, err error) error {
 	g := (*gaveUp)(nil)
 	if !errors.As(err, &g) || !g.said || g.last.Code != event.CodeUnavailable {

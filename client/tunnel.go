@@ -40,8 +40,8 @@ func (t *Tunnel[In, Out]) Receive() iter.Seq2[Out, error] { return frames.Receiv
 // Next returns the handler's next message, or io.EOF after the last.
 func (t *Tunnel[In, Out]) Next() (Out, error) { return frames.Next[Out](t.a.end) }
 
-// Confirm tells the handler that it need not keep its messages up to the given number for resending; see
-// TunnelOptions.Confirm.
+// Confirm acknowledges the handler's messages up to the given number. The handler then no longer keeps them for
+// resending; see TunnelOptions.Confirm.
 func (t *Tunnel[In, Out]) Confirm(number uint64) { t.a.end.Confirm(number) }
 
 // Send sends a message of up to 1 MiB. It waits only while earlier messages fill the flow-control window. It returns
@@ -60,9 +60,10 @@ func (t *Tunnel[In, Out]) SendNumbered(number uint64, message In) error {
 // CloseSend tells the handler that the caller will send no more messages. The handler may go on sending.
 func (t *Tunnel[In, Out]) CloseSend() error { return t.a.end.CloseSend() }
 
-// Flush waits until all sent messages are committed, or until the tunnel has ended successfully. If the tunnel does
-// not store its messages, Flush waits until the handler has received them. It returns the number of the last message,
-// which an earlier caller may have sent. CloseSend counts as a message.
+// Flush waits until all sent messages are committed, or until the tunnel has ended successfully. If the tunnel does not
+// store its messages, Flush waits until the handler has received them.
+//
+// It returns the number of the last message, which an earlier caller may have sent. CloseSend counts as a message.
 func (t *Tunnel[In, Out]) Flush() (uint64, error) { return t.a.end.Flush() }
 
 // Reader returns the data of the handler's messages as a stream of bytes.

@@ -68,7 +68,8 @@ func errTunnelsClosed() error {
 	return withCause(event.Errorf(event.CodeUnavailable, "left the tunnel"), ErrClosed)
 }
 
-// commitTunnel implements frames.Config.Commit.
+// commitTunnel commits a write to a tunnel, together with any effects of the handler. It implements
+// frames.Config.Commit.
 func (c *Client) commitTunnel(ctx context.Context, write []byte, effects frames.Effects) error {
 	list := []Op{{encoded: wire.AppendOp(nil, ops.WriteTunnel, write, nil)}}
 	if effects != nil {
@@ -166,7 +167,7 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 	return heard || time.Since(began) > longEnough, f
 }
 
-// attacher returns the function that attaches a handler to a tunnel. d is the delivery of the event that opened the
+// attacher returns the function that attaches a handler to a tunnel. Pass the delivery of the event that opened the
 // tunnel.
 func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.End, error) {
 	return func(ctx, life context.Context) (*frames.End, error) {

@@ -26,7 +26,7 @@ const (
 // TunnelOptions say how a caller opens a tunnel, or attaches to it. The zero TunnelOptions has all
 // defaults.
 type TunnelOptions struct {
-	// Subject of the opening event. Default: none.
+	// Subject is the subject of the event that opens the tunnel. Default: none.
 	Subject string
 	// Stream is where the opening event is appended. Default: the subject, else the source.
 	Stream string
@@ -37,12 +37,14 @@ type TunnelOptions struct {
 	Kept bool
 	// Timeout is how long the tunnel waits for its first handler; default 30 s.
 	Timeout time.Duration
-	// After skips the handler's messages up to this number. A tunnel that does not store its messages has only the
-	// messages that no earlier caller has taken. With 0, such a tunnel begins at the first of those messages.
+	// The field After skips the handler's messages up to this number.
+	//
+	// If the tunnel does not store its messages, only the messages that no earlier caller has received are left. The
+	// value 0 then starts at the first remaining message.
 	After uint64
-	// Confirm applies to a tunnel that does not store its messages. The handler then keeps each message until the
-	// caller calls Tunnel.Confirm, not only until the message is received. So a caller that passes messages on can be
-	// replaced without losing any.
+	// Confirm lets a caller that forwards messages be replaced without losing any. The handler then keeps each message
+	// until the caller calls Tunnel.Confirm, even after the message is received. The option applies only to a tunnel
+	// that does not store its messages.
 	Confirm bool
 	// Input, if set, is sent to the handler as the caller's entire input; do not call Send then. If the tunnel does
 	// not store its messages and the handler fails before its first message, the next attempt gets the input from the
@@ -50,8 +52,8 @@ type TunnelOptions struct {
 	Input io.ReaderAt
 }
 
-// OpenTunnel opens a tunnel. The argument first is the data of the opening event. OpenTunnel returns when that event
-// is committed, before a handler attaches. The error is no_responder if no subscription would receive it.
+// OpenTunnel opens a tunnel by appending an event with the given data (first). OpenTunnel returns when that event is
+// committed, before a handler attaches. The error is no_responder if no subscription would receive it.
 //
 // The end of ctx detaches the caller, like Tunnel.Detach. Call Tunnel.Close when you are done.
 func OpenTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], first In, options ...TunnelOptions) (*Tunnel[In, Out], error) {
@@ -106,8 +108,8 @@ type attachment struct {
 	existed bool
 }
 
-// openTunnel opens a tunnel with the event e. If e is nil, it attaches to the existing tunnel with o.Key and the type
-// typ.
+// openTunnel opens a tunnel with the given event. If the event is nil, it attaches to the existing tunnel that has the
+// key o.Key and the given type.
 func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o TunnelOptions) (a attachment, err error) {
 	request := &edriv1.OpenTunnelRequest{
 		Key: cmp.Or(o.Key, rand.Text()), Ticket: newTicket(), Stream: o.Stream, Kept: o.Kept, Timeout: int64(o.Timeout),
@@ -152,9 +154,10 @@ func tunnelProblem(problem string) error {
 	return AsProblem(&event.Recorded{Event: event.Event{DataContentType: problemType, Data: []byte(problem)}})
 }
 
-// WriteTunnel sends one message to a tunnel's handler, without replacing the caller that is attached. m.Number is its
-// place in the input: a repeat changes nothing, and a gap is invalid. If the argument end is true, it closes the
-// caller's direction at this number instead of sending data. Do not mix WriteTunnel and Tunnel.Send in one tunnel.
+// WriteTunnel sends one message to a tunnel's handler, without replacing the caller that is attached. Messages are
+// numbered by m.Number. A repeated number is ignored, and skipping a number is an error. If the flag (end) is true,
+// WriteTunnel closes the caller's direction at this number instead of sending data. Do not mix WriteTunnel and
+// Tunnel.Send in one tunnel.
 //
 // It returns when the message is committed. If the tunnel does not store its messages, it returns when the handler
 // has taken the message. The error is already_answered if the tunnel has ended.

@@ -30,8 +30,8 @@ type TunnelInfo struct {
 	Attempt                      int
 	// Ended is zero while the tunnel is open.
 	Opened, Ended time.Time
-	// If the tunnel stores its messages, In counts the data from the caller, and Out the data from the handler. Read
-	// is the number of the last input message that the handler has handled.
+	// If the tunnel stores its messages, these fields count the data from the caller (In) and from the handler (Out).
+	// The field Read is the number of the last input message that the handler has processed.
 	In, Out TunnelDirection
 	Read    uint64
 	// Err is the *Problem or *event.Error with which the tunnel has ended, or nil.
@@ -45,13 +45,13 @@ type TunnelDirection struct {
 	Closed        bool
 }
 
-// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. If the argument ended
-// is true, it also yields the tunnels that have ended in the last hour. The sequence ends after the first error.
+// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. If the flag (ended) is
+// true, it also yields the tunnels that have ended in the last hour. The sequence ends after the first error.
 func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, error] {
 	return c.TunnelsAfter(ctx, 0, ended)
 }
 
-// TunnelsAfter is like Tunnels, but resumes the list: the argument after is the last ID to skip.
+// TunnelsAfter is like Tunnels, but starts after the given tunnel ID. Use it to resume a listing.
 func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended bool) iter.Seq2[TunnelInfo, error] {
 	return func(yield func(TunnelInfo, error) bool) {
 		for request := (&edriv1.ListTunnelsRequest{After: uint64(after), Ended: ended}); ; {
@@ -82,7 +82,7 @@ func (c *Client) TunnelInfo(ctx context.Context, id event.Position) (info Tunnel
 	return newTunnelInfo(t), nil
 }
 
-// CloseTunnel ends a tunnel. Both ends get an error with the code broken and the given reason. A tunnel that has
+// CloseTunnel ends a tunnel. Both ends get an error with the code "broken" and the given reason. A tunnel that has
 // ended stays as it is.
 func (c *Client) CloseTunnel(ctx context.Context, id event.Position, reason string) error {
 	_, err := invoke(ctx, c.repeat, tunnelsClose, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})

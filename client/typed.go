@@ -18,13 +18,13 @@ type RequestOptions struct {
 	// ID identifies the request within Config.Source. The cluster treats requests with the same ID
 	// as one. Default: a new ID.
 	ID string
-	// Subject of the event. Default: none.
+	// Subject is the subject of the request's event. Default: none.
 	Subject string
 	// Stream is where the request is appended. Default: the subject, else the source.
 	Stream string
 	// Timeout is how long the request stays open; see CallOptions.
 	Timeout time.Duration
-	// Once gives the request an idempotency key; see CallOptions.
+	// The field Once gives the request an idempotency key; see CallOptions.
 	Once *Once
 }
 

@@ -37,8 +37,8 @@ type TypeSet struct {
 type TypeDifference struct {
 	// Name is the name of a type, or PREFIX* for a type prefix.
 	Name string
-	// The field Is gives the kind of change: "new", "changed" or "gone" for a type, and "closed" or "open" for a
-	// prefix. Under a closed prefix, the cluster accepts only registered types.
+	// This field gives the kind of change: "new", "changed" or "gone" for a type, and "closed" or "open" for a prefix.
+	// Under a closed prefix, the cluster accepts only registered types.
 	Is string
 	// Breaks lists the breaking changes: reasons why events that are valid now may be refused.
 	Breaks []string

@@ -30,8 +30,8 @@ func keepUnknown(next, was proto.Message) {
 	choices := from.Descriptor().Oneofs()
 	for i := range choices.Len() {
 		if c := choices.Get(i); !c.IsSynthetic() && from.WhichOneof(c) == nil {
-			// The unknown field belongs to a oneof, such as a new kind of action, and the new settings replace that
-			// choice.
+			// Do not copy the unknown field. It belongs to a protobuf oneof, such as the kind of action, for which the
+			// new settings make their own choice.
 			return
 		}
 	}

@@ -18,8 +18,8 @@ const (
 // and the version for new runs.
 type WorkflowVersions struct {
 	Workflow string
-	// NewRuns is the version for new runs whose start names no version. If the field Set is true, SetWorkflowVersion
-	// chose it. Otherwise it is the newest version that workers serve.
+	// NewRuns is the default version for new runs. If the flag (Set) is true, SetWorkflowVersion chose it. Otherwise it
+	// is the newest version that workers serve.
 	NewRuns  uint32
 	Set      bool
 	Versions []VersionUse // the newest first
@@ -72,15 +72,17 @@ func (c *Client) listVersions(ctx context.Context, request *edriv1.ListVersionsR
 	return list, nil
 }
 
-// SetWorkflowVersion sets the version for new runs whose start names no version, and returns it. 0
-// restores the default: the newest version that workers serve.
+// SetWorkflowVersion sets and returns the version that new runs use unless they request a version. Pass 0 to use the
+// newest version that workers serve, which is the default.
 func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, version uint32) (uint32, error) {
 	response, err := invoke(ctx, c.repeat, workflowsSetVersion, &edriv1.SetWorkflowVersion{Name: workflow, Version: version})
 	return response.GetVersion(), err
 }
 
-// MoveRuns moves runs from one version of a workflow to another. If the argument to is 0, it uses the version for new
-// runs. It moves only runs that have no worker and whose code has recorded nothing, and returns how many. A step that
+// MoveRuns moves runs from one version of a workflow to another. A target version of 0 means the default version for
+// new runs.
+//
+// MoveRuns moves only runs that have no worker and whose code has recorded nothing, and returns how many. A step that
 // their last worker had begun may have taken effect outside of the cluster.
 func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32) (moved uint64, err error) {
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}

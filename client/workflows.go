@@ -56,9 +56,9 @@ func SignalRunOp(run RunID, s workflows.Signal) Op {
 	return keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
 }
 
-// StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A
-// start without an ID gets a new one. The result byThis is true if this call started the run, and false if the run
-// existed already.
+// StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A start
+// without an ID gets a new one. The boolean result is true if this call started the run, and false if the run existed
+// already.
 func (c *Client) StartRun(ctx context.Context, s workflows.Start) (run RunID, byThis bool, err error) {
 	if s.ID == "" {
 		s.ID = ids.DefaultRunID(s.Cause, uuid.Must(uuid.NewV7()).String())
@@ -110,15 +110,16 @@ func (c *Client) ResumeRun(ctx context.Context, run RunID, note string) error {
 	return err
 }
 
-// RetryRun resumes a run that was paused by its code or by a step. The step gets new attempts. The
-// error is check_failed if the run is not paused, or was paused by PauseRun. For a failed run, use
-// RetryFailedRun. Like ResumeRun, it refuses to repeat an at-most-once step that may have taken effect.
+// RetryRun resumes a run that was paused by its code or by a step. The step gets new attempts.
+//
+// The error is check_failed if the run is not paused, or was paused by PauseRun. For a failed run, use RetryFailedRun.
+// Like ResumeRun, it refuses to repeat an at-most-once step that may have taken effect.
 func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 	return c.RetryRunRepeating(ctx, run, nil, note)
 }
 
-// RetryRunRepeating is like RetryRun, but may repeat the at-most-once steps that the argument repeat lists. Name the
-// steps as in RunRetry.Repeat.
+// RetryRunRepeating is like RetryRun, but may repeat the listed at-most-once steps. Name the steps as in
+// RunRetry.Repeat.
 func (c *Client) RetryRunRepeating(ctx context.Context, run RunID, repeat []string, note string) error {
 	if err := c.checkDecided(ctx, run, repeat); err != nil {
 		return err

@@ -34,9 +34,9 @@ type BatchResult struct {
 	Err error
 }
 
-// Batch calls the do callback for each run that matches a filter, from several goroutines. The RunID includes the
-// number, so it never refers to a later run with the same ID. The callback may change a run so that it no longer
-// matches the filter.
+// Batch calls the callback for each run that matches a filter, from several goroutines. The RunID includes the number,
+// so it never refers to a later run with the same ID. The callback may change a run so that it no longer matches the
+// filter.
 //
 // After an interruption, start again from the beginning or from a cursor. The callback must then be safe to repeat
 // for a run. The sequence ends after the first error in listing the runs. If ctx ends, the results of the remaining
@@ -66,7 +66,7 @@ func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do fu
 	}
 }
 
-// doAll calls the do callback for each run. The argument workers limits the number of concurrent calls.
+// doAll calls the callback for each run, from at most the given number of goroutines.
 func doAll(ctx context.Context, runs []Run, workers int, do func(context.Context, RunID) error) []BatchResult {
 	results := make([]BatchResult, len(runs))
 	next := make(chan int)

@@ -16,9 +16,11 @@ import (
 
 const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
 
-// Failures are the unresolved failures of runs. The failure of an ended run is resolved by a retry, a reset or
-// DismissRun. If the run has left no unfinished work, two more things resolve its failure. One is a new start with
-// ReuseIfFailed. The other is that its parent run gets the error, unless the parent has abandoned the run.
+// Failures summarizes the unresolved failures of runs. A retry, a reset or DismissRun resolves the failure of an ended
+// run.
+//
+// If the run has left no unfinished work, starting it again with ReuseIfFailed also resolves the failure. So does
+// passing the error to the parent run, unless the parent has abandoned the run.
 type Failures struct {
 	Groups []FailureGroup           // the 100 largest groups, largest first
 	Counts []workflows.FailureCount // totals over all groups, including unlisted groups

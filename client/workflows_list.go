@@ -96,24 +96,25 @@ func (c *Client) ListRuns(ctx context.Context, filter string, o ListOptions) ite
 
 // Reset names the point to which a run is reset.
 type Reset struct {
-	// Revision is the last event of the history to keep. Or give a step by name (Step) or sequence
-	// number (Seq), to keep the history before its first attempt.
+	// These fields choose how much of the history to keep. Set Revision to the last event to keep. Alternatively,
+	// identify a step by its name (Step) or sequence number (Seq), to keep the history before the step's first attempt.
 	Revision event.Revision
 	Step     string
 	Seq      uint64
 	Reason   string
 	// DropSignals drops the signals that arrived after the reset point. By default the new run receives them again.
 	DropSignals bool
-	// Accept has the risks that the caller accepts, and Strict refuses a reset with any other risk; see RunRetry. A
-	// reset always accepts RiskRepeat. If the run has executed a compensation, Accept needs RiskUndone, unless the
-	// reset keeps no finished work.
+	// Accept lists the risks that the caller accepts. If Strict is true, any other risk makes the reset fail; see
+	// RunRetry. The risk of repeated work (RiskRepeat) is always accepted.
+	//
+	// If the run has executed a compensation, Accept must include RiskUndone, unless the reset keeps no finished work.
 	Accept workflows.Risks
 	Strict bool
 }
 
-// ResetRun ends a run, if it has not ended, and starts a new run with the same ID and the beginning
-// of its history. The new run continues from there and repeats the later steps. If the run is not
-// the last of its ID, the error is check_failed.
+// ResetRun ends a run, if it has not ended, and starts a new run with the same ID and the beginning of its history. The
+// new run continues from there and repeats the later steps. If the run is not the latest run with its ID, the error is
+// check_failed.
 func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, error) {
 	request, err := c.resetMessage(ctx, run, to)
 	if err != nil {

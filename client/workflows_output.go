@@ -26,8 +26,8 @@ func (c *Client) AppendOutput(ctx context.Context, stream string, e event.Event)
 }
 
 // Output follows the items that a run's steps pass to workflows.Output. To resume, pass the Position of the last
-// received part as the argument after. An empty string reads from the beginning. The sequence ends when the run and
-// the runs that continue it have ended, without an error even if the run has failed.
+// received part. An empty string reads from the beginning. The sequence ends when the run and the runs that continue it
+// have ended, without an error even if the run has failed.
 //
 // The error code is compacted if the position or a part of a step's output no longer exists. The sequence ends after
 // the first error.

@@ -54,8 +54,8 @@ type RepairPreview struct {
 	ChecksRisks bool `json:"-"`
 }
 
-// Unaccepted returns the risks that are not in the argument accept, and their kinds. It omits risks that Undecided
-// also lists.
+// Unaccepted returns the risks that are not in the given set, both as a list and as a set of their kinds. It omits
+// risks that the field Undecided also lists.
 func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, workflows.Risks) {
 	return accept.Left(slices.DeleteFunc(slices.Clone(p.Risks), func(risk workflows.Risk) bool {
 		return slices.ContainsFunc(p.Undecided, func(u UndecidedWork) bool { return u.Why == risk.Why })
@@ -186,8 +186,8 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	return preview, err
 }
 
-// checkDecided fails if resuming a paused run would repeat a step that may have taken effect and is not named in the
-// argument repeat. Other reasons for refusal are left to the operation itself.
+// checkDecided fails if resuming a paused run would repeat a step that may have taken effect. Steps in the given list
+// are allowed to repeat. Other reasons for refusal are left to the operation itself.
 func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) error {
 	p, err := c.PreviewRetry(ctx, run, RunRetry{Repeat: repeat})
 	if errors.Is(err, errors.ErrUnsupported) {

@@ -29,30 +29,32 @@ type Run struct {
 	Advance, Events uint64
 	History         []workflows.Range
 	Attributes      map[string]any // a number is a float64, or a json.Number if that would change its digits
-	Memo            []byte         // JSON
+	Memo            []byte         // the run's memo, as JSON
 	Correlation     string
-	Result          []byte // JSON
+	Result          []byte // the workflow's return value, as JSON
 	Err             *workflows.Error
 	Parent          string // the parent run, as ID/number
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	// Otherwise it is zero.
 	ScheduledFor time.Time
-	First, Next  uint64 // numbers of the first and the next run among the runs that continue each other
+	First, Next  uint64 // numbers of the first and the next run in a chain of continued runs
 	Unread       uint64 // messages to the run, such as signals, that it has not consumed yet
 	Open         []OpenItem
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	// It is 0 if there was no retry or reset.
 	Original uint64
-	// Undone lists the revision ranges of the history stream, since the run Original, that do not count for this run.
-	// A reset or retry has discarded them, or they belong to an unrelated run with the same ID.
+	// Undone lists the revision ranges of the history stream that this run ignores. A reset or retry has discarded
+	// them, or they belong to an unrelated run with the same ID. The list goes back to the run that began the work
+	// (Original).
 	Undone []workflows.Range
 	Busy   bool   // steps are running, or the run's code is due to execute
 	Worker string // the worker that holds the run
 	// HashedIDs is true if the effect ids of the run's steps are hashes. Otherwise they are made from counters.
 	HashedIDs bool
-	// Queued is true if the run waits for a permit, which is a queue's permission to execute, from its workflow's
-	// queue. Permits has the permits that the run and its steps hold or wait for. Permits is not set in lists of
-	// runs.
+	// Queued is true if the run waits for its workflow's queue to admit it.
+	//
+	// A permit is a queue's permission to execute. Permits lists the permits that the run and its steps hold or wait
+	// for. It is not set in lists of runs.
 	Queued  bool
 	Permits []workflows.Permit
 	// Signals are the names of the signals that the run's code waits for, as far as they are known.
@@ -84,10 +86,10 @@ type FailingStep struct {
 
 // OpenItem is something that a run waits for.
 type OpenItem struct {
-	Kind string // timer, request, event, child, delay, timeout
+	Kind string // what the run waits for: "timer", "request", "event", "child", "delay" or "timeout"
 	Seq  uint64
 	Due  time.Time // when a timer fires
-	What string    // a request's position, a child's ID/number, an event's type
+	What string    // depending on Kind: a request's position, a child's ID/number, or an event's type
 }
 
 // Run returns the state of a run.

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// DismissForgottenFailures dismisses failed runs that retention has deleted: it subtracts the argument runs from the
+// DismissForgottenFailures dismisses failed runs that retention has deleted. It subtracts the given number from the
 // workflow's count in Failures.Forgotten. Pass the count that you have seen, so that later failures stay counted. If
 // the cluster's count is lower than that, the error is check_failed.
 func (c *Client) DismissForgottenFailures(ctx context.Context, workflow string, runs uint64) error {

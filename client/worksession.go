@@ -24,8 +24,8 @@ type workSession struct {
 	life   context.Context
 	abort  context.CancelCauseFunc
 	wake   chan struct{}
-	// received carries the leader's messages to Receive. It also carries the errors for replies that the client could
-	// not encode.
+	// This channel carries the leader's messages to Receive. It also carries the errors for replies that the client
+	// could not encode.
 	received chan []workflows.Message
 	ended    chan error // holds the error that ended the stream; capacity 1
 

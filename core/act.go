@@ -15,8 +15,8 @@ const actTypePrefix = "edri.control."
 // subscription. It is recorded in the audit stream. That stream cannot be erased, so an Act contains no
 // comment or key that a user supplied.
 type Act struct {
-	Done string // such as "paused"
-	Kind string // such as "subscription"
+	Done string // what the caller did, such as "paused"
+	Kind string // the kind of object, such as "subscription"
 	Name string
 }
 
@@ -45,10 +45,10 @@ func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
 
 // AuditAct appends the audit event for a caller's change to an object. It does nothing below the feature level
 // feature.FullAudit, or if the caller is anonymous. Call it only if the operation changes something, because programs
-// repeat their definitions at each start.
+// send the same definitions each time they start.
 //
-// The argument destinations lists the addresses to which the object sends events. The audit event has only their hosts,
-// because the other parts of a URL may be secret.
+// The destinations are the addresses to which the object sends events. The audit event has only their hosts, because
+// the other parts of a URL may be secret.
 func (t *Tx) AuditAct(act Act, destinations ...string) error {
 	if t.Feature() < feature.FullAudit || t.Principal() == "" {
 		return nil
@@ -81,9 +81,9 @@ func (t *Tx) Actor() string {
 	return t.Principal()
 }
 
-// AppendAs appends an event that a principal requested in an earlier commit. The argument actor names that principal.
-// The event records the actor as its author, instead of the sender of the current commit. Below the feature level
-// feature.NamedActs, the event records the sender.
+// AppendAs appends an event that a principal requested in an earlier commit. The event records that principal (actor)
+// as its author, instead of the sender of the current commit. Below the feature level feature.NamedActs, the event
+// records the sender.
 func (t *Tx) AppendAs(actor, stream string, encoded []byte) (event.Position, event.Revision, error) {
 	sender := t.core.principal
 	defer func() { t.core.principal = sender }()

@@ -17,8 +17,10 @@ import (
 //
 // An admitted commit may still fail. Leadership may end before the commit is in the log, and two commits may be queued
 // in a different order than they were admitted in. A new leader may call Admit before the functions of
-// consensus.Config.Leading run. Admit is also called when a session retries a commit. So Admit must accept an operation
-// that may already have been executed, so that the retry gets the stored result.
+// consensus.Config.Leading run.
+//
+// Admit is also called when a session retries a commit. So Admit must accept an operation that may already have been
+// executed, so that the retry gets the stored result.
 
 // admitter returns the state machine that must check an operation on the leader, before the operation enters the Raft
 // log. It returns nil if the operation needs no such check.
@@ -35,9 +37,12 @@ func (m *Mux) holds(ops []op) bool {
 }
 
 // Admit lets the state machines check a commit on the leader, before the commit enters the Raft log. The commit must
-// come from Seal.Append. Admit returns nil if all checks pass. Otherwise it stops at the first refused operation, to
-// avoid needless checks, and returns an error in the same form as for a failed commit. If the argument refusal is not
-// nil, every operation that needs a check fails with that error.
+// come from Seal.Append.
+//
+// Admit returns nil if all checks pass. Otherwise it stops at the first refused operation, and returns an error in the
+// same form as for a failed commit.
+//
+// If the caller passes an error (refusal), every operation that needs a check fails with that error.
 func (m *Mux) Admit(sealed []byte, refusal *event.Error) *event.Error {
 	var few [4]op
 	c := commit{ops: few[:0]}

@@ -12,8 +12,8 @@ import (
 const (
 	// If a commit has at most this many events, duplicates within it are found by a linear search.
 	stagedByScan = 16
-	// The stored hashes (fingerprints) of events that are too old for duplicate detection are deleted after every
-	// trimEvents appended events. One Raft entry deletes at most trimRows rows of these hashes.
+	// These constants pace the deletion of event hashes that are too old for duplicate detection. A deletion runs once
+	// per trimEvents appended events. One Raft entry deletes at most trimRows rows of hashes.
 	trimEvents = 1024
 	trimRows   = 4096
 )
@@ -24,7 +24,7 @@ type staged struct {
 	list []event.Fingerprint
 	// earlier[i] is the position of a purged event with the same identity as list[i], or 0 if there is none.
 	earlier []event.Position
-	// index maps an event's id to its index in list. It is built once list is longer than stagedByScan.
+	// This map finds an event in the list by its id. It is built only once the list has more than stagedByScan events.
 	index map[eventID]int
 }
 
@@ -89,8 +89,8 @@ func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error)
 	return c.append(nil, &a, f)
 }
 
-// append appends an event. If a state machine's operation appends it, the argument layer is the transaction with that
-// operation's changes. For a client's plain append, layer is nil.
+// append appends an event. A state machine's operation passes the transaction that holds its changes (layer). For a
+// client's plain append, that transaction is nil.
 func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
 	from := c.origin
 	c.origin = ""

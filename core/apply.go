@@ -11,8 +11,8 @@ import (
 )
 
 // Apply executes the commits of one committed Raft entry, in order, and returns an outcome for each commit. It skips an
-// entry that was applied before, and returns no outcomes for it. The caller must not modify the slice entry, because
-// the events refer to its bytes until they are written to disk.
+// entry that was applied before, and returns no outcomes for it. The caller must not modify the entry's bytes, because
+// the events refer to them until they are written to disk.
 //
 // The node must stop after an error. The error wraps ErrUndecodable, ErrPanic or store.ErrCorrupt, or is a storage
 // error. The State then refuses all further entries. The entries since the last call of Publish are lost, and must be
@@ -155,7 +155,7 @@ func (c *State) applyCommit(m *commit) (Outcome, error) {
 }
 
 // decodeSealed decodes a commit from a Raft entry, including the fields that the receiving node has added (see Seal).
-// No node of this version sends a commit that lacks these fields, or that CheckCommit would refuse.
+// Nodes of this version always add these fields, and send only commits that pass CheckCommit.
 func decodeSealed(m *commit, b []byte) error {
 	if _, err := m.decode(b, math.MaxInt); err != nil {
 		return err
@@ -237,7 +237,7 @@ func (c *State) refuseOutdated(m *commit, err *event.Error) Outcome {
 	return o
 }
 
-// resultSince returns the bytes of c.results from the offset start on. All outcomes of a Raft entry share that buffer.
+// resultSince returns the bytes of c.results from the given offset on. All outcomes of a Raft entry share that buffer.
 // This is safe, because its bytes are never overwritten.
 func (c *State) resultSince(start int) []byte {
 	return c.results[start:len(c.results):len(c.results)]
@@ -322,8 +322,10 @@ func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 }
 
 // applyMachine executes an operation of a state machine. The operation runs in a nested transaction, so that a failure
-// leaves no changes. The argument alone says that the commit has no other operation. The operation then writes directly
-// to the commit's transaction, which is discarded after a failure.
+// leaves no changes.
+//
+// If it is the commit's only operation (alone), it writes directly to the commit's transaction, which is discarded
+// after a failure.
 func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, error) {
 	e, ok := c.mux.find(o.number)
 	if !ok {

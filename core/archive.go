@@ -35,7 +35,8 @@ type Archive struct {
 	// Owner is the epoch in which the cluster may write to the archive. It is zero until a leader begins the archive.
 	// After a restore, Owner remains an earlier epoch until a person resumes archiving.
 	Owner event.Epoch
-	// Earlier lists the previous epochs whose archived files the Owner epoch has taken over, and may delete.
+	// Earlier lists previous epochs. The archive's current owner has taken over their archived files, and may delete
+	// them.
 	Earlier []event.Epoch
 }
 
@@ -112,8 +113,8 @@ func ArchiveSegmentCommit(s ArchivedSegment, waiter uint64) []byte {
 	return archiveRowCommit(archiveSegmentKeys+string(be8(uint64(s.First))), row, waiter)
 }
 
-// ArchiveNoteCommit returns the commit that stores a named value about the archive, for later leaders to read. If the
-// argument note is empty, the commit deletes the value.
+// ArchiveNoteCommit returns the commit that stores a named value about the archive, for later leaders to read. An empty
+// value deletes the stored value.
 func ArchiveNoteCommit(name string, note []byte, waiter uint64) []byte {
 	return archiveRowCommit(archiveNoteKeys+name, note, waiter)
 }

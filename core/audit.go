@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Each change of the cluster that a person can ask for leaves an event in the stream event.AuditStream, in the same
-// commit. The event's actor is the principal that requested the change. Package consensus takes that principal from the
-// context of the call.
+// When a person changes the cluster, the same commit appends an event to the stream event.AuditStream. The event's
+// actor is the principal that requested the change. Package consensus takes that principal from the context of the
+// call.
 
 // auditTypes are the type prefixes of all events in the audit stream. No other stream has such events.
 var auditTypes = [...]string{
@@ -43,8 +43,7 @@ func AskedBy(principal string, commit []byte, level uint32) []byte {
 	return wire.AppendBytes(commit, fieldPrincipal, principal)
 }
 
-// Audit appends an event of a change to the audit stream. Its data is JSON, which must hold no
-// secret.
+// Audit appends an event that describes a change to the audit stream. Its data is JSON, which must hold no secret.
 func (t *Tx) Audit(typ string, data []byte) error {
 	if t.Feature() < feature.Audit {
 		return nil

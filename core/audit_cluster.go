@@ -32,7 +32,7 @@ func (c *State) auditOwn(typ string, data *jsonwrite.Object) error {
 }
 
 // auditChange records the start or the end of a membership change. Both audit events name the principal that requested
-// the change. If the change was abandoned, the argument reason says why.
+// the change. If the change was abandoned, the given reason says why.
 func (c *State) auditChange(typ string, change Change, reason []byte) error {
 	c.principal = change.By
 	var data jsonwrite.Object

@@ -24,11 +24,11 @@ const (
 type Change struct {
 	Number  uint64 // unique; a later change has a higher number
 	Kind    ChangeKind
-	New     string // New and Old are server ids
+	New     string // New and Old are the ids of the joining server and of the leaving server
 	Old     string
-	Address string // raft address of New
+	Address string // Raft address of the joining server
 	Force   bool   // make the change even if the cluster loses its quorum
-	Began   int64  // stamp, nanoseconds since 1970
+	Began   int64  // when the change began, in nanoseconds since 1970
 	By      string // principal that requested the change; empty if anonymous
 }
 
@@ -103,9 +103,8 @@ func BeginChangeCommit(c Change, waiter uint64) []byte {
 	return InternalCommit(ops.BeginChange, wire.AppendBytes(nil, 1, c.append(nil)), waiter)
 }
 
-// EndChangeCommit returns the commit that ends a membership change. The argument reason says why the change was
-// abandoned, and is empty if it succeeded. If the argument removed has a server id, that server is marked as
-// permanently removed.
+// EndChangeCommit returns the commit that ends a membership change. The reason says why the change was abandoned, and
+// is empty if it succeeded. If a server id is given, that server is marked as permanently removed.
 func EndChangeCommit(number uint64, removed, reason string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, removed)
 	body = wire.AppendUint(body, 2, number)
@@ -113,8 +112,8 @@ func EndChangeCommit(number uint64, removed, reason string, waiter uint64) []byt
 	return InternalCommit(ops.EndChange, body, waiter)
 }
 
-// ExpectCommit returns the commit that lets the next node with the given name replace a server. The argument old is
-// that server's id. If old is empty, the commit cancels the planned replacement.
+// ExpectCommit returns the commit that lets the next node with the given name replace a server. If that server's id
+// (old) is empty, the commit cancels the planned replacement.
 func ExpectCommit(name, old string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, name)
 	body = wire.AppendBytes(body, 2, old)

@@ -6,9 +6,9 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// checkStreamEntry defines the operation check_stream, which fails unless a stream is at an expected
-// revision. Every Mux has this operation. It is encoded like an append without an event. It changes
-// nothing, so its state machine has no table.
+// checkStreamEntry defines the operation check_stream, which fails unless a stream is at an expected revision. The
+// operation is available whichever state machines are configured. It is encoded like an append without an event. It
+// changes nothing, so its state machine has no table.
 func checkStreamEntry() entry {
 	row := Op(ops.CheckStream, "check_stream", decodeAppend, validateStreamCheck, applyStreamCheck).
 		Since(feature.CheckStream).Spares().

@@ -37,7 +37,7 @@ type commit struct {
 	sequence     uint64
 	acked        uint64
 	each         bool
-	unsearched   uint64 // the sender has looked for duplicates below this position; 0 turns checkUnsearched off
+	unsearched   uint64 // the sender has searched for duplicates below this position; 0 if it has not searched
 	ops          []op
 	appends      int // number of appends in ops
 	fingerprints []byte

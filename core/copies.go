@@ -49,8 +49,8 @@ func (c *State) branch(epoch event.Epoch) error {
 	return err
 }
 
-// Arrives marks the next event that this operation appends as a copy from another cluster. The argument origin says
-// where the event came from; see log.Record.
+// Arrives marks the next event that this operation appends as a copy from another cluster. The origin says where the
+// event came from; see log.Record.
 func (t *Tx) Arrives(origin string) { t.core.origin = origin }
 
 // copies holds the information for a commit whose events are copied from another cluster. It is unused in
@@ -61,9 +61,9 @@ type copies struct {
 	conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error
 }
 
-// Copies marks the commit's following appends as copies from another cluster. The argument origins says where each
-// event came from, in order. An append with an empty origin is skipped as a duplicate. If an append would fail with
-// id_conflict, the conflict callback is called instead.
+// Copies marks the commit's following appends as copies from another cluster. Pass one origin for each append, in
+// order, which says where its event came from. An append with an empty origin is skipped as a duplicate. If an append
+// would fail with id_conflict, the conflict callback is called instead.
 func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error) {
 	t.core.copies = copies{origins, t.machine, conflict}
 }

@@ -36,8 +36,9 @@ func isCounted(h *event.Header) bool {
 	return false
 }
 
-// fingerprintOfCopy returns the hashes that detect duplicates of an event copied from another cluster. They may give
-// the event a new identity. If the event has failed validation, its item in c.refusals gets the new identity too.
+// fingerprintOfCopy returns the hashes that detect duplicates of an event copied from another cluster. If the event's
+// id was made from a counter, the identity hash may change to include the cluster that the event came from. Any
+// validation error recorded for the event (c.refusals) then gets the new identity too.
 func (c *State) fingerprintOfCopy(a *appendOp, sealed *event.Fingerprint, from string) (event.Fingerprint, error) {
 	f := *sealed
 	if c.meta.Feature < feature.CountedCopies {

@@ -58,8 +58,8 @@
 // receives the changes that took effect (notes.go). On the leader, its Admit function checks operations before they
 // enter the Raft log (admit.go). A state machine submits its own operations with consensus.Node.Propose or Enqueue.
 //
-// To add an operation, add a number in internal/format/ops and a row in a machine's table. If clients may send it, also
-// add a message in edri.v1.Op. tables_test.go checks that the tables match the schema.
+// To add an operation, give it a number in internal/format/ops, and list it in a machine's Ops. If clients may send it,
+// also add a message in edri.v1.Op. tables_test.go checks that the tables match the schema.
 //
 // # Idempotence
 //

@@ -11,9 +11,11 @@ import (
 
 // An event that is appended again is a duplicate: the append succeeds and stores nothing. That is correct only if the
 // first event is in the same stream, and Apply cannot read the journal to check. It has only the event's fingerprint,
-// which consists of an identity hash and a content hash. So from feature level 2 on, a hash of the stream's name
-// replaces the last 4 bytes of the stored identity. The first 12 bytes identify the event. The fingerprints inside a
-// commit lack the stream's hash, because Apply can compute it. The stored layout is:
+// which consists of an identity hash and a content hash.
+//
+// So from feature level 2 on, a hash of the stream's name replaces the last 4 bytes of the stored identity. The first
+// 12 bytes identify the event. The fingerprints inside a commit lack the stream's hash, because Apply can compute it.
+// The stored layout is:
 //
 //	0          12       16        24
 //	| identity | stream | content |
@@ -36,10 +38,11 @@ func inStream(f event.Fingerprint, stream string) event.Fingerprint {
 	return f
 }
 
-// isDuplicate reports whether an append repeats a stored event with the same source and id. The argument f has the new
-// event's hashes. The arguments found and first are the stored event's hashes and position. isDuplicate returns a
-// conflict error if the stored event is in another stream or has different content. It returns false and no error if
-// the stored event was purged, so that the append stores the event again.
+// isDuplicate reports whether an append repeats a stored event with the same source and id. It takes the new event's
+// hashes (f), and the stored event's hashes (found) and position (first).
+//
+// It returns a conflict error if the stored event is in another stream or has different content. If the stored event
+// was purged, it returns false and no error, so that the append stores the event again.
 func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Fingerprint, first event.Position) (bool, error) {
 	if c.meta.Feature >= feature.StreamsInWindow {
 		if !c.mayHold(stream, f, found, first) {
@@ -55,9 +58,11 @@ func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Finger
 	return true, nil
 }
 
-// mayHold reports whether a stored event may belong to the stream. The arguments found and first are the event's hashes
-// and position. Hashes from feature level 1 do not cover the stream's name. Such an event is ruled out only if the
-// stream ends before the event's position.
+// mayHold reports whether a stored event may belong to the stream, given the event's hashes (found) and position
+// (first).
+//
+// The hashes normally decide this, because they cover the stream's name. Hashes from feature level 1 do not. Such an
+// event is ruled out only if the stream ends before the event's position.
 func (c *State) mayHold(stream *head, f, found *event.Fingerprint, first event.Position) bool {
 	if found.Identity == inStream(*f, stream.name).Identity {
 		return true

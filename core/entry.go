@@ -129,8 +129,8 @@ func (e *Entry) next() (c []byte, ok bool) {
 	return c, ok
 }
 
-// CutCommit splits b after its first commit, which AppendCommit wrote. ok is false if b does not begin with a whole
-// commit.
+// CutCommit splits the first commit off a sequence of commits that AppendCommit wrote. The boolean result is false if
+// the input does not begin with a whole commit.
 func CutCommit(b []byte) (commit, rest []byte, ok bool) {
 	size, n := binary.Uvarint(b)
 	if n <= 0 || size > uint64(len(b)-n) {

@@ -9,11 +9,13 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// An erasure removes deleted events from the disks of all nodes, whether a purge or retention deleted them. The erasure
-// is recorded as an event in the audit stream. That event starts a new journal file (a segment), so all earlier events
-// are in finished segments. Each node rewrites these segments in the background (log.Journal.Erase). The state records
-// which events to remove, so a node that was offline, or that received files from another node, erases them later. See
-// leftovers.go for deleted data in the state.
+// An erasure removes deleted events from the disks of all nodes, whether a purge or retention deleted them.
+//
+// The erasure is recorded as an event in the audit stream. That event starts a new journal file (a segment), so all
+// earlier events are in finished segments. Each node rewrites these segments in the background (log.Journal.Erase).
+//
+// The state records which events to remove, so a node that was offline, or that received files from another node,
+// erases them later. See leftovers.go for deleted data in the state.
 
 const (
 	erasureType   = event.OwnTypePrefix + "erasure"
@@ -23,7 +25,8 @@ const (
 	ErasesSince = feature.Erasures
 )
 
-// EraseCommit returns the commit of an erasure. The id must be new.
+// EraseCommit returns the commit that starts an erasure. The id becomes the id of the erasure's audit event, and must
+// not have been used before.
 func EraseCommit(id string, waiter uint64) []byte {
 	encoded := event.AppendEvent(nil, &event.Event{ID: id, Source: erasureSource, Type: erasureType})
 	return InternalCommit(ops.Erase, wire.AppendBytes(nil, 1, encoded), waiter)
@@ -36,7 +39,7 @@ func PadCommit(bytes int, waiter uint64) []byte {
 
 func (c *State) erase(encoded []byte) error {
 	if len(encoded) == 0 {
-		return nil // padding
+		return nil // the operation only pads Raft's log; see PadCommit
 	}
 	h, err := event.CheckEncoded(encoded, event.MaxDataBytes)
 	if err != nil {
@@ -81,8 +84,8 @@ func (v *View) Erasure() (e Erasure, err error) {
 	return e, err
 }
 
-// ErasedIncarnation returns the highest unique number that Tx.Incarnation had issued at the last erasure. Objects with
-// higher numbers were created after that erasure. It returns 0 if the number is unknown.
+// ErasedIncarnation returns the value that the counter of unique ids (Tx.Incarnation) had at the last erasure. Objects
+// with higher numbers were created after that erasure. It returns 0 if the number is unknown.
 func (v *View) ErasedIncarnation() (uint64, error) {
 	n, _, err := v.Setting(settingErasedIncarnation)
 	return n, err

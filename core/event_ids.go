@@ -9,8 +9,9 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// beforeIDsKey is the key, in the table "meta", of the journal's last position before the cluster reached the feature
-// level feature.DeliveryIDs. The row is absent if that position is 0.
+// beforeIDsKey is the key of a row in the table "meta". The row holds the position of the last event whose deliveries
+// keep the old form of ids. That was the journal's last position when the cluster reached the feature level
+// feature.DeliveryIDs. The row is absent if the position is 0.
 var beforeIDsKey = []byte("before ids")
 
 // noteLastBeforeIDs stores the journal's last position if the cluster is about to reach the feature level

@@ -36,8 +36,8 @@ func (c *State) fingerprintAt(position uint64) (event.Fingerprint, error) {
 	return event.Fingerprint{}, fmt.Errorf("%w: no fingerprint of the event at %d", errRow, position)
 }
 
-// fingerprintIn picks the hashes of the event at the given position out of a list. The list has the hashes of
-// consecutive events. The argument first is the position of the list's first event.
+// fingerprintIn picks one event's hashes out of a list that covers consecutive events. It takes the position at which
+// the list begins (first), and the position of the wanted event.
 func fingerprintIn(list []byte, first, position uint64) (event.Fingerprint, bool) {
 	if position < first || position-first >= uint64(len(list)/fingerprintBytes) {
 		return event.Fingerprint{}, false

@@ -39,12 +39,14 @@ func (f *Flush) Run() error {
 	return err
 }
 
-// SealSome does part of the work of finishing full journal files, which Flush.Run leaves for later. It reports whether
-// work remains; see log.Journal.SealSome. Call it periodically while there are no changes to write to disk.
+// SealSome continues to finish (seal) full journal files, a little in each call. Flush.Run leaves this work for later.
+// SealSome reports whether work remains; see log.Journal.SealSome. Call it periodically while there are no changes to
+// write to disk.
 func (c *State) SealSome() (more bool, err error) { return c.journal.SealSome() }
 
-// RemoveRetained deletes some of the journal's files whose events are past retention according to the state on disk.
-// The goroutine that flushes calls it after each flush. After an error the node must stop.
+// RemoveRetained frees disk space by removing some of the journal files whose events retention has deleted. It
+// considers only deletions that are already recorded on disk. The goroutine that flushes calls it after each flush.
+// After an error the node must stop.
 func (c *State) RemoveRetained() error {
 	return c.journal.Remove(c.durable.Load().Mark)
 }

@@ -33,9 +33,11 @@ const (
 // Reset returns a set that grants no permission. It reuses the memory of g.
 func (g Granted) Reset() Granted { return append(g[:0], grantedVersion) }
 
-// With adds the permission r to the set if the allows callback accepts it, and reports whether it did. The set g must
-// come from Reset. If the caller has the permission for all names ("*"), With adds that wider permission. It covers any
-// object that the commit turns out to affect.
+// With adds a permission to the set if the callback confirms that the caller has it. It reports whether it added the
+// permission. The set must come from Reset.
+//
+// If the caller has the permission for all names ("*"), that wider permission is added. It covers any object that the
+// commit turns out to affect.
 func (g Granted) With(r Right, allows func(Right) bool) (Granted, bool) {
 	for _, name := range [...]string{"*", r.Name} {
 		r.Name = name
@@ -79,7 +81,7 @@ func (t *Tx) Granted() Granted {
 	return *t.granted
 }
 
-// As returns the same transaction with the permissions g. Use it for work on behalf of an earlier caller.
+// As returns the same transaction, but with the given permissions. Use it for work on behalf of an earlier caller.
 func (t *Tx) As(g Granted) *Tx {
 	as := *t
 	as.granted = &g

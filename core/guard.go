@@ -6,9 +6,10 @@ import "github.com/edri-io/edri/event"
 // fails, the commit fails with only the guard's error.
 
 // Guards makes the operation a guard: it comes first in its commit, and the other operations run only if it succeeds.
-// Apply calls the passed callback after they have all succeeded. The callback's argument first is the position of the
-// first event that they appended or found as a duplicate. Without such an event, it is the journal's last position. An
-// error from the callback stops the node.
+//
+// Apply calls the callback after all operations have succeeded. The callback receives the position of the first event
+// that they appended or found as a duplicate. Without such an event, it is the journal's last position. An error from
+// the callback stops the node.
 func (o *Operation[T]) Guards(passed func(tx *Tx, message T, first event.Position) error) *Operation[T] {
 	o.guards, o.passed = true, passed
 	return o

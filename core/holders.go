@@ -14,7 +14,8 @@ import (
 // journal stops at the pin. A retention rule deletes only the events of some streams or types. So a rule stops only at
 // an event that it would delete and that the pin's owner needs.
 
-// MaxNeedsLooked is how many events one call of StateMachine.Needs looks at.
+// MaxNeedsLooked limits how many events a state machine examines in one search for an event that retention must keep
+// (StateMachine.Needs).
 const MaxNeedsLooked = 50_000
 
 // Owner identifies the object, such as a subscription, that keeps retention from deleting an event.
@@ -36,8 +37,8 @@ type Holder struct {
 }
 
 // Holders returns the objects, such as subscriptions, that block the retention of the whole journal or a retention
-// rule. The argument now is in nanoseconds since 1970. The error has the code compacted if a journal file was deleted
-// during the search.
+// rule. The current time (now) is in nanoseconds since 1970. The error has the code compacted if a journal file was
+// deleted during the search.
 func (v *View) Holders(now int64) (holders []Holder, err error) {
 	steps, err := v.ruleSteps(now, func(*Rule) bool { return true })
 	if err != nil {
@@ -88,7 +89,7 @@ func (v *View) historyStep(now int64) (s ruleStep, err error) {
 }
 
 // ruleSteps returns, for each retention rule, the position up to which it may delete events. It skips a rule if the
-// look callback returns false, or if no further events have reached the rule's maximum age.
+// callback returns false, or if no further events have reached the rule's maximum age.
 func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, err error) {
 	rules, err := v.Rules()
 	if err != nil {
@@ -146,8 +147,8 @@ func (v *View) stopAtPins(now int64, steps []ruleStep) error {
 	return nil
 }
 
-// needed returns the position of the first event that the retention rule s would delete, but that the given pin
-// protects. It ignores positions below the argument from. It returns 0 if there is no such event.
+// needed finds the first event that a retention rule would delete, but that the pin's owner, such as a subscription,
+// still needs. It searches from the given position on. It returns the event's position, or 0 if there is no such event.
 func (v *View) needed(machine *StateMachine, pin Pin, from event.Position, s *ruleStep) (event.Position, error) {
 	if machine == nil || machine.Needs == nil || machine.stopsRules(v.Feature) {
 		if pin.Position < from {
@@ -162,15 +163,16 @@ func (v *View) needed(machine *StateMachine, pin Pin, from event.Position, s *ru
 	return machine.Needs(v, pin, q)
 }
 
-// hold has the limits up to which an object, such as a subscription, protects an event from retention rules: the
-// event's age, and the bytes of the journal after it.
+// hold limits how long an object, such as a subscription, may protect an event from retention rules. The protection
+// ends when the event exceeds this age, or when more than this many bytes of the journal follow it.
 type hold struct {
 	age   time.Duration
 	bytes uint64
 }
 
-// heldFrom returns the first position that a pin may still protect from retention rules. Earlier events exceed the age
-// limit or the size limit of the pin's owner. The map passed caches the result for each pair of limits.
+// heldFrom returns the first position that a pin's owner, such as a subscription, may still protect from retention
+// rules. Earlier events exceed the owner's age limit or size limit. The given map caches the result for each pair of
+// limits.
 func (v *View) heldFrom(now int64, machine *StateMachine, pin Pin, passed map[hold]event.Position) (from event.Position, err error) {
 	if machine == nil || machine.Holds == nil {
 		return 0, nil
@@ -189,8 +191,8 @@ func (v *View) heldFrom(now int64, machine *StateMachine, pin Pin, passed map[ho
 	return from, err
 }
 
-// stopsRules reports whether every retention rule must stop at a position that this state machine protects (Tx.Pin),
-// whichever events the rule deletes. Apply enforces that stop.
+// stopsRules reports whether the positions that this state machine protects (Tx.Pin) block all retention rules. If so,
+// Apply stops each rule at such a position, whichever events the rule deletes.
 func (s *StateMachine) stopsRules(level uint32) bool {
 	return s == nil || s.Holds == nil && (s.Needs == nil || level < feature.NarrowHolds)
 }

@@ -11,7 +11,8 @@ func (t *Tx) Cluster() (event.Epoch, error) {
 	return lineage.Cluster(), err
 }
 
-// FreshKey returns a hash that is unique across all clusters and epochs. It uses up one number of Tx.Incarnation.
+// FreshKey returns a hash that is unique across all clusters and epochs. It uses up one number from the counter of
+// unique ids (Tx.Incarnation).
 func (t *Tx) FreshKey() (ids.Hash, error) {
 	cluster, err := t.Cluster()
 	if err != nil {

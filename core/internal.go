@@ -35,13 +35,13 @@ import (
 // In retain, purge and pass_rules, field 4 lists the readers that still needed the deleted events; see
 // losses_notify.go.
 type internalOp struct {
-	text  []byte // field 1
+	text  []byte // protobuf field 1, whose meaning depends on the operation
 	bytes []byte // field 2, if it is length-delimited
 	value uint64 // field 2, if it is a varint
 	more  []byte // field 3, if it is length-delimited
 	other uint64 // field 3, if it is a varint
 
-	losses []byte // field 4
+	losses []byte // field 4: the readers that still needed the deleted events
 }
 
 // LeadCommit returns the command with which a leader begins its term. The epoch is used only if the cluster has none

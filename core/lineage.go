@@ -22,7 +22,8 @@ type Lineage struct {
 	// Former lists the Raft server ids of the cluster from which the backup was taken.
 	Former []string
 	Paused bool // start no due work until an operator resumes the cluster; see SettingPaused
-	// Site is a new id for the cluster, which then forgets its earlier epochs. If Site is zero, the cluster keeps both.
+	// Site is a new id for the cluster, which then forgets its earlier epochs. If Site is zero, the cluster keeps its
+	// id and its list of epochs.
 	Site event.Epoch
 }
 

@@ -41,8 +41,8 @@ type Deletion struct {
 	Stream, StreamPrefix, TypePrefix string
 	// From and To are the first and the last position of the range to delete.
 	From, To event.Position
-	// The field Only lists, in ascending order, the positions of single events that are deleted along with a purge
-	// (purge_events.go). If it is nil, the deletion covers the whole range.
+	// This field limits the deletion to single events, by their positions in ascending order. Such events are deleted
+	// along with a purge (purge_events.go). If the field is nil, the deletion covers the whole range.
 	Only []event.Position
 }
 
@@ -55,7 +55,8 @@ func SingleEvents(positions []event.Position) Deletion {
 	return d
 }
 
-// Query returns a query for the deletion's events. It ignores the field Only, and selects the whole range.
+// Query returns a query for the deletion's events. The query selects the whole range, even if the deletion is limited
+// to single events (Only).
 func (d Deletion) Query() log.Query {
 	return log.Query{Stream: d.Stream, StreamPrefix: d.StreamPrefix, TypePrefix: d.TypePrefix, From: d.From, To: d.To}
 }
@@ -63,8 +64,9 @@ func (d Deletion) Query() log.Query {
 // Loss describes events that are about to be deleted although one reader, such as a subscription, still needs them.
 type Loss struct {
 	Owner
-	// Events counts the deleted events that the reader still needs. More is true if counting stopped early. If Events
-	// is 0, the Loss is still passed to the deleting commit, but is not listed in Plan.Losses.
+	// Events counts the deleted events that the reader still needs. More is true if counting stopped early.
+	//
+	// If Events is 0, the Loss is still passed to the deleting commit, but is not listed in Plan.Losses.
 	Events uint64
 	More   bool
 	// The deleted events that the reader still needs lie between the positions From and To, inclusive.
@@ -89,8 +91,8 @@ type Search struct {
 	looked int
 }
 
-// Losses returns the readers, such as subscriptions, that still need events which d would delete. The error has the
-// code compacted if a journal file was deleted during the search.
+// Losses returns the readers, such as subscriptions, that still need events which the given deletion would remove. The
+// error has the code compacted if a journal file was deleted during the search.
 func (v *View) Losses(d Deletion) (all []Loss, err error) {
 	s := &Search{Deletion: d, View: v}
 	if err := s.narrow(); err != nil || s.From > s.To || v.core.mux == nil {
@@ -153,8 +155,8 @@ func (s *Search) Deletes(p event.Position) (bool, error) {
 	return err == nil && s.Query().Matches(record), err
 }
 
-// CountAt counts the event at position p in l, as an event that a reader will miss, if the deletion includes it. Call
-// it with ascending positions.
+// CountAt adds the event at the given position to the count of events that a reader will miss. It does nothing unless
+// the deletion includes that event. Call it with ascending positions.
 func (s *Search) CountAt(l *Loss, p event.Position) error {
 	if s.stopCounting(l) {
 		return nil
@@ -166,8 +168,8 @@ func (s *Search) CountAt(l *Loss, p event.Position) error {
 	return err
 }
 
-// Count counts, in l, the events that a reader will miss. These are the events of the deletion that match q, and for
-// which the needs callback returns true.
+// Count counts the events that a reader will miss, and adds them to the given Loss. An event counts if it is part of
+// the deletion, matches the query, and is accepted by the callback.
 func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, error)) error {
 	q, overlap := q.Within(s.Query())
 	q.From = max(q.From, s.View.journal.Begin(q))
@@ -190,7 +192,7 @@ func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, erro
 	return nil
 }
 
-// records yields the records of the deletion that q selects. It stops after the first error.
+// records yields the events that are about to be deleted and that match the query. It stops after the first error.
 func (s *Search) records(q log.Query) iter.Seq2[log.Record, error] {
 	if s.Only != nil {
 		return s.singleRecords(q)
@@ -242,8 +244,9 @@ func (l *Loss) add(p event.Position) {
 	l.To = p
 }
 
-// Holds reports whether the reader described by l still protects all events of l from retention, including retention
-// rules. The argument now is in nanoseconds since 1970.
+// Holds reports whether retention must still wait for a reader, such as a subscription. That is the case if the reader
+// still protects all events of the given Loss, also from retention rules. The current time (now) is in nanoseconds
+// since 1970.
 func (v *View) Holds(l Loss, now int64) (bool, error) {
 	if l.HoldAge == 0 {
 		return true, nil
@@ -252,7 +255,7 @@ func (v *View) Holds(l Loss, now int64) (bool, error) {
 	return from <= l.From, err
 }
 
-// Count counts the events that d would delete. The result more is true if there are too many to count.
+// Count counts the events that a deletion would remove. The boolean result is true if there are too many to count.
 func (v *View) Count(d Deletion) (events uint64, more bool, err error) {
 	var all Loss
 	if d.To > 0 {
@@ -268,8 +271,8 @@ type Unreached struct {
 	Count uint64
 }
 
-// Unreached returns the places that may keep a copy of the purged streams' data, even after an erasure. If the argument
-// purge is nil, it returns the places that may keep any deleted data.
+// Unreached returns the places that may keep a copy of the purged streams' data, even after an erasure. If no purge is
+// given, it returns the places that may keep any deleted data.
 func (v *View) Unreached(purge *Deletion) (all []Unreached, err error) {
 	if v.core.mux == nil {
 		return nil, nil

@@ -53,8 +53,8 @@ func (v *View) PlanRules(due []Rule) (Plan, error) {
 	return v.plan(ops.PassRules, passRulesBody(due), deletions...)
 }
 
-// AppendLosses finds the readers that still need events which d deletes. It appends their list as field 4 to a state
-// machine's encoded operation. Tx.TellLosses uses that list to notify the readers.
+// AppendLosses finds the readers that still need events which the given deletion removes. It appends their list as
+// field 4 to a state machine's encoded operation. Tx.TellLosses uses that list to notify the readers.
 func (v *View) AppendLosses(body []byte, d Deletion) ([]byte, error) {
 	p, err := v.plan(0, body, d)
 	return p.body, err
@@ -97,9 +97,9 @@ func appendLoss(list []byte, d Deletion, l Loss) []byte {
 	return list
 }
 
-// TellLosses notifies readers that events which they still needed were deleted, by calling
-// StateMachine.Lose. The argument list names the readers, and is field 4 of the operation. Each notice
-// covers only the range that d actually deleted.
+// TellLosses notifies readers that events which they still needed were deleted, by calling StateMachine.Lose. The
+// encoded list of readers comes from field 4 of the operation. Each notice covers only the range that was actually
+// deleted.
 func (t *Tx) TellLosses(d Deletion, list []byte) error {
 	c := t.core
 	r := wire.ReadRow(list)

@@ -40,24 +40,29 @@ type StateMachine struct {
 	Appended func(tx *Tx, e Appended) error
 	// CheckPurge refuses a purge of events that the machine still needs, see purge.go.
 	CheckPurge func(v *View, stream string, before event.Revision) error
-	// Holds returns the limits up to which a pin protects an event from retention rules: the event's age, and the bytes
-	// of the journal after it. An age of 0 means no limit. Set Holds only if the machine can continue without the
-	// event. Never add it to a released machine, because that changes the results of Apply. Apply does not stop
-	// retention rules at the pins of a machine that has Holds (rules.go).
+	// Holds limits how long a pin protects an event from retention rules. It returns the event's maximum age, and the
+	// maximum number of journal bytes that may follow the event. An age of 0 means no limit.
+	//
+	// Set Holds only if the machine can continue without the event. Apply does not stop retention rules at the pins of
+	// a machine that has Holds (rules.go). So never add Holds to a released machine: that would change the results of
+	// Apply.
 	Holds func(v *View, pin Pin) (age time.Duration, bytes uint64, err error)
-	// Needs says which events a pin protects from a retention rule. The query q has the rule's prefixes and a range of
-	// positions. Needs returns the position of the first matching event that the pin's owner needs, or 0 if there is
-	// none. After MaxNeedsLooked events, it may return the position that it has reached. If Needs is nil, a pin stops
-	// every retention rule (holders.go).
+	// The Needs callback lets a retention rule delete events that a pin's owner, such as a subscription, does not need.
+	// The query has the rule's prefixes and a range of positions. Needs returns the position of the first matching
+	// event that the pin's owner needs, or 0 if there is none. After MaxNeedsLooked events, it may return the position
+	// that it has reached.
+	//
+	// If Needs is nil, a pin stops every retention rule (holders.go).
 	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
-	// Owner returns the object, such as a subscription, for which the pin keeps retention from deleting events.
+	// Owner returns the object, such as a subscription, that uses the given pin to keep retention from deleting events.
 	Owner func(v *View, pin Pin) (Owner, error)
-	// Losses returns the machine's readers that still need events which are about to be deleted. Unreached returns the
-	// places where the machine keeps data that no purge or erasure deletes. See losses.go.
+	// The Losses callback is asked before events are deleted. It returns the machine's readers that still need these
+	// events. Unreached returns the places where the machine keeps data that no purge or erasure deletes. See
+	// losses.go.
 	Losses    func(s *Search) ([]Loss, error)
 	Unreached func(v *View, purge *Deletion) ([]Unreached, error)
-	// Lose tells a reader that events which it still needed were deleted. l.Owner is not set. Apply calls Lose in the
-	// commit that deletes the events. An error stops the node.
+	// Lose tells a reader that events which it still needed were deleted. The Owner field of the Loss is not set. Apply
+	// calls Lose in the commit that deletes the events. An error stops the node.
 	Lose func(tx *Tx, d Deletion, l Loss) error
 	// Leftovers and Quotes help an erasure to find copies of deleted data; see leftovers.go. Leftovers finds the rows
 	// that still contain such data. Quotes reports whether an encoded edri.v1.OpResult contains data that the machine
@@ -88,7 +93,7 @@ type Mux struct {
 	rules    func() EventRules         // returns the validation rules for events; nil if no machine provides them
 }
 
-// entry is an operation and its machine.
+// entry pairs an operation's definition with the state machine that executes it.
 type entry struct {
 	Row
 	machine *StateMachine

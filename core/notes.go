@@ -6,10 +6,11 @@ import (
 )
 
 // A note is an in-memory change notification, which an operation queues with Tx.Note. StateMachine.Observe receives, in
-// order, the machine's notes from a batch of Raft entries. Notes of failed operations and commits are left out. The
-// argument index is the index of the batch's last entry. The goroutine that applies entries calls Observe after readers
-// can see the changes. It does so before the node's Applied channel closes, and before callers get their results.
-// Observe must not block, and must not keep the slice.
+// order, the machine's notes from a batch of Raft entries. Notes of failed operations and commits are left out. Observe
+// also gets the index of the batch's last entry.
+//
+// The goroutine that applies entries calls Observe after readers can see the changes. It does so before the node's
+// Applied channel closes, and before callers get their results. Observe must not block, and must not keep the slice.
 //
 // A machine with ObservesFirst is told before readers can see the changes. This ensures that a reader cannot get an
 // event with a permission that an earlier entry of the same batch revoked. Any other observer may set Foresee, which
@@ -23,11 +24,11 @@ import (
 // and when another state replaces it, before any other code reads the state. It never runs concurrently with Observe,
 // whose next notes come from the entries after the view. An error stops the node.
 //
-// A reader that Opened wakes may still get a view of the old state. So a machine that wakes readers sets Replaced,
-// which is called as soon as views show a snapshot's state. Replaced is not called at startup.
+// If the Opened callback wakes a reader, that reader may still get a view of the old state. So a machine that wakes
+// readers sets Replaced, which is called as soon as views show a snapshot's state. Replaced is not called at startup.
 
-// note is a change notification that an operation has queued with Tx.Note. The field machine is the index of its
-// receiver in Mux.machines.
+// note is a change notification that an operation has queued with Tx.Note. It identifies the receiving state machine by
+// an index in Mux.machines.
 type note struct {
 	machine int
 	what    any
@@ -65,7 +66,7 @@ func (c *State) foresee() {
 }
 
 // notify delivers the queued change notifications to the state machines' Observe functions, and removes them from the
-// queue. If the argument first is true, it handles only machines that set ObservesFirst.
+// queue. If the flag (first) is true, it handles only machines that set ObservesFirst.
 func (c *State) notify(first bool, index uint64) {
 	if len(c.notes) == 0 {
 		return

@@ -11,13 +11,14 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A stream's row is kept after its events are deleted, so that its revisions never restart. The stream of a run does
-// not need this. Retention keeps the events of every known run, so if the events are gone, the row is all that remains
-// of the run. The leader finds and deletes such rows.
+// A stream's row is kept after its events are deleted, so that its revisions never restart.
+//
+// The streams of workflow runs are an exception. Retention keeps the events of every existing run. So if the events are
+// gone, the run is gone too, and its row is useless. The leader finds and deletes such rows.
 
-// OldRunStreams returns the streams of workflow runs in which retention has deleted every event. The argument limit
-// says how many streams to examine, and the argument after is the name after which to start. The result next is the
-// last name examined, or "" if no streams remain.
+// OldRunStreams returns the streams of workflow runs in which retention has deleted every event. It examines up to the
+// given number of streams, starting after the given name. It also returns the last name examined, or "" if no streams
+// remain.
 func (v *View) OldRunStreams(after string, limit int) (old []string, next string, err error) {
 	if v.Feature < feature.DropStreams {
 		return nil, "", nil
@@ -40,9 +41,9 @@ func (v *View) OldRunStreams(after string, limit int) (old []string, next string
 	return old, next, err
 }
 
-// hasOutput reports whether output that a run with this id has written is still stored. If so, the row of the run's
-// stream must stay, because the output refers to that stream's revisions. If the revisions restarted at 1, a later run
-// with the same id would show the old output as its own.
+// hasOutput reports whether the journal still has output from a run with this id. If so, the row of the run's stream
+// must stay, because the output refers to that stream's revisions. If the revisions restarted at 1, a later run with
+// the same id would show the old output as its own.
 func (v *View) hasOutput(id string) (bool, error) {
 	s, err := v.Stream(runoutput.StreamPrefix + id)
 	if event.CodeOf(err) == event.CodeNotFound {
@@ -51,9 +52,10 @@ func (v *View) hasOutput(id string) (bool, error) {
 	return err == nil && s.Position >= v.journal.Begin(log.Query{Stream: s.Name}), err
 }
 
-// eventsOf returns the query with which callers check whether retention has deleted a stream's events. It uses the
-// stream's name as a prefix, because purges do not move the first position of such a query. So a stream that was only
-// purged keeps its row.
+// eventsOf returns the query with which callers check whether retention has deleted a stream's events.
+//
+// A stream that was only purged must keep its row. So the query uses the stream's name as a prefix, because purges do
+// not move the first position of a prefix query.
 func eventsOf(stream string) log.Query { return log.Query{StreamPrefix: stream} }
 
 // DropStreamsCommit returns the commit that deletes the rows of streams that OldRunStreams found.

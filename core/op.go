@@ -8,8 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// Op defines an operation for StateMachine.Ops. The arguments number and name must match the operation's
-// field in edri.v1.Op.
+// Op defines an operation for StateMachine.Ops. Its number and name must match the operation's field in edri.v1.Op.
 //
 // The decode callback parses the operation's message. Its result may point into the input, which never changes.
 //
@@ -83,9 +82,11 @@ func (o *Operation[T]) Weighs(weight func(body []byte) int) *Operation[T] {
 	return o
 }
 
-// Alone sets a function that returns an error if the operation must not share a commit with other operations. Commits
-// whose operations succeed or fail separately (the flag `each`) are exempt. The node that receives the commit calls the
-// function after validation. Apply does not call it, because older Raft entries may contain such commits.
+// Alone can forbid the operation to share a commit with other operations. The given function returns an error if the
+// operation must be alone. Commits whose operations succeed or fail separately (the flag `each`) are exempt.
+//
+// The node that receives the commit calls the function after validation. Apply does not call it, because older Raft
+// entries may contain such commits.
 func (o *Operation[T]) Alone(why func(T) *event.Error) *Operation[T] {
 	o.alone = why
 	return o

@@ -10,14 +10,15 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// EndStreams purges streams of a state machine and deletes their rows. Each stream's name is the given
-// prefix, followed by a number. The argument unneeded is a position up to which the machine needs no event
-// of any stream with that prefix.
+// EndStreams purges streams of a state machine and deletes their rows. Each stream's name is the given prefix, followed
+// by a number. Up to the given position, the machine must need no event of any stream with that prefix.
 //
 // Purges are kept in memory, and a machine may end any number of streams. To limit memory, a retention rule without an
 // age deletes all these events up to that position, and replaces their purges. If the number of purges still reaches
-// half of maxPurges, the events stay until that rule reaches them. The rule does not advance while a stream has the
-// prefix without a number, because that stream belongs to a user.
+// half of maxPurges, the events stay until that rule reaches them.
+//
+// A stream whose name has the prefix but no number belongs to a user. While such a stream exists, the rule deletes no
+// further events.
 //
 // From feature.SpareOldStreams on, the rule deletes only the machine's event types. Their prefix is the stream prefix
 // with slashes replaced by dots. So the rule keeps the events that users appended before the prefix was reserved.

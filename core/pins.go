@@ -55,8 +55,9 @@ type Pin struct {
 	Name     []byte
 }
 
-// Pins yields the positions that a state machine protects from retention, in ascending order. The arguments after and
-// below are exclusive bounds. Pass the zero Pin to start at the beginning. Pins stops after the first error.
+// Pins yields the positions that a state machine protects from retention, in ascending order. It starts after the given
+// pin, and stops before the given position. Pass the zero Pin to start at the beginning. Pins stops after the first
+// error.
 func (v *View) Pins(machine string, after Pin, below event.Position) iter.Seq2[Pin, error] {
 	lo, mark := append(pinKey(after.Position, machine, after.Name), 0), append([]byte(machine), 0)
 	return func(yield func(Pin, error) bool) {

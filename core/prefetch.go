@@ -31,8 +31,8 @@ func (p Prefetch) Get(key []byte) []byte {
 	return value
 }
 
-// Prefetches sets a callback that names the rows which the operation will read at random places on disk, so that they
-// can be loaded early. The callback runs only on some nodes and at some times, so it must change nothing.
+// Prefetches speeds up an operation that reads rows at random places on disk. The callback names these rows, so that
+// they can be loaded early. The callback runs only on some nodes and at some times, so it must change nothing.
 func (o *Operation[T]) Prefetches(name func(Prefetch, T)) *Operation[T] {
 	o.prefetch = func(p Prefetch, body []byte) {
 		if message, err := o.decode(body); err == nil { // apply reports decoding errors

@@ -13,10 +13,11 @@ import (
 // retention has also deleted its purged events.
 const maxPurges = 100_000
 
-// CheckPurge returns an *event.Error if a state machine still needs an event of the stream below the given
-// revision. That revision is at most one above the stream's last revision. The check runs on the node that
-// receives the purge, not when the purge is applied. So once a machine has allowed the purge of an event,
-// it must never need that event again.
+// CheckPurge returns an *event.Error if a state machine still needs an event of the stream below the given revision.
+// That revision is at most one above the stream's last revision.
+//
+// The check runs on the node that receives the purge, not when the purge is applied. So once a machine has allowed the
+// purge of an event, it must never need that event again.
 func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 	if m == nil {
 		return nil
@@ -32,8 +33,8 @@ func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 	return nil
 }
 
-// PurgeCommit returns the commit that purges a stream's events before a revision. The argument through is the position
-// of the last purged event.
+// PurgeCommit returns the commit that purges a stream's events before a revision. The caller also passes the position
+// of the last event to purge.
 func PurgeCommit(stream string, before event.Revision, through event.Position, waiter uint64) []byte {
 	return InternalCommit(ops.Purge, purgeBody(stream, before, through), waiter)
 }
@@ -44,10 +45,11 @@ func purgeBody(stream string, before event.Revision, through event.Position) []b
 	return wire.AppendUint(body, 3, uint64(through))
 }
 
-// purge hides the events of a stream from all reads, up to the position in the argument through. The node that received
-// the purge has looked up that position, because Apply does not read the journal. The stream's revision, the hashes for
-// duplicate detection and the client sessions do not change. The stream's row stores the position permanently, because
-// purged events may be appended again (duplicate.go).
+// purge hides the events of a stream from all reads, up to the given position. The node that received the purge has
+// looked up that position, because Apply does not read the journal.
+//
+// The stream's revision, the hashes for duplicate detection and the client sessions do not change. The stream's row
+// stores the position permanently, because purged events may be appended again (duplicate.go).
 func (c *State) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
 	head, err := c.heads.get(c.tx, c.tables.streams, stream)
 	if err != nil {
@@ -105,8 +107,8 @@ func (v *View) WasPurged(stream string) (bool, error) {
 	return purged > 0, err
 }
 
-// PurgeOf returns the events that a purge of a stream before the given revision would delete. d.To is 0 if these events
-// are already gone. It returns an *event.Error if the purge is not allowed.
+// PurgeOf returns the events that a purge of a stream before the given revision would delete. The range's last position
+// (To) is 0 if these events are already gone. It returns an *event.Error if the purge is not allowed.
 func (v *View) PurgeOf(stream string, before event.Revision) (d Deletion, err error) {
 	d = Deletion{By: ByPurge, Stream: stream}
 	head, err := v.purgeable(stream, before)

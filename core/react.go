@@ -30,7 +30,7 @@ type Appended struct {
 // reactor tracks, during one Raft entry, whether a machine's Appended function must be called.
 type reactor struct {
 	machine *StateMachine
-	asked   bool // the field reacts is up to date for the current Raft entry
+	asked   bool // the machine was already asked in this Raft entry whether it waits for events
 	reacts  bool
 }
 
@@ -56,8 +56,8 @@ func reactorsOf(mux *Mux) []reactor {
 	return list
 }
 
-// react calls the machines' Appended functions for a new event. The argument layer is the transaction with the changes
-// that the appending operation has made so far. It is nil for a plain append.
+// react calls the machines' Appended functions for a new event. The given transaction holds the changes that the
+// appending operation has made so far. It is nil for a plain append.
 //
 // A false result of Reacts is cached until the entry ends, or until changes are rolled back (see rollback).
 func (c *State) react(layer *store.Tx, e Appended) error {
@@ -100,8 +100,8 @@ type fatalError struct{ error }
 
 func (u fatalError) Is(target error) bool { return errors.Is(u.error, target) }
 
-// recheckReactors runs after a rollback. State machines that reported that they wait for no event (StateMachine.Reacts)
-// will be asked again. The rollback may have undone the change that ended a machine's wait.
+// recheckReactors runs after a rollback. The rollback may have undone the change that ended a state machine's wait for
+// events. So machines that were not waiting will be asked again (StateMachine.Reacts).
 func (c *State) recheckReactors() {
 	for i := range c.reactors {
 		if r := &c.reactors[i]; !r.reacts {

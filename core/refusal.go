@@ -24,7 +24,7 @@ type EventRules struct {
 	Check func(encoded []byte) *event.Error
 }
 
-// EventRules returns the current validation rules. ok is false if no machine provides rules.
+// EventRules returns the current validation rules. The boolean result is false if no machine provides rules.
 func (m *Mux) EventRules() (rules EventRules, ok bool) {
 	if m == nil || m.rules == nil {
 		return EventRules{}, false
@@ -70,8 +70,8 @@ type Refusal struct {
 // invalid events.
 const maxReasonBytes = 500
 
-// Refuse returns the record that an encoded event has failed validation. The argument op is the index of the event's
-// operation in the commit.
+// Refuse records why an encoded event has failed validation, and returns that record. It takes the index of the event's
+// operation within the commit (op).
 func Refuse(op int, encoded []byte, why *event.Error) Refusal {
 	r := Refusal{op: op, why: why.Message}
 	if len(r.why) > maxReasonBytes {
@@ -107,8 +107,8 @@ func parseRefusals(sealed []byte) (list []Refusal, err error) {
 	return list, r.Done(ErrUndecodable, "refusals")
 }
 
-// refusalsOf splits a list of validation errors into the leading errors that belong to the operation with
-// index op, and the rest.
+// refusalsOf takes the validation errors of one operation off the front of a list. It returns these errors and the rest
+// of the list. The operation is identified by its index in the commit.
 func refusalsOf(op int, list []Refusal) (of, rest []Refusal) {
 	n := 0
 	for n < len(list) && list[n].op == op {

@@ -21,10 +21,10 @@ type Outcome struct {
 // opResult is the result of one operation. The field kind says which of the other fields are encoded.
 type opResult struct {
 	kind      resultKind
-	position  event.Position // for resultAppended
-	revision  event.Revision // for resultAppended
-	duplicate bool           // for resultAppended
-	session   uint64         // for resultSessionOpened and resultProducerOpened
+	position  event.Position // the event's position, for resultAppended
+	revision  event.Revision // the event's revision, for resultAppended
+	duplicate bool           // the event was already stored, for resultAppended
+	session   uint64         // the session's id, for resultSessionOpened and resultProducerOpened
 	last      uint64         // for resultProducerOpened: the last executed sequence number
 	raw       []byte         // for resultRaw: the OpResult that a state machine encoded
 	err       *event.Error   // for resultError; only in a commit whose operations fail separately

@@ -71,8 +71,10 @@ func (v *View) Retention() (Retention, error) {
 var retentionSettings = [3]string{SettingRetentionAge, SettingRetentionBytes, SettingRetentionEvents}
 
 // Wanted returns the first position that retention would keep if no state machine protected events with Tx.Pin. The
-// result is never below the current first position. The argument now is in nanoseconds since 1970. The error has the
-// code compacted if a journal file was deleted during the search.
+// result is never below the current first position.
+//
+// The current time (now) is in nanoseconds since 1970. The error has the code compacted if a journal file was deleted
+// during the search.
 func (v *View) Wanted(now int64) (event.Position, error) {
 	r, err := v.Retention()
 	if err != nil {
@@ -81,8 +83,8 @@ func (v *View) Wanted(now int64) (event.Position, error) {
 	return v.WantedBy(r, now)
 }
 
-// WantedBy returns the first position that retention would keep with the limits r, instead of the cluster's settings.
-// Otherwise it is like Wanted.
+// WantedBy returns the first position that retention would keep with the given limits, instead of the cluster's
+// settings. Otherwise it is like Wanted.
 func (v *View) WantedBy(r Retention, now int64) (event.Position, error) {
 	if r == (Retention{}) || v.Mark.Last == 0 {
 		return v.Mark.First, nil

@@ -16,12 +16,13 @@ type Right struct {
 	Verb   Verb
 	Object Object
 	Name   string // the object's name; for a key it is BUCKET/KEY
-	// The field Of describes the item from which the node looked up Name, such as "run o-1". Errors show it instead of
-	// Name to callers who may not read the object. It is empty if the request itself contains Name.
+	// This field keeps errors from revealing the object's name to callers who may not read the object. Errors show this
+	// description instead, such as "run o-1". It describes the item from which the node looked up Name, and is empty if
+	// the request itself contains Name.
 	Of string
-	// Missing is the error for callers who may not read the object. It is set if the request uses an identifier that
-	// can be guessed, such as a run's id. These callers must not learn that the object exists, unless they may read the
-	// cluster's status. If Missing is nil, they are told that they lack a permission.
+	// Missing is the error that hides the object's existence from callers who may not read the object. It is set if the
+	// request uses an identifier that can be guessed, such as a run's id. These callers must not learn that the object
+	// exists, unless they may read the cluster's status. If Missing is nil, they are told that they lack a permission.
 	Missing *event.Error
 	// Event is the encoded event that the caller wants to append, or nil.
 	Event []byte
@@ -32,8 +33,10 @@ type Right struct {
 	// lacks the permission for all names, the node catches up with the leader and checks once more.
 	Unseen bool
 	// Delivered is the position of an event that was delivered to the caller. If Verb is Consume, the operation ends
-	// that delivery, for example by acknowledging it. With any other verb, the permission is not required if an earlier
-	// operation of the same transaction ends that delivery.
+	// that delivery, for example by acknowledging it.
+	//
+	// With any other verb, the permission is not required if an earlier operation of the same transaction ends that
+	// delivery.
 	Delivered event.Position
 }
 
@@ -42,8 +45,8 @@ func (r Right) String() string {
 	return fmt.Sprintf("{may: [%s], %s: [%q]}", r.Verb, r.Object, r.Name)
 }
 
-// LackedBy returns the error for a principal that lacks the permission r. The allows callback reports which permissions
-// the principal has. They decide how much the error reveals.
+// LackedBy returns the error for a principal that lacks this permission. The callback reports which permissions the
+// principal has. They decide how much the error reveals.
 func (r Right) LackedBy(principal string, allows func(Right) bool) *event.Error {
 	switch hidden := !allows(Right{Verb: Read, Object: r.Object, Name: r.Name}); {
 	case hidden && r.Missing != nil && !allows(Right{Verb: Read, Object: Cluster, Name: PartStatus}):
@@ -121,9 +124,11 @@ func (o *Operation[T]) NeedsIn(rights func(*View, T) ([]Right, error)) *Operatio
 }
 
 // NeedsAfter declares the permissions for an operation on an object that an earlier operation of the same commit
-// creates. NeedsIn cannot find such an object in the state. The rights callback gets the number and body of each
-// earlier operation, in reverse order, until it returns a non-nil result. That result must include permissions with
-// Right.Deferred set, because the operation may find a different object when it is applied.
+// creates. NeedsIn cannot find such an object in the state.
+//
+// The rights callback gets the number and body of each earlier operation, in reverse order, until it returns a non-nil
+// result. That result must include permissions with Right.Deferred set, because the operation may find a different
+// object when it is applied.
 func (o *Operation[T]) NeedsAfter(rights func(v *View, message T, earlier uint32, body []byte) []Right) *Operation[T] {
 	o.after = rights
 	return o
@@ -166,9 +171,9 @@ func Appends(stream, encoded []byte) []Right {
 	return []Right{{Verb: Append, Object: Streams, Name: string(stream), Event: encoded}, {Verb: Append, Object: Sources, Name: string(h.Source)}}
 }
 
-// Found returns the permission r twice, for an object that may change before the commit is applied. The
-// receiving node checks the first copy. The second copy has Deferred set, so that the operation can check
-// it when it looks the object up again.
+// Found returns two copies of a permission, so that it is checked twice. Use it for an object that may change before
+// the commit is applied. The receiving node checks the first copy. The second copy has Deferred set, so that the
+// operation can check it when it looks the object up again.
 func Found(r Right) []Right {
 	deferred := r
 	deferred.Deferred = true
@@ -179,14 +184,14 @@ func Found(r Right) []Right {
 // commits are applied.
 func (v *View) DefersRights() bool { return v.Feature >= feature.DeferredRights }
 
-// allOwnStreams stands for the streams that only administrators read.
+// allOwnStreams is the name pattern in the permission to read edri's own streams, which only administrators may read.
 const allOwnStreams = "edri/*"
 
 // ownStreams are the prefixes of the streams that edri itself writes.
 var ownStreams = [...]string{event.KeyStreamPrefix, event.RunStreamPrefix, "edri/"}
 
 // Selects returns the permission needed to have events delivered from a stream, or from all streams with a prefix. The
-// argument own says that the selection includes edri's own events, which can also be in users' streams.
+// flag (own) says that the selection includes edri's own events, which can also be in users' streams.
 func Selects(stream, prefix string, own bool) Right {
 	switch {
 	case stream != "":
@@ -197,13 +202,13 @@ func Selects(stream, prefix string, own bool) Right {
 	return Right{Verb: Read, Object: Streams, Name: prefix + "*"}
 }
 
-// Rights calls the ask callback for each permission that the caller of a commit must have. The commit must have passed
+// Rights calls the callback for each permission that the caller of a commit must have. The commit must have passed
 // CheckCommit. A commit in a named session (a producer) needs the permission Produce. Other sessions need no
 // permission, because Apply checks that the caller opened them.
 //
-// The result unseen is true if this node does not know the session yet, so it may belong to a producer (see
-// Seal). An error means that the permissions of some operation are unknown. The callback was still called
-// for the other operations.
+// The boolean result is true if this node does not know the session yet. The session may then belong to a producer (see
+// Seal). An error means that the permissions of some operation are unknown. The callback was still called for the other
+// operations.
 func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err error) {
 	var few [4]op
 	c := commit{ops: few[:0]}

@@ -13,10 +13,13 @@ import (
 )
 
 // A retention rule deletes the events of some streams or types when they reach an age. The leader decides up to which
-// position each rule deletes (rules_due.go). The events stay deleted if the rule is unset. For that purpose the rule's
-// row remains, with an age of 0, until the retention of the whole journal has reached these events. Rules are stored in
-// the table "settings", because a new table would change the table numbers, which are part of the hash by which nodes
-// compare their states. The stored layout is (BE8 means 8 bytes, big-endian):
+// position each rule deletes (rules_due.go).
+//
+// The events stay deleted if the rule is unset. For that purpose the rule's row remains, with an age of 0, until the
+// retention of the whole journal has reached these events.
+//
+// Rules are stored in the table "settings". A new table would change the table numbers, and with them the hash by which
+// nodes compare their states. The stored layout is (BE8 means 8 bytes, big-endian):
 //
 //	"rule" | 0 | prefix of streams | 0 | prefix of types -> BE8 age | BE8 through
 
@@ -143,10 +146,11 @@ func passRulesBody(rules []Rule) []byte {
 	return wire.AppendBytes(nil, 1, list)
 }
 
-// passRules makes each listed retention rule delete its events up to a new position. That position never
-// decreases. passRules trusts the leader's check that the events are old enough and no longer needed
-// (holders.go). Some state machines cannot report which events they need. So passRules also stops at the
-// positions that these machines protect with Tx.Pin.
+// passRules makes each listed retention rule delete its events up to a new position. That position never decreases.
+//
+// passRules trusts the leader's check that the events are old enough and no longer needed (holders.go). Some state
+// machines cannot report which events they need. So passRules also stops at the positions that these machines protect
+// with Tx.Pin.
 func (c *State) passRules(list, losses []byte) error {
 	var steps []Deletion
 	r := wire.ReadRow(list)
@@ -187,8 +191,8 @@ func (c *State) passRules(list, losses []byte) error {
 	return r.Done(ErrUndecodable, "pass_rules")
 }
 
-// forgetRules deletes the rows of unset retention rules that no longer hide any event. The argument first is the
-// journal's new first position.
+// forgetRules deletes the rows of unset retention rules that no longer hide any event. It takes the journal's new first
+// position.
 func (c *State) forgetRules(first event.Position) error {
 	rules, err := c.rules()
 	for _, r := range rules {

@@ -9,10 +9,11 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// DueRules returns the retention rules that can delete more events. It sets each rule's Through to the
-// position up to which the events are old enough and no longer needed. It skips a rule if the look callback
-// returns false. The argument now is in nanoseconds since 1970. The error has the code compacted if a
-// journal file was deleted during the search.
+// DueRules returns the retention rules that can delete more events. It sets each rule's Through to the position up to
+// which the events are old enough and no longer needed. It skips a rule if the callback returns false.
+//
+// The current time (now) is in nanoseconds since 1970. The error has the code compacted if a journal file was deleted
+// during the search.
 func (v *View) DueRules(now int64, look func(*Rule) bool) (due []Rule, err error) {
 	steps, err := v.ruleSteps(now, look)
 	if err != nil {

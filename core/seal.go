@@ -32,7 +32,7 @@ import (
 // number, called an edition.
 type Checked int
 
-// The kinds of Checked.
+// Commits are checked against the callers' permissions (Rights) and against the event types (Types).
 const (
 	Rights Checked = iota
 	Types          // event types, see refusal.go
@@ -42,7 +42,7 @@ const (
 // Editions has the version numbers of the permissions and of the event types, indexed by Checked.
 type Editions [checkedKinds]uint64
 
-// before reports whether any version number in e is lower than the corresponding number in the argument.
+// This method reports whether any version number is lower than the corresponding number in the other list.
 func (e *Editions) before(other *Editions) bool {
 	for i := range e {
 		if e[i] < other[i] {
@@ -79,8 +79,8 @@ func (s Seal) Within(level uint32) Seal {
 	return s
 }
 
-// Append appends the encoded commit b to dst, followed by the fields of s. The argument info must be the result of
-// CheckCommit for b.
+// Append appends an encoded commit to dst, followed by the fields of the seal. Pass the CommitInfo that CheckCommit
+// returned for this commit.
 func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {
 	dst = append(dst, b...)
 	dst = wire.AppendBytes(dst, fieldFingerprints, info.fingerprints)
@@ -118,9 +118,9 @@ func parseEditions(b []byte) (e Editions, err error) {
 	return e, r.Done(wire.ErrMalformed, "editions")
 }
 
-// outdated returns an error if the receiving node checked a commit against old permissions or event types,
-// or without knowing its named session. The commit must then be checked again. The argument s is the
-// commit's client session, or nil.
+// outdated returns an error if a commit must be checked again. That is the case if the receiving node used old
+// permissions or event types, or did not know the commit's named session. The given client session is nil if the commit
+// has none.
 func (c *State) outdated(m *commit, s *session) *event.Error {
 	switch {
 	case m.own || c.meta.Feature < feature.PrincipalsInSeals:
@@ -133,8 +133,8 @@ func (c *State) outdated(m *commit, s *session) *event.Error {
 	return nil
 }
 
-// editionsKey is the key, in the table "meta", of the version numbers of the permissions and event types.
-// Editions.append encodes them. The row is absent until a number first rises.
+// editionsKey is the key of a row in the table "meta". The row holds the version numbers of the permissions and event
+// types, as Editions.append encodes them. The row is absent until a number first rises.
 var editionsKey = []byte("editions")
 
 // Forbid increments the version number of the permissions or of the event types, so that commits in flight are checked

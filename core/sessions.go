@@ -30,14 +30,15 @@ type session struct {
 	head     int
 	results  int
 
-	dirty  bool // listed in sessions.dirty
+	dirty  bool // the session has changed, and is listed in sessions.dirty
 	closed bool
 }
 
-// serves reports whether a principal may use the session. Session ids can be guessed. Without this check,
-// another caller could use up the session's sequence numbers, and the owner would believe that its own
-// commits were executed. A named session (a producer) has no owner. Instead, the receiving node checks the
-// caller's permission to produce under that name.
+// serves reports whether a principal may use the session. Session ids can be guessed. Without this check, another
+// caller could use up the session's sequence numbers, and the owner would believe that its own commits were executed.
+//
+// A named session (a producer) has no owner. Instead, the receiving node checks the caller's permission to produce
+// under that name.
 //
 // Everyone may use an anonymous caller's session, because everyone can call without a credential. The same applies to
 // sessions from before feature level 3.

@@ -36,8 +36,8 @@ const (
 	// State.erase sets them.
 	settingErased    = "erased"
 	settingErasedLog = "erased_log"
-	// settingErasedIncarnation is the highest unique number that Tx.Incarnation had issued at the last erasure.
-	// SettingCommit cannot set it.
+	// settingErasedIncarnation stores the value that the counter of unique ids (Tx.Incarnation) had at the last
+	// erasure. SettingCommit cannot set it.
 	settingErasedIncarnation = "erased_incarnation"
 )
 
@@ -87,7 +87,7 @@ func (c *State) set(name string, value uint64) error {
 	return c.auditSetting(name, value)
 }
 
-// loadSetting reads a setting from the state. The argument other is the default for a setting that is not set.
+// loadSetting reads a setting from the state. If the setting is not set, it returns the given default.
 func (c *State) loadSetting(name string, other uint64) (uint64, error) {
 	row, err := c.tx.Get(c.tables.settings, []byte(name))
 	if err != nil {

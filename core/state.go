@@ -75,9 +75,9 @@ type Config struct {
 	// InMemory keeps the state and the journal in memory, for tests. No directory is used, Freeze returns nil, and the
 	// State need not be closed.
 	InMemory bool
-	// Seam injects faults into file operations; nil for none.
+	// Seam lets tests inject faults into file operations. It may be nil.
 	Seam fault.Seam
-	// Logger receives messages for people; nil for none.
+	// Logger receives log messages. If it is nil, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -135,8 +135,8 @@ type State struct {
 
 	publishing sync.Mutex // held during Publish and View, so that a view's parts are consistent
 	published  atomic.Pointer[Meta]
-	// durable is the metadata of the state on disk. Events below the first position that it records (Mark.First) will
-	// never be read again.
+	// durable is the metadata of the state on disk. It records the oldest position that retention keeps (Mark.First).
+	// Earlier events will never be read again, even after a crash.
 	durable atomic.Pointer[Meta]
 
 	erased atomic.Uint64 // position of the last erasure that this node has finished
@@ -235,8 +235,8 @@ func tablesOf(db *store.DB, mux *Mux) tables {
 	return t
 }
 
-// of returns the table of a machine. It panics for an unknown machine, because rows in the wrong table would look like
-// corruption.
+// This method returns the table of a state machine. It panics for an unknown machine, because rows in the wrong table
+// would look like corruption.
 func (t *tables) of(machine string) store.Table {
 	table, ok := t.machines[machine]
 	if !ok {

@@ -17,7 +17,7 @@ type head struct {
 	revision event.Revision // 0 means the stream does not exist
 	position event.Position // position of the stream's last event
 	purged   event.Position // last position that was purged at feature level 2 or above, or 0
-	dirty    bool           // listed in heads.dirty
+	dirty    bool           // the stream has changed, and is listed in heads.dirty
 }
 
 // heads caches the last revision and position of streams. It has every stream that the current batch of Raft entries
@@ -93,8 +93,7 @@ func (t *heads) rollback(n int) {
 	t.undo = t.undo[:n]
 }
 
-// write writes the rows of the changed streams. It encodes them in the buffer scratch, and returns that
-// buffer for reuse.
+// write writes the rows of the changed streams. It encodes them in the given buffer, and returns that buffer for reuse.
 func (t *heads) write(tx *store.Tx, table store.Table, scratch []byte) []byte {
 	for _, h := range t.dirty {
 		h.dirty = false

@@ -102,9 +102,11 @@ func (t *Tx) Attempt(f func(*Tx) error) error {
 }
 
 // Append appends an event, encoded by event.AppendEvent, to a stream. An empty stream means the event's subject, or
-// else its source. It works like a client's append. For a duplicate, it returns the original position and revision 0. A
-// conflict of ids or revisions is an *event.Error, after which the operation may continue. Data and names are checked
-// against the highest limits that a cluster can have.
+// else its source. It works like a client's append.
+//
+// For a duplicate, it returns the original position and revision 0. A conflict of ids or revisions is an *event.Error,
+// after which the operation may continue. Data and names are checked against the highest limits that a cluster can
+// have.
 func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (event.Position, event.Revision, error) {
 	longest := event.MaxStreamBytes
 	if t.Feature() < feature.LongNames {

@@ -79,8 +79,8 @@ type StreamHead struct {
 	Position event.Position
 }
 
-// Streams returns one page of the streams whose names have a prefix, in byte order. The argument after is the name
-// after which the page starts, and limit is the page size. The result more reports whether further streams match.
+// Streams returns one page of the streams whose names have a prefix, in byte order. The page starts after the given
+// name, and the limit is its maximum size. The boolean result reports whether further streams match.
 func (v *View) Streams(prefix, after string, limit int) (list []StreamHead, more bool, err error) {
 	it := v.state.Scan(v.core.tables.streams, firstAfter(prefix, after), prefixEnd(prefix), false)
 	defer it.Close()
@@ -117,7 +117,7 @@ func (v *View) Stream(name string) (StreamHead, error) {
 }
 
 // firstAfter returns the key at which to start a scan for names with a prefix. The scan then skips all names up to and
-// including the argument after.
+// including the given name.
 func firstAfter(prefix, after string) []byte {
 	if after >= prefix && after != "" {
 		return append([]byte(after), 0)
@@ -138,8 +138,8 @@ func prefixEnd(prefix string) []byte {
 	return end
 }
 
-// IdleSessions returns client sessions that were last used before the given time, for ExpireSessionsCommit. The
-// argument limit caps their number. It skips named sessions (producers), which never expire.
+// IdleSessions returns client sessions that were last used before the given time, for ExpireSessionsCommit. It returns
+// at most the given number of sessions. It skips named sessions (producers), which never expire.
 func (v *View) IdleSessions(before int64, limit int) ([]IdleSession, error) {
 	it := v.state.Scan(v.core.tables.sessions, nil, nil, false)
 	defer it.Close()
@@ -167,9 +167,8 @@ type Producer struct {
 	Used int64
 }
 
-// Producers returns one page of the named client sessions whose names have a prefix, in byte order. The
-// argument after is the name after which the page starts, and limit is the page size. The result more
-// reports whether further sessions match.
+// Producers returns one page of the named client sessions whose names have a prefix, in byte order. The page starts
+// after the given name, and the limit is its maximum size. The boolean result reports whether further sessions match.
 func (v *View) Producers(prefix, after string, limit int) (list []Producer, more bool, err error) {
 	it := v.state.Scan(v.core.tables.producers, firstAfter(prefix, after), prefixEnd(prefix), false)
 	defer it.Close()
@@ -189,7 +188,7 @@ func (v *View) Producers(prefix, after string, limit int) (list []Producer, more
 	return list, false, nil
 }
 
-// producer reads the details of a named client session. The argument id is the encoded session id.
+// producer reads the details of a named client session, given its name and its encoded session id.
 func (v *View) producer(name string, id []byte) (Producer, error) {
 	row, err := v.state.Get(v.core.tables.sessions, id)
 	if err != nil {
@@ -202,7 +201,7 @@ func (v *View) producer(name string, id []byte) (Producer, error) {
 	return Producer{Name: name, Last: s.last, Used: s.used}, err
 }
 
-// producerOf returns the name of a client session, or "" if it has no name. The result found reports whether the
+// producerOf returns the name of a client session, or "" if it has no name. The boolean result reports whether the
 // session exists in the view.
 func (v *View) producerOf(session uint64) (name string, found bool, err error) {
 	row, err := v.state.Get(v.core.tables.sessions, be8(session))

@@ -14,8 +14,8 @@ const (
 	// takes 18 bytes of memory.
 	MaxWindow = 10_000_000
 
-	// The window keeps a 4-byte hash of each recent event. These hashes are stored in chunks of chunkEvents, so that
-	// the window can grow and shrink without copying.
+	// The index for duplicate detection (the window) keeps a 4-byte hash of each recent event. These hashes are stored
+	// in chunks of chunkEvents, so that the window can grow and shrink without copying.
 	chunkEvents = 1 << 14
 	minIndex    = 1024
 )
@@ -58,17 +58,17 @@ type window struct {
 	prefetched uint32 // never read; keeps the compiler from removing the loads in prefetch
 }
 
-// slot is an entry of the hash table. The field tag is a 4-byte hash of an event's source and id. The field place is
-// the event's position as encoded by placeOf, or 0 if the slot is free.
+// slot is an entry of the hash table. It holds a 4-byte hash of an event's source and id (tag), and the event's
+// position as encoded by placeOf (place). In a free slot, the encoded position is 0.
 type slot struct{ tag, place uint32 }
 
-// reset empties the index of recent events. The argument floor is the position of the next event to be added.
+// reset empties the index of recent events. The next event to be added must have the given position (floor).
 func (w *window) reset(size, floor uint64) {
 	w.close()
 	*w = window{size: size, floor: floor, last: floor - 1, base: floor / chunkEvents, inHeap: w.inHeap, read: w.read}
 }
 
-// close empties the window and gives its memory back.
+// close empties the index of recent events, and frees its memory.
 func (w *window) close() {
 	for _, c := range w.chunks {
 		w.free(c)
@@ -143,8 +143,9 @@ func (w *window) prefetch(commits []commit) {
 	w.prefetched = x
 }
 
-// add adds the event at position w.last+1. If the window is full, it evicts the oldest event. The argument earlier is
-// the position of an older event with the same source and id, as returned by find, or 0.
+// add adds the next event, at position w.last+1, to the index of recent events. If the index is full, it evicts the
+// oldest event. If an older event has the same source and id, pass its position (earlier), as returned by the method
+// find. Otherwise pass 0.
 func (w *window) add(f *event.Fingerprint, earlier uint64) {
 	w.keep(w.size - 1)
 	w.last++
@@ -182,7 +183,7 @@ func (w *window) keep(n uint64) {
 	}
 }
 
-// setSize changes the window's capacity. A larger capacity does not bring evicted events back.
+// setSize changes how many recent events the index can hold. A larger capacity does not bring evicted events back.
 func (w *window) setSize(size uint64) {
 	w.size = size
 	w.keep(size)
