@@ -24,8 +24,8 @@ const (
 	archiveHoldBytes = 1 << 30
 	// drainPatience is how long a stopping leader waits for its last upload to the archive.
 	drainPatience = time.Second
-	// A stopping node waits up to contactPatience to hear from a leader. If no leader is heard, the node uploads its
-	// last writes to the archive itself, for up to finishPatience.
+	// A stopping node waits up to contactPatience to hear from a leader. If it hears from no leader, the node uploads
+	// its last writes to the archive itself, for up to finishPatience.
 	contactPatience = 500 * time.Millisecond
 	finishPatience  = 2 * time.Second
 	// baseRate limits how fast the node copies its files for a base backup, from which a restore starts. The limit is
@@ -44,8 +44,8 @@ type ArchiveConfig struct {
 	HoldBytes int64
 	// Keys encrypt new objects and decrypt existing objects; nil: new objects are not encrypted.
 	Keys *encryption.Keys
-	// CheckBudget is how many bytes a day the leader reads to check archived files for corruption again, after their
-	// first check. The default is 1 GiB.
+	// CheckBudget limits the repeated checks of archived files for corruption. It is the number of bytes that the
+	// leader may read for them each day. A file's first check does not count. The default is 1 GiB.
 	CheckBudget int64
 }
 
@@ -55,7 +55,7 @@ type ArchiveProgress struct {
 	Phase   string // off, waiting, writing, restored or stopped
 	Place   string
 	Index   uint64        // Raft index of the last uploaded entry; 0 if unknown
-	Until   int64         // all writes up to this time can be restored; nanoseconds since 1970, 0: not known
+	Until   int64         // latest time that can be restored, in nanoseconds since 1970; 0 if unknown
 	Lag     time.Duration // age of the oldest write that cannot be restored yet
 	Problem string        // on the leader: why uploads fail
 
@@ -75,8 +75,8 @@ type archiving struct {
 	repair        *repair
 	room          func(self raft.ServerID) diskSpace
 
-	// agreed is the last time at which this node and the leader both had an archive configured, or both had none. Only
-	// the goroutine of health.run uses this field.
+	// agreed is the last time at which this node and the leader agreed on whether an archive is configured. Only the
+	// goroutine of health.run uses this field.
 	agreed time.Time
 }
 
@@ -158,9 +158,10 @@ func (a *archiving) uploadRest(ctx context.Context) {
 	}
 }
 
-// hasWritesAfter reports whether the Raft log may have an acknowledged write in the index range (after, last]. Entries
-// that this node proposed as the leader do not count. The node acknowledged them only after applying them, and the
-// caller has already uploaded all applied entries.
+// hasWritesAfter reports whether the Raft log may have an acknowledged write in the index range (after, last].
+//
+// Entries that this node proposed as the leader do not count. The node acknowledged them only after applying them, and
+// the caller has already uploaded all applied entries.
 func (a *archiving) hasWritesAfter(after, last uint64) bool {
 	for index := last; index > after; index-- {
 		var entry raft.Log
@@ -231,8 +232,8 @@ func (a *archiving) commitIn(ctx context.Context, term uint64, build func(waiter
 	}
 }
 
-// stageBase copies this node's data to a temporary directory, and checks the copies. They become a base backup in the
-// archive, from which a restore starts. A backup that a user requested may run at the same time.
+// stageBase copies this node's data to a temporary directory, and checks the copies. The copies become a base backup,
+// which is the starting point of a restore from the archive. A backup that a user requested may run at the same time.
 func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ancestor) (archiver.Staged, error) {
 	request := BackupRequest{Have: have, Rate: baseRate}
 	s, err := a.repair.flushAndStage(ctx, request)

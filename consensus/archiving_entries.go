@@ -24,8 +24,10 @@ const (
 )
 
 // released returns the index up to which the Raft log may be truncated. Normally the node keeps the entries that are
-// not in the archive yet. It gives them up if they exceed a size limit, which is lower on a nearly full disk. Accepting
-// new writes matters more than a complete archive.
+// not in the archive yet.
+//
+// If these entries exceed a size limit, they may be deleted too, because accepting new writes matters more than a
+// complete archive. The limit is lower on a nearly full disk.
 func (a *archiving) released() uint64 {
 	index := a.uploads.Released()
 	limit := a.archiveConfig.HoldBytes
@@ -47,7 +49,8 @@ type entrySource struct {
 	helped atomic.Value // the raft.ServerID of the last node that supplied entries; it is asked first
 }
 
-// read implements archiver.Node.Entries. It tries this node's log first, and then the other members.
+// read returns Raft entries for upload to the archive (see archiver.Node.Entries). It looks in this node's log first,
+// and then asks the other nodes.
 func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.Entry, error) {
 	entries, err := s.own(first, last)
 	if err != nil || len(entries) > 0 {

@@ -10,21 +10,22 @@
 // Node opens, connects and closes ten parts. Each part is a type with its own fields and locks, and the names of its
 // files begin with the part's name. A part uses only the parts above it in this list:
 //
-//	succession  who leads next: handovers, elections when the leader's process has ended; lost members
+//	succession  leadership transfers, elections after the leader exits, detection of unreachable nodes
 //	writes      the path of a commit: check, admit, forward, propose, wait for the result
-//	files       the generations of state and journal, flushes, snapshots, Raft's log
+//	files       storage of the state, the journal and the Raft log; flushes and snapshots
 //	reads       waiting until this node is current enough to answer a read
-//	members     the search for the cluster, and joining, replacing and removing; addresses
-//	health      pulses and their evaluation: time, disk space, feature level, agreement, alarms
+//	members     finding the cluster and the nodes' addresses; adding, replacing and removing nodes
+//	health      the nodes' health reports: clocks, disk space, feature level, state hashes, alarms
 //	repair      background checks for corruption, replacing a damaged state, backups
-//	packing     compression of sealed segments, erasure of purged events
+//	packing     compression of finished journal files, erasure of purged events
 //	archiving   uploads to the archive, and keeping the entries that it lacks
 //	leader      the work of a node while it leads
 //
-// newNode creates the parts in this order. A part's constructor takes the parts that it uses. The part keeps only
-// functions and small interfaces of them, and never gets the Node. All parts share a few small types that depend on no
-// part (shared*.go). These cover the node's lifetime, stopping after a failure, the Raft role, the current state, the
-// data directory, the cluster's time and the alarms.
+// newNode creates the parts in this order. A part's constructor takes the parts that it uses. The new part refers to
+// them only through functions and small interfaces, and never gets the Node.
+//
+// All parts share a few small types that depend on no part (shared*.go). These cover the node's lifetime, stopping
+// after a failure, the Raft role, the current state, the data directory, the cluster's time and the alarms.
 //
 // Node embeds the parts, so their exported methods are methods of Node. Calls that need several parts, such as Status
 // and PurgeStream, are defined on Node itself, in node*.go. So is the loop for periodic work.

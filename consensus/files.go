@@ -37,7 +37,7 @@ type files struct {
 	flushing   sync.Mutex // held during a flush, and while the state is replaced
 	applying   sync.Mutex // held while Raft's entries change the state
 	flushNow   chan struct{}
-	flushBegan chan struct{} // wakes awaitFlushRoom
+	flushBegan chan struct{} // wakes a goroutine that waits for a flush; see awaitFlushRoom
 
 	install atomic.Pointer[installed] // a received snapshot that waits for fsm.Restore
 	staged  *staging
@@ -96,8 +96,8 @@ type results interface {
 	skip()
 }
 
-// open opens the current generation, which is the directory with the state and the journal, and returns its path. If
-// the generation is damaged and other nodes can supply the state, open uses an empty placeholder state instead.
+// open opens the state and the journal, and returns the path of their directory (the generation). If they are damaged
+// and other nodes can supply a copy, it opens an empty placeholder state instead.
 func (f *files) open(hasPeers bool) (generation string, err error) {
 	f.staged = newStaging(f.gens.stagedSegments(), f.gens.seam)
 	generation, state, err := f.openState(hasPeers)
@@ -109,8 +109,7 @@ func (f *files) open(hasPeers bool) (generation string, err error) {
 	return generation, nil
 }
 
-// openRaftLog opens the Raft log, and checks that it matches the state. The argument generation is the directory of
-// that state.
+// openRaftLog opens the Raft log, and checks that it matches the state in the given directory.
 func (f *files) openRaftLog(generation string) (err error) {
 	index, _ := f.core.Load().AppliedIndex()
 	if f.log, err = f.openLog(generation, index); err != nil {
@@ -132,9 +131,10 @@ func (f *files) close() error {
 	return errors.Join(errs...)
 }
 
-// bootstrap writes the first Raft configuration. An interrupted attempt may have stored a term, and Raft refuses to
-// bootstrap then, so the term is reset first. That is safe: without a configuration, the node cannot have voted in that
-// term.
+// bootstrap writes the first Raft configuration.
+//
+// Raft refuses to bootstrap if an interrupted attempt has stored a term, so this function resets the term first. That
+// is safe: without a configuration, the node cannot have voted in that term.
 func (f *files) bootstrap(configuration raft.Configuration) error {
 	if err := f.log.Stable().SetUint64([]byte("CurrentTerm"), 0); err != nil {
 		return fmt.Errorf("reset term: %w", err)

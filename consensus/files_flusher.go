@@ -16,8 +16,8 @@ const (
 	// each memoryPerLeaf bytes of the node's memory. A changed page needs about a quarter of that amount (ADR 103).
 	memoryPerLeaf = 64 << 10
 	// A flush of scattered rows rewrites most branch pages of the state's B+ tree, even if the rows are few. So if the
-	// changes touch at least scatteredLeaves leaf pages, the flush waits for more changes. It starts when they touch
-	// gatheredLeaves pages, or after gatherTime.
+	// changes touch at least scatteredLeaves leaf pages, the flush waits for more changes. The flush then starts when
+	// the changes touch gatheredLeaves pages, or after gatherTime.
 	scatteredLeaves, gatheredLeaves = 128, 2560
 	gatherTime                      = time.Second
 	// flushIdle is how long the flusher sleeps while no entries are applied. Its only work then is to delete the files
@@ -131,7 +131,7 @@ func (f *files) sealAndDeleteLocked() (more bool, err error) {
 	return more, core.RemoveRetained()
 }
 
-// flushSoon wakes the flusher before its next tick. It never blocks.
+// flushSoon asks flushLoop to write the applied changes to the disk now, instead of at its next tick. It never blocks.
 func (f *files) flushSoon() {
 	wakeup.Send(f.flushNow)
 }
@@ -142,8 +142,9 @@ func (f *files) flushIsFull() bool {
 }
 
 // awaitFlushRoom keeps the node from applying more entries while its unflushed changes are at their memory limit.
-// Refusing new writes is not enough. A follower gets entries however slow its disk is, and so does a node that replays
-// its log.
+//
+// Refusing new writes would not be enough. A follower keeps getting entries even if its disk is slow. The same is true
+// of a node that replays its log.
 func (f *files) awaitFlushRoom() {
 	for f.flushIsFull() {
 		f.flushSoon()
@@ -185,7 +186,7 @@ func (f *files) compact() error {
 	return f.truncate(r, max(f.log.TrailingCount(f.cfg.trailingLogBytes), minTrailingLogs))
 }
 
-// truncate deletes applied entries from the Raft log. The argument trailing is how many of the newest entries stay.
+// truncate deletes applied entries from the Raft log. It keeps the given number of entries at the end of the log.
 func (f *files) truncate(r *raft.Raft, trailing uint64) error {
 	index, _ := f.progress.get()
 	if err := f.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing }); err != nil {

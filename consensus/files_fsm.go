@@ -18,8 +18,10 @@ type fsm struct{ files *files }
 
 var _ raft.BatchingFSM = fsm{}
 
-// ApplyBatch implements raft.BatchingFSM, since only that interface gets the configuration entries. On an error it
-// stops the process. It must not panic, because Raft would still report that the entry succeeded.
+// ApplyBatch applies committed entries to the state. It implements raft.BatchingFSM, because Raft passes configuration
+// entries only to that interface.
+//
+// After an error it stops the process. It must not panic, because Raft would still report that the entry succeeded.
 func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 	f := m.files
 	responses := make([]any, len(logs))

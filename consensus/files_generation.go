@@ -83,8 +83,8 @@ func (g generations) named() (string, error) {
 	return path, g.refuseOrphans(path)
 }
 
-// refuseOrphans returns an error if some data-NNNNNN directory has a state file, but the file CURRENT is missing or
-// names a directory without a state file. Such a data directory is damaged, and must not be treated as empty.
+// refuseOrphans keeps a damaged data directory from being treated as empty. It applies if the file CURRENT is missing,
+// or names a directory without a state file. It then returns an error if any data-NNNNNN directory has a state file.
 func (g generations) refuseOrphans(current string) error {
 	found, err := filepath.Glob(filepath.Join(g.dir, generationPrefix+"*", core.StateFile))
 	if err != nil {
@@ -128,8 +128,8 @@ func (g generations) hasCopies() (bool, error) {
 	return len(all) > 1 || len(staged) > 1 || len(segments) > 0, nil
 }
 
-// fresh creates an empty generation, which is a directory for a state and a journal, and returns its path. The new
-// generation has a higher number than all others.
+// fresh creates an empty data-NNNNNN directory for a state and a journal, and returns its path. The new directory has a
+// higher number than all others.
 func (g generations) fresh() (string, error) {
 	all, err := g.all()
 	if err != nil {
@@ -148,8 +148,8 @@ func (g generations) fresh() (string, error) {
 	return path, nil
 }
 
-// latest returns the path of the newest generation (a directory with a state and a journal), or "" if there is none. It
-// ignores the path in its argument.
+// latest returns the path of the newest data-NNNNNN directory other than the given path. It returns "" if there is no
+// such directory.
 func (g generations) latest(but string) (latest string, err error) {
 	all, err := g.all()
 	if err != nil {
@@ -219,9 +219,11 @@ func (g generations) switchTo(path string) error {
 	return store.WriteFileAtomic(g.seam, g.currentPath(), []byte(filepath.Base(path)+"\n"))
 }
 
-// clean removes all generations (directories with a state and a journal) except the one that the argument keep names.
-// It moves generations that are marked as damaged to the quarantine folder instead. It also removes the temporary files
-// of snapshot transfers, but leaves fully downloaded journal segments for the next transfer.
+// clean removes all data-NNNNNN directories except the given directory. If a directory is marked as damaged, clean
+// moves it to the quarantine folder instead.
+//
+// It also removes the temporary files of snapshot transfers. Fully downloaded journal segments stay for the next
+// transfer.
 func (g generations) clean(keep string) error {
 	if err := g.quarantineMarked(keep); err != nil {
 		return err

@@ -31,16 +31,16 @@ import (
 type baseLog struct {
 	raft.LogStore
 	base atomic.Pointer[snapshotOrigin] // last entry of the installed snapshot; nil if there is none
-	// gone is the last index of the log that a snapshot installation removed, if that log reached beyond the snapshot.
-	// It is 0 otherwise, and becomes 0 when entries are stored again.
+	// Installing a snapshot removes the Raft log. If that log reached beyond the snapshot, this field holds the log's
+	// last index until new entries are stored. Otherwise the field is 0.
 	gone atomic.Uint64
 
 	// released returns the last index that a truncation may delete, so that entries stay until they are in the archive.
 	// The field is nil without an archive. Raft's TrailingLogs setting cannot protect these entries: it counts from the
 	// end of the log, which moves during the truncation.
 	released func() uint64
-	// postponed is the index up to which Raft wanted to truncate, if entries had to stay for the archive. Otherwise it
-	// is 0.
+	// postponed remembers a log truncation that had to wait for the archive. It is the index up to which Raft wanted to
+	// delete entries, or 0 if no truncation is waiting.
 	postponed atomic.Uint64
 }
 

@@ -52,10 +52,13 @@ func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error)
 //	state            applied ▲
 //
 // Entries are written before they are committed and applied. So the log ends at or after the applied index, and begins
-// at most one entry after it. The exception is a state that came from another node: the log may end before that state
-// until the leader sends more entries. Raft would then append with a gap, so reconcileLog empties such a log. It also
-// empties a log that conflicts with an installed state, which happens if a crash kept Raft from removing the log. The
-// conflicting entries were never committed.
+// at most one entry after it.
+//
+// The exception is a state that came from another node: the log may end before that state until the leader sends more
+// entries. Raft would then append with a gap, so reconcileLog empties such a log.
+//
+// reconcileLog also empties a log that conflicts with an installed state, which happens if a crash kept Raft from
+// removing the log. The conflicting entries were never committed.
 func (f *files) reconcileLog(l *raftlog.Log, generation string, applied uint64) error {
 	first, err := l.FirstIndex()
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 // newLogDir is the directory in which the node builds a new Raft log from the intact entries of a damaged log.
 const newLogDir = "raft-new"
 
-// If the Raft log is damaged only in entries that the durable state has applied, a new log with the intact later
-// entries replaces it. A crash during the replacement is handled as follows:
+// A node can repair its Raft log if the state on disk already includes all damaged entries. The node copies the later,
+// intact entries to a new log, which replaces the damaged log. A crash during the replacement is handled as follows:
 //
 //	crash                                     at open
 //	before raft-new is complete               raft is there: raft-new is removed

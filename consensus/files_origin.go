@@ -39,9 +39,9 @@ func writeOrigin(seam fault.Seam, generation string, o snapshotOrigin) error {
 	return store.WriteChecked(seam, filepath.Join(generation, originFile), text)
 }
 
-// checkOrigin checks that the state in the given directory is not older than the snapshot that it came from. The
-// arguments index and term identify the state's last applied entry. The check detects damage in origin.json files from
-// earlier edri versions, which have no checksum.
+// checkOrigin checks that the state in the given directory is not older than the snapshot that it came from. The given
+// index and term identify the state's last applied entry. The check detects damage in origin.json files from earlier
+// edri versions, which have no checksum.
 func checkOrigin(generation string, index, term uint64) error {
 	o, err := readOrigin(generation)
 	if err != nil {

@@ -99,7 +99,7 @@ func (g generations) quarantine(path string) (to string, err error) {
 }
 
 // quarantineMarked moves every data-NNNNNN directory that is marked as damaged to the quarantine folder. It skips the
-// directory that the argument keep names.
+// given directory.
 func (g generations) quarantineMarked(keep string) error {
 	all, err := g.all()
 	if err != nil {

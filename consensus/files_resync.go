@@ -40,9 +40,8 @@ var errNoImage = errors.New("this node has no state to give")
 
 func (f *files) resyncing() bool { return f.resync.Load() != nil }
 
-// openState opens the current generation, which is the directory with the state and the journal. If it is damaged and
-// the node has peers, openState opens an empty placeholder state. It also records that the real state must be fetched
-// from another node.
+// openState opens the state and the journal. If they are damaged and the node has peers, it opens an empty placeholder
+// state instead. It then records that the real state must be fetched from another node.
 func (f *files) openState(hasPeers bool) (generation string, state *core.State, err error) {
 	if generation, err = f.gens.current(); err == nil {
 		state, err = f.openGeneration(generation)
@@ -84,8 +83,8 @@ func (f *files) openGeneration(generation string) (*core.State, error) {
 	return state, nil
 }
 
-// markDamagedAtOpen marks a generation (a directory with a state and a journal) as damaged, so that it is never opened
-// again. An empty path means that the current generation is unknown, so all generations are marked.
+// markDamagedAtOpen marks the directory of a state and its journal as damaged, so that the node never opens it again.
+// If the path is empty, the directory in use is unknown, so all data-NNNNNN directories are marked.
 func (f *files) markDamagedAtOpen(generation string, why error) error {
 	if generation == "" {
 		return f.gens.markAll(why)
@@ -96,8 +95,8 @@ func (f *files) markDamagedAtOpen(generation string, why error) error {
 	return f.gens.mark(generation, why)
 }
 
-// setResyncFloor records the minimum Raft index that another node's state must have applied to replace this node's
-// damaged state. An older state would leave a gap before this node's log.
+// setResyncFloor records how recent another node's state must be to replace this node's damaged state. The limit is a
+// Raft index. An older state would leave a gap before the first entry of this node's log.
 func (f *files) setResyncFloor(l *raftlog.Log) error {
 	first, err := l.FirstIndex()
 	if err != nil {

@@ -48,8 +48,8 @@ func (a *segmentArchive) Get(ctx context.Context, name string, offset, length in
 	return nil, fmt.Errorf("read the archive: %v", err)
 }
 
-// nameArchived adds to a snapshot's manifest the name of each journal segment's copy in the archive, so that the
-// receiver can download it from there. It skips copies that still have events which this node has erased.
+// nameArchived lets the receiver of a snapshot download journal segments from the archive. For each segment, it adds
+// the name of the archived copy to the manifest. It skips copies that still have events which this node has erased.
 func (m *manifest) nameArchived(state *core.State) error {
 	v := state.View()
 	defer v.Close()

@@ -35,9 +35,10 @@ func snapshotMeta(p *core.DurablePin) raft.SnapshotMeta {
 }
 
 // export makes a snapshot for another node. It copies the state, and then the journal segment with the state's last
-// event. It only lists the earlier segments, which the receiver fetches if it lacks them (OpenSegment). The copies go
-// to a temporary directory first, so that no transaction stays open during the transfer. The copied segment may have
-// events newer than the state, and the receiver cuts them off. Only one export runs at a time.
+// event. It only lists the earlier segments, which the receiver fetches if it lacks them (OpenSegment).
+//
+// The copies go to a temporary directory first, so that no transaction stays open during the transfer. The copied
+// segment may have events newer than the state, and the receiver cuts them off. Only one export runs at a time.
 func (f *files) export() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if !f.exporting.CompareAndSwap(false, true) {
 		return nil, nil, errors.New("another snapshot is on its way") // Raft tries again
@@ -108,9 +109,9 @@ func (e *snapshotExport) copy(state *core.State) error {
 	return e.assemble(m)
 }
 
-// journal adds the journal to the snapshot. The argument mark says which part of the journal belongs to the snapshot's
-// state. The last segment of that part is copied, even if it has been completed since. The earlier segments are only
-// listed in the manifest.
+// journal adds the journal to the snapshot, up to the point that the snapshot's state has reached (mark). It copies the
+// segment that contains this point, even if the segment has been completed since. It only lists the earlier segments in
+// the manifest.
 func (e *snapshotExport) journal(m *manifest, state *core.State, mark log.Mark) error {
 	segments, err := state.Journal().Settle() // finalizes the segments before mark.Segment
 	if err != nil {

@@ -23,8 +23,9 @@ const receiveBufferBytes = 256 << 10
 
 var errStaleSnapshot = errors.New("the snapshot is older than this node's state")
 
-// installed is a received snapshot that is complete, synced and already open in its own directory. Raft's main loop
-// blocks while it installs a snapshot. So the slow work is done beforehand, and the loop only switches directories.
+// installed holds a received snapshot that is ready for use: it is complete, synced and already open in its own
+// directory. Raft's main loop blocks while it installs a snapshot. So the slow work is done beforehand, and the loop
+// only switches directories.
 type installed struct {
 	path        string
 	index, term uint64
@@ -47,8 +48,8 @@ type reception struct {
 	fetches                             int   // number of segments fetched from members
 }
 
-// ReceiveSnapshot implements transport.Receiver. The snapshot takes effect only when Raft calls Restore. If this
-// attempt fails, the fetched segments stay for the next attempt.
+// ReceiveSnapshot stores a snapshot that the leader sends. It implements transport.Receiver. The snapshot takes effect
+// only when Raft calls Restore. If this attempt fails, the fetched segments stay for the next attempt.
 func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft.InstallSnapshotRequest) (release func(), err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -72,9 +73,11 @@ func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft
 	}, nil
 }
 
-// notReceived handles a failed snapshot transfer. It stops the node if its own disk failed or its binary is too old for
-// the state, but not for a peer's fault. If the disk is merely full, it only removes the journal segments downloaded so
-// far: the current state is untouched, and the node can still vote.
+// notReceived handles a failed snapshot transfer. It stops the node if the node's disk has failed, or if its binary is
+// too old for the received state. A peer's fault does not stop the node.
+//
+// If the disk is merely full, notReceived only removes the journal segments downloaded so far. The current state is
+// untouched, and the node can still vote.
 func (f *files) notReceived(req *raft.InstallSnapshotRequest, err error) {
 	full := errors.Is(err, syscall.ENOSPC)
 	if isLocalDiskFailure(err) && !full || errors.Is(err, core.ErrUndecodable) {
@@ -110,8 +113,9 @@ func (f *files) receive(ctx context.Context, stream io.Reader, req *raft.Install
 }
 
 // build creates a new directory for the received state and journal, fills it and opens it. After an error it removes
-// the directory. The files callback writes the state and the last journal segment. The segments callback writes the
-// earlier segments.
+// the directory.
+//
+// The first callback writes the state and the last journal segment. The second callback writes the earlier segments.
 func (r *reception) build(ctx context.Context, files, segments func() error) (_ *installed, err error) {
 	if r.dir, err = r.files.gens.fresh(); err != nil {
 		return nil, err
@@ -183,8 +187,8 @@ func (r *reception) provideSegments(ctx context.Context) error {
 	return r.provideAll(ctx, own, filepath.Dir(state.Store().Path()))
 }
 
-// provideAll puts all completed (sealed) journal segments of the snapshot into r.dir. The argument own lists this
-// node's segments that may be reused, and the argument generation is the directory that holds them.
+// provideAll puts all completed (sealed) journal segments of the snapshot into r.dir. It may reuse the local segments
+// that the map lists. Their files are in the given directory (generation).
 func (r *reception) provideAll(ctx context.Context, own map[uint64]log.SegmentInfo, generation string) error {
 	r.own, r.ownDir = own, generation
 	for i, s := range r.manifest.Sealed {

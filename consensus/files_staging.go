@@ -33,7 +33,7 @@ type staging struct {
 	seam fault.Seam
 
 	mu    sync.Mutex
-	users int                            // guarded by mu
+	users int                            // guarded by mu: number of snapshot transfers in progress
 	used  time.Time                      // guarded by mu: when the last snapshot transfer ended
 	good  map[transport.Segment]struct{} // guarded by mu: segments of this node's journal that passed a check
 	sound map[transport.Segment]struct{} // guarded by mu: downloaded segments checked since the node started
@@ -98,7 +98,7 @@ func (s *staging) use() (leave func()) {
 	}
 }
 
-// expire removes the downloaded segments if no snapshot transfer has used them for the duration ttl.
+// expire removes the downloaded segments if no snapshot transfer has used them for the given duration.
 func (s *staging) expire(now time.Time, ttl time.Duration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 )
 
 // health is the part of a node that exchanges pulses (health reports) with the other members. From the pulses it
-// derives the cluster's time, whether there is space to write, the feature level, which members' states differ, and the
+// derives the cluster's time and feature level. It also detects full disks and nodes whose states differ, and raises
 // alarms.
 type health struct {
 	shared
@@ -166,7 +166,7 @@ func (h *health) checkTails(r *raft.Raft, reports map[raft.ServerID]report) {
 }
 
 // askPulse asks one node for its health report, which includes its clock. askPulse assumes that the reply took half of
-// the round trip, so the estimate of that clock may be wrong by as much.
+// the round trip, so its estimate of that clock may be wrong by up to half a round trip.
 func (h *health) askPulse(member raft.ServerID) {
 	sent := time.Now()
 	h.peers.Go(member, kindPulse, nil, func(reply []byte, err error) {

@@ -27,8 +27,10 @@ type vote struct {
 }
 
 // checkHashes compares the members' state hashes, and raises an alarm if they differ. If a majority of the voters
-// agrees on a hash that this node does not have, this node stops. Without a majority, as with one node against one, the
-// correct state is unknown and no node stops.
+// agrees on a hash that this node does not have, this node stops.
+//
+// If no hash has a majority, for example if the only two nodes disagree, the correct state is unknown. No node stops
+// then.
 func (h *health) checkHashes(servers []raft.Server, reports map[raft.ServerID]report) {
 	for _, own := range h.core.Load().Checkpoints() { // oldest first, so that the newest checkpoint decides
 		v := h.countVotes(own, servers, reports)

@@ -12,7 +12,7 @@ import (
 const (
 	// MaxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
 	MaxClockSkew = 500 * time.Millisecond
-	// The alarm about a wrong clock is cleared when the skew falls below clockSkewOver.
+	// The alarm about a wrong clock ends when that clock is within clockSkewOver of the cluster's time again.
 	clockSkewOver = 400 * time.Millisecond
 	// A clock reading is ignored if its measurement error exceeds maxClockError.
 	maxClockError = 250 * time.Millisecond
@@ -20,8 +20,8 @@ const (
 	// node's monotonic clock, which is accurate to milliseconds over that time. So a peer's clock still counts
 	// while the peer restarts.
 	maxClockAge = time.Minute
-	// A new leader waits up to clockPatience to read a majority of the clocks, and up to allClocksPatience to read
-	// all of them.
+	// A new leader waits up to clockPatience to read the clocks of a majority of the voters, and up to
+	// allClocksPatience to read all of them.
 	clockPatience     = time.Second
 	allClocksPatience = 250 * time.Millisecond
 	askClocksAgain    = 50 * time.Millisecond
@@ -93,7 +93,7 @@ func (h *health) checkClocks(servers []raft.Server, reports map[raft.ServerID]re
 
 const clockAlarm = "clock of " // the prefix of the key that identifies the alarm; a server id follows
 
-// knowsClock reports whether the cluster member's clock was read lately.
+// knowsClock reports whether this node has a recent reading of the other node's clock.
 func (r *report) knowsClock(now time.Time) bool {
 	return !r.clockAt.IsZero() && now.Sub(r.clockAt) < maxClockAge
 }
@@ -111,9 +111,10 @@ func (h *health) clockSkew(member raft.ServerID, reports map[raft.ServerID]repor
 }
 
 // awaitClocks makes a new leader read the voters' clocks before it stamps any entry. Stamps never decrease, so one
-// stamp from a fast clock would freeze the stamps until the real time catches up. Usually the node has already read the
-// clocks as a follower. Otherwise it waits briefly for the clocks of all reachable voters, and longer for a majority of
-// the clocks, counting its own.
+// stamp from a fast clock would freeze the stamps until the real time catches up.
+//
+// Usually the node has already read the clocks as a follower. Otherwise it waits briefly for the clocks of all
+// reachable voters, and longer for a majority of the clocks, counting its own.
 func (h *health) awaitClocks(r *raft.Raft) {
 	began := time.Now()
 	h.pulseSoon()

@@ -45,7 +45,7 @@ type disk struct {
 	reserve uint64                                 // bytes to keep free; 0 selects the default
 	alarms  *alarms
 
-	measuring sync.Mutex // held while the disk is measured and the result is stored
+	measuring sync.Mutex // held while measuring the disk and storing the result
 	latest    atomic.Pointer[diskSpace]
 }
 

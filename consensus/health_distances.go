@@ -13,8 +13,9 @@ const (
 	// connections can make a single check slow, so the time counts as unknown until minTripSamples checks are done.
 	tripSamples    = 60
 	minTripSamples = 3
-	// tripsPerTimeout is how many round trips Raft's timeouts should last. The leader sends a heartbeat only
-	// after the answer to the last one, and replacing a TLS connection takes three round trips more.
+	// tripsPerTimeout is how many network round trips should fit into each of Raft's timeouts. The leader sends a
+	// heartbeat only after the previous heartbeat was answered. Replacing a TLS connection takes three more round
+	// trips.
 	tripsPerTimeout = 6
 )
 
@@ -29,8 +30,8 @@ func (r *report) addTrip(took time.Duration) {
 	r.trips = slices.Concat(r.trips[max(0, len(r.trips)+1-tripSamples):], []time.Duration{took})
 }
 
-// checkDistances publishes the round-trip times to the other parts of the node. It keeps the last measured time of a
-// node that is down, because the election after a leader's crash needs that time.
+// checkDistances publishes the network round-trip times to the other nodes, for use within this node. For a node that
+// is down, it keeps the last measured time. The election after a leader's crash needs that time.
 func (h *health) checkDistances(servers []raft.Server, reports map[raft.ServerID]report) {
 	byMember := map[raft.ServerID]time.Duration{}
 	for member, r := range reports {

@@ -46,8 +46,9 @@ func (h *health) commonLevel(servers []raft.Server, reports map[raft.ServerID]re
 	return level
 }
 
-// comingLevel returns the feature level that the cluster will probably have within seconds. Unlike commonLevel, it
-// assumes that a member which has had no time to answer supports the same level as this node.
+// comingLevel returns the feature level that the cluster will probably have within seconds. Unlike commonLevel, it does
+// not need a report from every node. If a node has had no time to answer, it is assumed to support the same level as
+// this node.
 func (h *health) comingLevel() uint32 {
 	level := h.level
 	for _, r := range h.reports.all() {

@@ -12,8 +12,8 @@ import (
 const replicationPatience = 10 * time.Second
 
 // followers tracks, on the leader, how far each member's log has grown. Raft sends entries and heartbeats in separate
-// goroutines. So stuck replication to one member goes unnoticed while the others form a majority, and the next failure
-// of a node stops the cluster. Only health.run uses this type.
+// goroutines. So replication to one member can be stuck without anyone noticing, as long as the others form a majority.
+// The next failure of a node would then stop the cluster. Only health.run uses this type.
 type followers struct {
 	byMember map[raft.ServerID]matched
 }

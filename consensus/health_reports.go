@@ -72,8 +72,8 @@ func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time)
 	return ask
 }
 
-// take records that the request for a node's health report has ended. It calls the update callback, if that is not nil,
-// with the node's stored report. It ignores a node that was removed meanwhile.
+// take records that the request for a node's health report has ended. The optional callback may then change the node's
+// stored report. It ignores a node that was removed meanwhile.
 func (b *reports) take(member raft.ServerID, update func(r *report)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,7 +114,7 @@ func (b *reports) all() map[raft.ServerID]report {
 	return list
 }
 
-// watch returns a channel that is closed when the next report comes.
+// watch returns a channel that is closed when the next health report arrives from another node.
 func (b *reports) watch() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()

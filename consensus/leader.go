@@ -95,8 +95,10 @@ func (l *leader) lead() (resign func()) {
 
 // establish proposes the first command of a leader's term, and returns true once it is applied. By then, all entries
 // that earlier leaders committed are applied too. Only then may the leader propose other commits and serve linearizable
-// reads. Raft offers no such signal: its own no-op never reaches the state machine, and raft.AppliedIndex includes
-// entries that are still queued.
+// reads.
+//
+// The Raft library does not report this moment: its own no-op never reaches the state machine, and raft.AppliedIndex
+// includes entries that are still queued.
 func (l *leader) establish(r *raft.Raft) bool {
 	l.health.awaitClocks(r)
 	began := time.Now()

@@ -5,11 +5,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// oldStreamsStep is how many streams of workflow runs the leader examines, and may delete, each second.
+// Each workflow run stores its history in a stream. oldStreamsStep is how many of these streams the leader examines
+// each second, in order to delete the empty streams.
 const oldStreamsStep = 1000
 
-// oldStreams is the progress of the leader's search for streams of workflow runs whose events are all deleted. A new
-// search begins when retention has deleted more events.
+// oldStreams tracks the leader's search for workflow history streams that have no events left. A new search begins when
+// retention has deleted more events.
 type oldStreams struct {
 	searching bool
 	first     event.Position // the journal's first position when the search began
@@ -17,9 +18,8 @@ type oldStreams struct {
 	after     string
 }
 
-// dropStreams examines the next batch of the streams that hold the histories of workflow runs, and deletes the streams
-// that have no events left. If the commit fails, for lack of a leader or of disk space, the next search finds these
-// streams again.
+// dropStreams deletes workflow history streams that have no events left. Each call examines one batch of streams. If
+// the commit fails, for lack of a leader or of disk space, the next search finds these streams again.
 func (l *leader) dropStreams() {
 	if !l.leads() || l.core.Load().Paused() {
 		return

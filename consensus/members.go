@@ -27,7 +27,7 @@ type members struct {
 	canHandOver func(*raft.Raft) bool
 
 	addresses     *addresses
-	roster        []string                // the addresses that saveRoster last wrote
+	roster        []string                // the other nodes' addresses, as last saved to the disk
 	introductions map[string]Introduction // the peers' answers during findCluster, by node name
 }
 
@@ -115,9 +115,10 @@ func (ms *members) hasVote() (bool, error) {
 	return slices.Contains(members, InspectedMember{ServerID: string(ms.serverID), Voter: true}), err
 }
 
-// refuseRemoved refuses the calls of a node that was removed from the cluster. Only the Introduction message skips this
-// check, so that the caller learns of its removal. An unknown node is accepted: this node may lag behind, and the
-// caller may be the new leader.
+// refuseRemoved refuses the calls of a node that was removed from the cluster. The Introduction message is exempt,
+// because its reply tells the caller of the removal.
+//
+// Calls from an unknown node are accepted: this node may lag behind, and the caller may be the new leader.
 func (ms *members) refuseRemoved(from raft.ServerID) error {
 	view := ms.core.View()
 	defer view.Close()

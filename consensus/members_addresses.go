@@ -79,7 +79,7 @@ func (a *addresses) toldOf(members []IntroducedMember) {
 	}
 }
 
-// committed takes the nodes' addresses from the replicated state. An address that changes while this node runs is
+// committed loads the nodes' addresses from the replicated state. An address that changes while this node runs is
 // treated as current. The addresses found at startup may be outdated.
 func (a *addresses) committed(members []core.Member) {
 	a.mu.Lock()

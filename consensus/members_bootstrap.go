@@ -62,8 +62,8 @@ const (
 	makeCluster
 )
 
-// decide asks each peer once, and decides whether this empty node joins a cluster, creates one, or waits. If the
-// decision is keepWaiting, the second result gives the reason.
+// decide asks each peer once, and decides whether this node, which has no data yet, joins a cluster, creates one, or
+// waits. If the decision is keepWaiting, the second result gives the reason.
 func (ms *members) decide() (d decision, why string, err error) {
 	if ms.self.seeds != nil {
 		return joinAsNew, "", nil
@@ -102,9 +102,11 @@ func (ms *members) decide() (d decision, why string, err error) {
 	return keepWaiting, cmp.Or(why, ms.self.peers[0].Name+" makes the cluster"), nil
 }
 
-// decideAmong decides what an empty node does if a peer already belongs to a cluster. The node may join only if the
-// cluster's bootstrap was interrupted, or if the node is expected as a replacement. The node gives up only if the
-// leader itself denies both, because another member may not have applied all acknowledged entries yet.
+// decideAmong decides what a node without data does if a peer already belongs to a cluster. The node may join only if
+// the cluster's bootstrap was interrupted, or if the node is expected as a replacement.
+//
+// The node gives up only if the leader confirms that neither case applies. A follower's answer is not enough, because
+// the follower may not have applied all acknowledged entries yet.
 func (ms *members) decideAmong(in Introduction) (d decision, why string, err error) {
 	if in.Leader != in.ServerID && !in.knows(ms.serverID) && !in.Expected {
 		if in, why = ms.introduceToLeader(in); why != "" {
@@ -126,8 +128,8 @@ func (ms *members) decideAmong(in Introduction) (d decision, why string, err err
 	return keepWaiting, "", fmt.Errorf("%w: %s has no member %q; start it with --join and the API URL of a member", ErrNotMember, in.ServerID, ms.self.name)
 }
 
-// introduceToLeader takes another node's Introduction, and asks the leader named there for its own Introduction. If
-// that fails, the second result gives the reason.
+// introduceToLeader contacts the leader that another node has named. It returns the leader's Introduction, which
+// describes the cluster as the leader sees it. If that fails, the second result gives the reason.
 func (ms *members) introduceToLeader(by Introduction) (leader Introduction, why string) {
 	unknown := by.ServerID + " does not know this disk, and the cluster has no leader that could take it in"
 	i := slices.IndexFunc(by.Members, func(m IntroducedMember) bool { return m.ServerID == by.Leader })
@@ -151,7 +153,7 @@ func (ms *members) firstConfiguration() raft.Configuration {
 		configuration.Servers = append(configuration.Servers, raft.Server{
 			Suffrage: raft.Voter,
 			ID:       raft.ServerID(ms.introductions[p.Name].ServerID),
-			Address:  raft.ServerAddress(ms.introductions[p.Name].ServerID), // the transport resolves ids
+			Address:  raft.ServerAddress(ms.introductions[p.Name].ServerID), // the transport maps this id to host:port
 		})
 	}
 	return configuration

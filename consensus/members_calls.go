@@ -9,8 +9,10 @@ import (
 )
 
 // RemoveMember permanently removes the member with the given name or server id, waits until it is removed, and returns
-// its server id. It fails with check_failed if the cluster would lose its quorum, unless force is true. It fails with
-// unavailable while another change is in progress. If ctx ends first, the removal continues.
+// its server id.
+//
+// The error has the code "check_failed" if the cluster would lose its quorum, unless the removal is forced. It has the
+// code "unavailable" while another membership change is in progress. If ctx ends first, the removal continues.
 func (ms *members) RemoveMember(ctx context.Context, server string, force bool) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberRemove, Server: server, Force: force})
 	if err != nil || r.Number == 0 {
@@ -19,9 +21,11 @@ func (ms *members) RemoveMember(ctx context.Context, server string, force bool) 
 	return r.Server, ms.awaitChange(ctx, r.Number)
 }
 
-// ExpectReplacement announces that a new node will replace a cluster member. The argument server is the member's name
-// or server id. The next node that joins with the given name replaces that member. An empty name means the member's own
-// name. The call returns the member's server id, and is safe to repeat.
+// ExpectReplacement announces that a new node will replace a cluster member. It returns that member's server id, and is
+// safe to repeat.
+//
+// The first string (server) is the old member's name or server id. The second string is the name with which the new
+// node will join. If it is empty, the new node must join with the old member's name.
 func (ms *members) ExpectReplacement(ctx context.Context, server, name string) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberExpect, Server: server, Name: name})
 	return r.Server, err
@@ -45,7 +49,7 @@ func (ms *members) askLeader(ctx context.Context, q memberRequest) (memberReply,
 	return ms.askMember(ctx, raft.ServerID(leader), q)
 }
 
-// awaitChange waits until this node has applied the end of the membership change with the given number.
+// awaitChange waits until this node's state shows that the membership change with the given number has ended.
 func (ms *members) awaitChange(ctx context.Context, number uint64) error {
 	for {
 		changed := ms.progress.watch()

@@ -17,7 +17,8 @@ const (
 	// abandoned, so that another can begin.
 	changePatience = time.Minute
 	// anyConfiguration tells Raft to change its configuration without checking for a concurrent change. That is safe:
-	// only the leader's driveChanges loop changes the configuration, and it reads it again before each change.
+	// only the leader's driveChanges loop changes the configuration, and that loop reads the configuration again before
+	// each change.
 	anyConfiguration = 0
 )
 
@@ -178,8 +179,8 @@ func (d *driver) configure(future raft.IndexFuture) error {
 	return nil
 }
 
-// end commits the end of a membership change. The argument reason is empty if the change succeeded, and otherwise says
-// why it was abandoned.
+// end commits the end of a membership change. The given reason is empty if the change succeeded, and otherwise says why
+// it was abandoned.
 func (d *driver) end(c core.Change, known knownMembers, reason string) error {
 	ms := d.members
 	removed := ""

@@ -77,8 +77,8 @@ func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 	return ids, false
 }
 
-// introduceTo sends this node's id and address to every possible address of the given servers. If the argument seek is
-// true, it also tries the addresses from Config.Seeds. It stops this node if a reply says that it was removed.
+// introduceTo sends this node's id and address to every possible address of the given servers. On request (seek), it
+// also tries the addresses from Config.Seeds. It stops this node if a reply says that it was removed.
 func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	targets := ms.addresses.all(ids)
 	if seek && ms.self.seeds != nil {

@@ -63,10 +63,14 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 	return in, nil
 }
 
-// detectEmptiedDisk stops this node if the caller's cluster has a member with this node's name and address, but another
-// id. That happens if a cluster began with one node and that node's disk is emptied later. The node knows nothing of
-// the members that joined, so it creates a new cluster, while they still call its address. Introduce skips this check
-// for a removed caller, such as a member of the cluster from whose backup this node was restored.
+// detectEmptiedDisk stops this node if it has lost its data and created a second cluster. In that case, the caller's
+// cluster has a member with this node's name and address, but with another id.
+//
+// This happens if a cluster began with one node, and that node's disk is emptied later. The node knows nothing of the
+// members that joined, so it creates a new cluster. These members still call its address.
+//
+// Introduce skips this check if the caller was removed from the cluster. After a restore, for example, the members of
+// the original cluster count as removed.
 func (ms *members) detectEmptiedDisk(caller Introduction) {
 	if caller.knows(ms.serverID) {
 		return

@@ -106,8 +106,10 @@ func (ms *members) seeds() []string {
 }
 
 // keepJoining repeats the request to join until this node is a voter. It asks only while it knows no leader, because a
-// leader contacts all its members. The repeat is needed because the leader abandons the join of a node that is silent
-// for long, and cannot tell that node.
+// leader contacts all its members.
+//
+// One request is not enough. If a joining node does not answer for a long time, the leader abandons the join and cannot
+// tell the node.
 func (ms *members) keepJoining() error {
 	told := ""
 	for !ms.votes() {

@@ -97,7 +97,7 @@ func (k knownMembers) without(id raft.ServerID) []raft.Server {
 	return rest
 }
 
-// with returns the servers as they would be if id were a voter.
+// with returns the list of servers as it would be if the given server were a voter.
 func (k knownMembers) with(id raft.ServerID) []raft.Server {
 	return append(k.without(id), raft.Server{ID: id, Suffrage: raft.Voter})
 }

@@ -23,7 +23,7 @@ type memberRequest struct {
 	Epoch   string `json:"epoch,omitempty"`   // for memberJoin: epoch of the node's state, if it has a state
 	Name    string `json:"name,omitempty"`    // for memberExpect: name of the new node; empty means the old name
 	Force   bool   `json:"force,omitempty"`   // for memberRemove: remove the node even if the quorum is lost
-	By      string `json:"by,omitempty"`      // principal who asks; see AskedBy
+	By      string `json:"by,omitempty"`      // the principal that asks for the change; see AskedBy
 }
 
 const (

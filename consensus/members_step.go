@@ -25,8 +25,8 @@ var stepNames = [...]string{"wait", "add as non-voter", "promote to voter", "rem
 
 func (k stepKind) String() string { return stepNames[k] }
 
-// step is the next action in a membership change. If the action is stepWait, the field why gives the reason. The field
-// stuck is true if the change is blocked, for example by a node that does not answer.
+// step is the next action in a membership change. If the action is to wait, the step also has the reason (why). It also
+// says whether the change is blocked (stuck), for example by a node that does not answer.
 type step struct {
 	do    stepKind
 	why   string
@@ -96,7 +96,8 @@ func removeStep(f changeFacts) step {
 }
 
 // catchUp detects when a new node has caught up. It notes the leader's last index, and measures how long the node takes
-// to reach it. If that is within one election timeout, the node is close enough not to delay commits as a voter.
+// to reach it. If the node needs no more than one election timeout, the node is close enough not to delay commits as a
+// voter.
 type catchUp struct {
 	target uint64 // the index that the node must reach; 0 before the first check
 	began  time.Time

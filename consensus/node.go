@@ -162,8 +162,8 @@ func (n *Node) HandOver(ctx context.Context) {
 // shutdownPatience is how long a stopping node waits for answers before it closes its connections.
 const shutdownPatience = 500 * time.Millisecond
 
-// halt stops Raft and all of the node's goroutines, without a flush. Entries that were applied and not flushed are
-// applied again from the log at the next start.
+// halt stops Raft and all of the node's goroutines, without flushing the state to the disk. Entries that were applied
+// and not flushed are applied again from the log at the next start.
 func (n *Node) halt() {
 	n.stop()
 	<-n.started

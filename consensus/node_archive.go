@@ -24,8 +24,8 @@ type ArchiveStatus struct {
 	KeyID    string        // id of the key that encrypts new objects; empty if there is none
 }
 
-// ArchiveStatus reports on the archive. Unless the argument brief is true, it lists the archive's objects. An error of
-// that listing appears in Problems.
+// ArchiveStatus returns the status of the archive. Unless the caller asks for a brief report, it lists the archive's
+// objects. If that listing fails, the error appears in Problems.
 func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, error) {
 	v := n.View()
 	settings, err := v.Archive()

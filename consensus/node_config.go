@@ -44,8 +44,8 @@ type Config struct {
 
 	Limits event.Limits // default event.DefaultLimits
 
-	// FlushInterval is the time between flushes of the state and the journal. The default is 100 ms. Rows that are
-	// scattered across the state may wait up to a second.
+	// FlushInterval is the time between flushes of the state and the journal. The default is 100 ms. Changes that are
+	// scattered across the state file may wait up to a second.
 	FlushInterval time.Duration
 	// MemoryBytes is the memory available to the node, which limits the size of a flush. The default is the memory
 	// of the machine or the cgroup.
@@ -86,7 +86,8 @@ type Config struct {
 	RaftLogger hclog.Logger // the Raft library's logger; by default, logs are discarded
 	Seam       fault.Seam   // injects faults in tests
 
-	// FeatureLevel and HashInterval are for tests; see core.Config.
+	// FeatureLevel and HashInterval are for tests. They set the highest feature level that the node supports, and how
+	// often it records a hash of its state. See core.Config.
 	FeatureLevel uint32
 	HashInterval uint64
 
@@ -109,7 +110,7 @@ type Config struct {
 	Network func(*Node) (Network, error)
 }
 
-// Exit codes of the process after Fatal.
+// These are the process exit codes that the node passes to Config.Fatal.
 const (
 	ExitError       = 1
 	ExitStorage     = 10

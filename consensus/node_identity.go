@@ -24,8 +24,8 @@ const (
 	randomBytes  = 8
 )
 
-// identity names the server that owns a data directory. Because of the random part, a node with an emptied disk gets a
-// new id. It must not use its old id, because it has lost its votes and acknowledged entries.
+// identity names the server that owns a data directory. The server's id has a random part, so a node with an emptied
+// disk gets a new id. It must not use its old id, because it has lost its votes and acknowledged entries.
 type identity struct {
 	Name   string `json:"name"`
 	Random string `json:"random"`
@@ -103,8 +103,10 @@ func (i identity) write(seam fault.Seam, dir string) error {
 }
 
 // confirm looks for damage in an identity file that has no checksum. It compares the file's id with the server ids in
-// the state. An unknown id is no error, because the node may still be joining. But an id that differs from a known id
-// in only a few bytes is damaged, because two random ids are never that similar.
+// the state.
+//
+// An unknown id is not an error, because the node may still be joining. But an id that differs from a known id in only
+// a few bytes is damaged, because two random ids are never that similar.
 func (i identity) confirm(dir string, servers []raft.ServerID) (known bool, err error) {
 	if i.checked || slices.Contains(servers, i.ServerID()) {
 		return true, nil
@@ -132,8 +134,8 @@ func areSimilarIDs(a, b string) bool {
 	return differing <= 2
 }
 
-// confirmIdentity checks an identity file that has no checksum against the state. If the state knows the id, it
-// rewrites the file with a checksum.
+// confirmIdentity verifies this node's id if the identity file has no checksum. It looks for the id in the state. If
+// the id is there, confirmIdentity rewrites the file with a checksum.
 func (n *Node) confirmIdentity(id identity) error {
 	if id.checked {
 		return nil

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Inspection is the result of Inspect.
+// Inspection describes the contents of a data directory, and any damage in it. Inspect returns it.
 type Inspection struct {
 	ServerID   string    // empty if no node has started in the directory yet
 	Generation string    // the subdirectory with the current state and journal, such as data-000001
@@ -29,7 +29,7 @@ type Inspection struct {
 	Damage     []FileDamage
 }
 
-// InspectedMember is a server of Raft's configuration.
+// InspectedMember describes one node of the cluster, as the stored Raft configuration lists it.
 type InspectedMember struct {
 	ServerID    string
 	RaftAddress string // the last address recorded in this state; may be outdated
@@ -40,7 +40,8 @@ type InspectedMember struct {
 type InspectedSegment struct {
 	log.SegmentInfo
 	File string // relative to the data directory
-	// Outside is true if the segment lies outside the positions that the state records. The next start deletes it.
+	// Outside is true if the file is a leftover. Its events are either older than the oldest event that the state
+	// keeps, or newer than the state's last event. The node deletes the file at its next start.
 	Outside bool
 	Err     error
 }
@@ -78,7 +79,7 @@ type inspector struct {
 	addresses map[string]string // Raft addresses by server id
 }
 
-// note records err in i.Damage if it means that the file is damaged. It returns any other error.
+// note adds the error to i.Damage if the error means that the file is corrupt. It returns any other error.
 func (i *inspector) note(path string, err error) error {
 	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrFormat) {
 		i.Damage = append(i.Damage, FileDamage{i.relative(path), err})
@@ -119,8 +120,8 @@ func (i *inspector) generation(context.Context) error {
 		return nil
 	}
 	i.Generation = filepath.Base(path)
-	// Report a DAMAGED marker file even if the data is intact, as it may be after a fault in memory. The node never
-	// opens a directory with that marker again.
+	// Report a DAMAGED marker file even if the data is intact, because the node never opens a marked directory again.
+	// The data may be intact if the corruption was only in memory.
 	why, err := gens.marked(path)
 	if err != nil || why == "" {
 		return err

@@ -9,7 +9,7 @@ const (
 	// is how often the leader looks for idle client sessions.
 	advertiseInterval = time.Second
 	sessionInterval   = 10 * time.Second
-	// How often the leader applies retention.
+	// retentionInterval is how often the leader looks for old events to delete.
 	retentionInterval = time.Second
 )
 

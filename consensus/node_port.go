@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// port implements Network with the raft port. Production nodes use it.
+// port implements Network with the Raft port, which is the TCP port for traffic between nodes. Production nodes use it.
 type port struct {
 	*transport.Port
 }
@@ -50,8 +50,8 @@ func (n *Node) connect() (Network, error) {
 	return port{p}, nil
 }
 
-// answerHello answers another node's Introduction message on the Raft port. The argument from is the server id that the
-// caller's certificate proves, or "" if there is no such proof.
+// answerHello answers another node's Introduction message on the Raft port. It gets the caller's server id if the
+// caller's certificate proves that id, and "" otherwise.
 func (n *Node) answerHello(from raft.ServerID, introduction []byte) ([]byte, error) {
 	var caller Introduction
 	if err := json.Unmarshal(introduction, &caller); err != nil {
@@ -99,8 +99,8 @@ func (n *Node) raftBase() (index, term uint64) {
 	return 0, 0
 }
 
-// raftVoter returns id if that server is a voter in this node's Raft configuration. Otherwise it returns the id of
-// any voter. See transport.Voter.
+// raftVoter returns the given id if that server is a voter in this node's Raft configuration. Otherwise it returns the
+// id of any voter. See transport.Voter.
 func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
 	r := n.raft.Load()
 	if r == nil {
@@ -161,8 +161,8 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 	return in, nil
 }
 
-// ReachesAPIs reports whether all nodes support DialAPI. Nodes of earlier versions do not, so they must be called at
-// their API URLs.
+// ReachesAPIs reports whether all nodes accept API calls on their Raft ports (see DialAPI). Nodes of earlier versions
+// do not, so they must be called at their API URLs.
 func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= feature.APIOverRaftPort }
 
 // DialAPI opens a connection to the API of another node, over its raft port. The connection is closed when this node

@@ -62,20 +62,20 @@ type RestoreConfig struct {
 	Paused bool
 	// NewSite gives the restored cluster a new cluster id, so that linked clusters treat it as a different cluster.
 	NewSite bool
-	// Inspect is called with the restored state. If it returns an *event.Error with the code check_failed, the restore
-	// is undone, and the directory can be used for another restore.
+	// Inspect is a callback that checks the restored state. If it returns an *event.Error with the code check_failed,
+	// the restore is undone, and the directory can be used for another restore.
 	Inspect func(*core.View) error
-	// Machines holds the state machines that Restore notifies; see core.StateMachine.Restored.
+	// Machines holds the state machines that must be told of the restore; see core.StateMachine.Restored.
 	Machines *core.Mux
-	// Fill writes state.db and journal/ of the backup into a directory. If it returns an error with the code
-	// check_failed, the restore is undone.
+	// Fill writes the backup's state file (state.db) and journal folder (journal/) into the given directory. If it
+	// returns an error with the code check_failed, the restore is undone.
 	Fill func(ctx context.Context, seam fault.Seam, dir string) error
 
 	Seam   fault.Seam   // lets tests inject disk faults
-	Logger *slog.Logger // default: discards
+	Logger *slog.Logger // by default, logs are discarded
 }
 
-// Restored is the result of Restore.
+// Restored describes the cluster that Restore has created.
 type Restored struct {
 	ServerID    string
 	Epoch       event.Epoch // the restored cluster's new epoch
@@ -86,7 +86,8 @@ type Restored struct {
 	Producers   int // number of named producers (permanent sessions) that the restore kept
 }
 
-// Restore creates the data directory of a one-node cluster, with the journal and the state of a backup and a new epoch.
+// Restore creates the data directory of a one-node cluster from a backup. The cluster gets the backup's journal and
+// state, and a new epoch.
 func Restore(ctx context.Context, cfg RestoreConfig) (Restored, error) {
 	if err := event.CheckName("node name", cfg.Name); err != nil {
 		return Restored{}, err
@@ -229,7 +230,7 @@ func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lin
 	l := core.Lineage{
 		Self: core.Member{ServerID: string(id), RaftAddress: cfg.RaftAddress}, Paused: cfg.Paused,
 		Configuration: raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{
-			Suffrage: raft.Voter, ID: id, Address: raft.ServerAddress(id), // the transport resolves ids to addresses
+			Suffrage: raft.Voter, ID: id, Address: raft.ServerAddress(id), // the transport maps this id to host:port
 		}}}),
 	}
 	if cfg.NewSite {

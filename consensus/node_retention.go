@@ -10,7 +10,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// minRetentionAge prevents an age with the wrong unit from deleting the whole history at once.
+// minRetentionAge is the shortest allowed retention age. It keeps an age that was given in the wrong unit from deleting
+// the whole history at once.
 const minRetentionAge = time.Second
 
 // RetentionChange has new values for the retention settings. A nil field leaves its setting unchanged.
@@ -98,10 +99,12 @@ func CheckRule(r core.Rule) error {
 	return nil
 }
 
-// PurgeStream deletes the events of a stream before a revision. Reads no longer return them on any node. Their disk
-// space is freed when retention reaches them, or by Erase. The stream's revision numbers continue. Readers that still
-// need the events are notified. The call is safe to repeat. It refuses only to purge the history of a workflow run that
-// still exists; see core.Mux.CheckPurge.
+// PurgeStream deletes a stream's events before the given revision, so that no node returns them in reads. The stream's
+// revision numbers continue. Readers that still need the events are notified. The call is safe to repeat.
+//
+// The events stay on the disks until retention reaches them, or until Erase is called.
+//
+// The only stream that cannot be purged is the history of a workflow run that still exists; see core.Mux.CheckPurge.
 func (n *Node) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	// Catch up first, because the caller may have seen events that this node has not applied.
 	if err := n.reads.Await(ctx, true, 0); err != nil {
@@ -136,8 +139,10 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 }
 
 // Erase removes purged and expired events from the disks of all nodes. It also removes leftover data of deleted keys,
-// runs and dead letters from the state. Each node works in the background. A node has finished when Pulse.Erased in its
-// status is the returned position, or a later position.
+// runs and dead letters from the state.
+//
+// Each node works in the background. The returned position identifies this erasure. A node has finished once the field
+// Pulse.Erased in its status has reached that position.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	id, err := uuid.NewV7()
 	if err != nil {

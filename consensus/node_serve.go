@@ -9,10 +9,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Serve answers another node's request. It may call the reply callback from any goroutine. The argument from is the
-// sender's server id if its certificate proves that id, and otherwise "".
+// Serve answers another node's request. It may call the reply callback from any goroutine. It gets the sender's server
+// id if the sender's certificate proves that id, and "" otherwise.
 func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([]byte)) {
-	// A peer may remember this node as the leader while it starts or stops.
+	// A peer may still treat this node as the leader while this node is starting or stopping.
 	if n.raft.Load() == nil || !n.beginTask() {
 		reply(errorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
 		return

@@ -4,6 +4,7 @@ package consensus
 //
 // A node with data continues where it stopped. An empty node helps to create a cluster only if all its peers are empty
 // too and have the same list of peers. The first peer in the list writes the configuration, and the others wait for it.
+//
 // If a peer has data, the cluster already exists, and its configuration must contain this node's server id. Otherwise
 // this node's disk was emptied, and it must not act as the old member.
 func (n *Node) start() {

@@ -38,7 +38,7 @@ type Status struct {
 	Scrub        Scrub
 	// PrivateAlarms holds the alarms that a caller needs a permission to read. The key is the index in Alarms.
 	PrivateAlarms map[int]core.PrivateAlarm
-	// RoundTrips has the round-trip times between the cluster members, as far as they are measured.
+	// RoundTrips lists the network round-trip times that have been measured between the nodes.
 	RoundTrips []RoundTrip
 	// Warnings describe settings that do not suit this cluster. Unlike alarms, they report no fault.
 	Warnings []string
@@ -63,13 +63,13 @@ type Pulse struct {
 	Known        bool          // the member has reported its health since this node started
 	Age          time.Duration // time since the member's last report
 	ClockKnown   bool
-	ClockSkew    time.Duration // how far its clock is ahead of the cluster's time
+	ClockSkew    time.Duration // how far the member's clock is ahead of the cluster's time
 	Stalled      bool          // a write to the node's Raft log is taking too long
 	DiskFree     uint64        // free bytes on the data directory's disk; all Disk fields are 0 if unknown
 	DiskTotal    uint64
 	DiskReserve  uint64
 	FeatureLevel uint32          // the highest feature level that the member's binary supports
-	Checkpoint   core.Checkpoint // the newest hash of its state
+	Checkpoint   core.Checkpoint // the newest hash of the member's state
 	Erased       event.Position  // the last erasure that the member has completed since it started; see Node.Erase
 }
 
@@ -173,8 +173,10 @@ const maxReadyLag = 4096
 var ErrNoVote = event.Errorf(event.CodeUnavailable, "this node has no vote: it is joining the cluster, or was removed")
 
 // Ready returns nil if this node is in contact with its cluster and is a voter. Otherwise it returns why the node
-// should get no requests. A rolling replacement waits for Ready, because until then the cluster cannot afford to
-// lose another node.
+// should get no requests.
+//
+// If you replace nodes one by one, wait until each new node is ready. Until then, the cluster cannot afford to lose
+// another node.
 func (n *Node) Ready() error {
 	if err := n.inTouch(); err != nil {
 		return err
@@ -193,8 +195,8 @@ func (n *Node) Ready() error {
 // while it is open.
 func (n *Node) View() *core.View { return n.core.View() }
 
-// Alarm raises an alarm or updates its description. The argument subject is the key that identifies the alarm. The
-// alarm appears in the log and the status.
+// Alarm raises an alarm or updates its description. The first string is the key that identifies the alarm, and the
+// second string is the description. The alarm appears in the log and the status.
 func (n *Node) Alarm(subject, what string) { n.alarms.raise(subject, what) }
 
 // PrivateAlarm is like Alarm, but callers need a permission to read the description.
@@ -205,10 +207,11 @@ func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {
 // ClearAlarm ends the alarm that was raised with the given key.
 func (n *Node) ClearAlarm(subject string) { n.alarms.clear(subject) }
 
-// ClearAlarms ends a group of alarms. The argument kind is the prefix of their keys (subjects). The argument keep lists
-// the keys of the alarms that stay.
+// ClearAlarms ends all alarms whose keys begin with the given prefix (kind). Alarms whose keys are in the given list
+// stay active.
 func (n *Node) ClearAlarms(kind string, keep []string) { n.alarms.clearOthers(kind, keep) }
 
-// Quarantined returns the number of damaged files and directories in the node's quarantine folder. Corruption makes a
-// node restart, which resets its counters. These items, however, stay until an operator deletes them.
+// Quarantined returns the number of damaged files and directories in the node's quarantine folder. These items stay
+// until an operator deletes them. So, unlike the node's counters, the number survives the restart that corruption
+// causes.
 func (n *Node) Quarantined() (int, error) { return n.gens.quarantined() }

@@ -20,7 +20,7 @@ const (
 	packRate     = 16 << 20
 	busyPackRate = 1 << 20
 	packInterval = time.Second
-	// packPause is the wait after a failed attempt.
+	// packPause is the wait after a failed attempt to rewrite a journal file.
 	packPause = time.Minute
 )
 
@@ -79,8 +79,8 @@ func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
 // node. Other errors are harmless, and the call may be retried.
 func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 	state := p.core.Load()
-	// Use the feature level that is already on disk. Only that level keeps an older binary, which cannot read
-	// compressed segments, from starting after a crash.
+	// Use the feature level that is already on disk. An older binary cannot read compressed segments. After a crash,
+	// only the level on disk keeps such a binary from starting.
 	durable := state.Durable()
 	if durable.Feature < feature.PackedSegments || !p.hasRoom() {
 		return false, nil

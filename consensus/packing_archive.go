@@ -41,8 +41,10 @@ func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 }
 
 // keepUp returns a rate limiter that lets the compression of a journal segment keep up with new events. A segment with
-// n events is finished before n new events have arrived. Each new event lets some bytes pass without delay. Only the
-// remaining bytes wait for the limiter in the argument usual.
+// n events is compressed before n new events have arrived.
+//
+// Each new event lets some bytes pass without delay. Only the remaining bytes wait for the normal rate limiter, which
+// the caller passes.
 func keepUp(segment log.SegmentInfo, last func() event.Position, usual store.Pace) store.Pace {
 	perEvent := keepUpFactor * segment.Bytes / int64(segment.Last-segment.First+1)
 	start := last()

@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// erase executes the latest erasure in this node's files, unless it is already done. If a step has to wait, the next
-// call continues. Each step is idempotent, so a restarted node simply repeats them all.
+// erase removes deleted data from this node's files, as the latest erasure requires. It does nothing if that erasure is
+// already done. If a step has to wait, the next call continues. Each step is idempotent, so a restarted node simply
+// repeats them all.
 func (p *packing) erase(ctx context.Context) error {
 	state := p.core.Load()
 	erasure, err := p.eraseLog(state)
@@ -24,8 +25,8 @@ func (p *packing) erase(ctx context.Context) error {
 	if erasure <= state.Erased() || state.Durable().Mark.Segment < erasure {
 		return nil
 	}
-	// awaitCopies appears twice. Its first call keeps the slow search in eraseRows from being repeated while a backup
-	// or a snapshot transfer delays the erasure.
+	// awaitCopies appears twice on purpose. A backup or a snapshot transfer may delay the erasure. The first
+	// awaitCopies keeps the slow search in eraseRows from being repeated during that delay.
 	for _, step := range []erasureStep{p.eraseJournal, p.awaitCopies, p.eraseRows, p.awaitCopies, p.wipeState} {
 		if done, err := step(ctx, state, erasure); !done || err != nil {
 			return p.written(ctx, state, err)
@@ -78,8 +79,8 @@ func (p *packing) eraseRows(ctx context.Context, state *core.State, erasure even
 	return true, nil
 }
 
-// erasedStagedTTL is how long an erasure lets the downloaded segments of an interrupted snapshot transfer stay on disk,
-// so that the transfer can resume. Without an erasure, the longer stagedTTL applies.
+// An interrupted snapshot transfer leaves downloaded segments on disk, so that it can resume. erasedStagedTTL is how
+// long they may stay while an erasure is in progress. At other times, the longer stagedTTL applies.
 const erasedStagedTTL = time.Minute
 
 // awaitCopies reports whether all extra copies of the state and the journal are gone from the data directory. Backups,

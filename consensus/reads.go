@@ -142,8 +142,8 @@ func (r *reads) tailed() bool {
 }
 
 // AwaitCluster waits until this node has a state. In a new cluster, that means waiting for the first leader. A node
-// that is joining or replacing a corrupt state returns unavailable at once, because other nodes can serve the
-// caller.
+// that is joining or replacing a corrupt state returns the error code "unavailable" at once, because other nodes can
+// serve the caller.
 func (r *reads) AwaitCluster(ctx context.Context) error {
 	for {
 		changed := r.progress.watch()

@@ -77,8 +77,8 @@ type readIndex struct {
 	err   error
 }
 
-// get returns an index that covers every commit acknowledged before the call. Only the leader can answer. Other
-// nodes return not_leader.
+// get returns the Raft index that a linearizable read must wait for. The index covers every commit that was
+// acknowledged before the call. Only the leader can answer. Other nodes return the error not_leader.
 func (r *readIndexes) get(ctx context.Context) (uint64, error) {
 	result := make(chan readIndex, 1)
 	r.mu.Lock()
@@ -136,8 +136,8 @@ func (r *readIndexes) answer(reads []chan readIndex) {
 	}
 }
 
-// maxRound is the timeout of a round, in which the leader asks the voters to confirm its leadership. It is much longer
-// than Raft's leader lease, so a leader that reaches no quorum for this long has lost its leadership anyway.
+// maxRound is the timeout of a round, in which the leader asks the voters to confirm its leadership. The timeout is
+// much longer than Raft's leader lease. A leader that reaches no quorum for this long has lost its leadership anyway.
 const maxRound = 2 * time.Second
 
 func (r *readIndexes) round() (uint64, error) {

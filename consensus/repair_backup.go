@@ -21,11 +21,11 @@ import (
 
 // BackupRequest configures a backup.
 type BackupRequest struct {
-	// Have maps the digests of completed journal segments to the earlier backups that hold them. This backup omits
-	// these segments.
+	// Have makes the backup incremental. It maps the digests of completed journal segments to the earlier backups that
+	// hold them. The new backup omits these segments.
 	Have map[[32]byte]backup.Ancestor
-	// If Stale is true, the backup has the state that the node has applied, which works without a leader. Otherwise the
-	// backup has every commit that was acknowledged before the call.
+	// Stale allows a backup without a leader. If it is true, the backup has only the commits that this node has
+	// applied. Otherwise the backup has every commit that was acknowledged before the call.
 	Stale bool
 	// Rate limits reading, in bytes per second. 0 means no limit.
 	Rate int64
@@ -38,7 +38,7 @@ const maxBackupTries = 5
 // Backup writes a backup of this node's state and journal at one position, while writes continue. It works on any node.
 // A node makes only one backup at a time.
 //
-// The state and the last journal segment are first copied to a temporary directory, so that a slow writer w keeps no
+// The state and the last journal segment are first copied to a temporary directory, so that a slow destination keeps no
 // transaction open. The earlier segments never change. They are hard-linked into that directory, so that retention
 // cannot delete them during the backup.
 func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) error {
@@ -156,8 +156,8 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 	return s, s.stageSegments(state, pin.Meta.Mark, r, p)
 }
 
-// roomToStage refuses a backup whose temporary copies would use the disk space that the node must keep free, because a
-// full disk stops the node.
+// roomToStage checks that the disk has room for a backup's temporary copies. The copies must not use the space that the
+// node keeps free, because a full disk stops the node.
 func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 	need := uint64(pin.State.Size())
 	if mark := pin.Meta.Mark; mark.Segment > 0 {
@@ -177,7 +177,7 @@ func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 }
 
 // stageSegments copies or links the journal segments with the positions mark.First to mark.Last into the backup's
-// temporary directory. It only lists the segments that an earlier backup holds.
+// temporary directory. If an earlier backup holds a segment, the segment is listed but not copied.
 func (s *stagedBackup) stageSegments(state *core.State, mark log.Mark, r BackupRequest, p *pace.Pace) error {
 	used := map[string]bool{}
 	infos, err := state.Journal().Settle() // finalizes full segments, since only a backup's last segment may be open
@@ -280,7 +280,7 @@ func (s *stagedBackup) check(ctx context.Context) error {
 // remove deletes the backup's temporary files. If it fails, the node's next start deletes them.
 func (s *stagedBackup) remove() { _ = os.RemoveAll(s.dir) }
 
-// write encodes the backup from its temporary files to w. The writer w may be slow.
+// write builds the backup from its temporary files, and sends it to the writer. The writer may be slow.
 func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) error {
 	b, err := backup.NewWriter(w, s.head)
 	if err != nil {

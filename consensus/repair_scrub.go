@@ -17,8 +17,8 @@ const (
 	scrubInterval = 24 * time.Hour
 	// scrubDelay postpones the first background check for corruption, so that a node can catch up after its start.
 	scrubDelay = time.Minute
-	// scrubStateWithin is the time within which the corruption check reads the state file, even if it must exceed its
-	// rate limit. The reason is that the file's freed pages cannot be reused during the read.
+	// The background check for corruption must finish reading the state file within scrubStateWithin, even if it has to
+	// exceed its rate limit. The file's freed pages cannot be reused while the check reads it.
 	scrubStateWithin = 10 * time.Second
 )
 

@@ -70,8 +70,10 @@ func (s shared) urlOf(id raft.ServerID, m core.Member) string {
 	return m.APIURL
 }
 
-// nameLeader adds the leader's URL to a not_leader error. If this node is the leader, but was just elected or is
-// handing over, it returns unavailable instead. Callers should then retry here, and not_leader would send them away.
+// nameLeader adds the leader's URL to a not_leader error, so that the client can go there.
+//
+// This node may itself be the leader, if it was just elected or is handing over. nameLeader then returns the error code
+// "unavailable" instead, so that the client retries here.
 func (s shared) nameLeader(err *event.Error) *event.Error {
 	if err.Code != event.CodeNotLeader || err.Leader != "" {
 		return err

@@ -58,8 +58,8 @@ func (a *alarms) clear(subject string) {
 	}
 }
 
-// clearOthers ends a group of alarms. The argument kind is the prefix of their keys (subjects). The argument keep lists
-// the keys of the alarms that stay.
+// clearOthers ends all alarms whose keys begin with the given prefix (kind). Alarms whose keys are in the given list
+// stay active.
 func (a *alarms) clearOthers(kind string, keep []string) {
 	a.mu.Lock()
 	var over []string

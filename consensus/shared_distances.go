@@ -8,10 +8,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// If the round trip to a majority of the voters is long, the leader does not wait for earlier answers. It starts the
-// next Raft entry, or the next leadership check for reads, while earlier ones are in flight. It starts at most
-// startsPerTrip of them in each round trip, and at least minStartGap apart. On average, a write or a read then waits
-// 1/32 of a round trip for its start.
+// These constants reduce latency if the round trip to a majority of the voters is long. The leader then sends the next
+// Raft entry before earlier entries are answered. It does the same with its leadership checks for reads.
+//
+// It starts at most startsPerTrip entries or checks in each round trip, at least minStartGap apart. On average, a write
+// or a read then waits 1/32 of a round trip before it is sent.
 const (
 	startsPerTrip = 16
 	minStartGap   = time.Millisecond
@@ -59,9 +60,9 @@ func (d *distances) toFarthest() (longest time.Duration) {
 	return longest
 }
 
-// overlap returns how many extra Raft entries, or leadership checks for reads, the leader may start during one round
-// trip to a majority of the voters. It also returns the time between two starts. The count is 0 if the round trip is
-// shorter than minStartGap.
+// overlap says how much the leader may send while it waits for a majority of the voters to answer. It returns the
+// number of extra Raft entries that may start within one round trip, and the time between two starts. Leadership checks
+// for reads use the same limits. The count is 0 if the round trip is shorter than minStartGap.
 func (d *distances) overlap() (count int, gap time.Duration) {
 	trip := d.toQuorum()
 	gap = max(trip/startsPerTrip, minStartGap)

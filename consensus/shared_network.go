@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/consensus/transport"
 )
 
-// Network is a node's connection to its peers. In production it is the raft port
-// (package transport); simulations bring their own.
+// Network is a node's connection to its peers. In production it is the raft port (package transport); simulations use
+// their own implementation.
 type Network interface {
 	// Transport returns the transport that Raft uses.
 	Transport() raft.Transport

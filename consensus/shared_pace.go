@@ -12,8 +12,10 @@ import (
 const pieceBytes = 64 << 10
 
 // pace returns a rate limiter for reading a state's files, for use by one goroutine. Before each pause, the limiter
-// gets the allowed bytes per second from the rate callback. The limiter fails once the state has been replaced, because
-// closing the old state waits for its readers.
+// gets the allowed bytes per second from the rate callback.
+//
+// Once the state has been replaced, the limiter returns an error. This stops the reader, which would otherwise keep the
+// old state from closing.
 func (s shared) pace(state *core.State, rate func() int64) store.Pace {
 	due := 0 // bytes since the last pause
 	return func(ctx context.Context, bytes int) error {

@@ -8,14 +8,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Kinds of requests between nodes. The first two go to the leader.
+// These are the kinds of requests that nodes send to each other. The first two kinds go only to the leader.
 const (
 	kindCommits   byte = 1 // payload: commits, each with its length; reply: refusals
 	kindReadIndex byte = 2 // payload: none; reply: uvarint index, or an error
 	kindPulse     byte = 3 // payload: none, or the sender's health report if its state diverged; reply: a report
 	kindMembers   byte = 4 // payload: a memberRequest; reply: a memberReply, or an error
 	kindTerm      byte = 5 // payload: none; reply: the node's current term as a uvarint, or an error
-	// Like kindCommits, but the payload begins with a uvarint term. The leader proposes the commits only in that term.
+	// kindBoundCommits is like kindCommits, but the payload begins with a uvarint term. The leader proposes the commits
+	// only in that term.
 	kindBoundCommits byte = 6
 	// kindPreVote asks whether the receiver would vote for the sender. The payload is the sender's last log index as a
 	// uvarint, and the id of the stopped leader. The reply is replyOK alone, or an error.

@@ -56,8 +56,8 @@ func (o *role) votes() bool {
 	return false
 }
 
-// inTouch returns nil if this node knows the leader and has nearly caught up. It must have applied a command of the
-// leader's term, and so all entries of earlier terms.
+// inTouch returns nil if this node knows the leader and has nearly caught up. The node must have applied a command from
+// the leader's term, which implies that it has applied all entries of earlier terms.
 func (o *role) inTouch() error {
 	r := o.raft.Load()
 	if r == nil {

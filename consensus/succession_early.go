@@ -13,20 +13,22 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// If the leader's process exits, its host closes the open connections and refuses new connections. A follower that
-// sees both signs starts an election early. Raft's timeouts are meant for unreachable hosts, and take ten times as
-// long. One sign alone is not enough: a network fault can also close a connection, and a host also refuses
-// connections before its node has started.
+// If the leader's process exits, its host closes the open connections and refuses new connections. A follower that sees
+// both signs starts an election early. Raft's timeouts are meant for unreachable hosts, and take ten times as long. One
+// sign alone is not enough: a network fault can also close a connection, and a host also refuses connections before its
+// node has started.
 //
-// A firewall can cause both signs for a single follower. An early election also skips Raft's pre-vote, which voters
-// refuse until their own timeout expires. So the follower runs its own pre-vote (kindPreVote). It starts the
-// election only if a majority of the voters have also lost the leader, and their logs are not longer than its own.
-// Members at feature level 3 or below do not support this request, so with them Raft's timeouts apply.
+// A firewall can cause both signs for a single follower. Raft's pre-vote would normally catch that. But an early
+// election must skip it, because voters refuse it until their own timeout expires. So the follower runs its own
+// pre-vote (kindPreVote). It starts the election only if a majority of the voters have also lost the leader, and their
+// logs are not longer than its own. Members at feature level 3 or below do not support this request, so with them
+// Raft's timeouts apply.
 //
-// The followers request pre-votes in turn, in the order of their ids. A follower that has granted a pre-vote does
-// not become a candidate, because two candidates could split the vote.
+// The followers request pre-votes in turn, in the order of their ids. A follower that has granted a pre-vote does not
+// become a candidate, because two candidates could split the vote.
 const (
-	// The leader's port is checked several times, because it may close a moment after the connections.
+	// A follower checks several times whether the leader's port refuses connections. When a process exits, its port may
+	// close a moment later than its open connections.
 	goneChecks = 6
 	goneEvery  = 20 * time.Millisecond
 	// After the leader's exit, the followers take turns to ask for pre-votes. successorTurn is the length of one turn,

@@ -28,7 +28,7 @@ type losses struct {
 	mu       sync.Mutex
 	leader   raft.ServerID // empty if no leader is known
 	lost     []string      // the ids of the nodes that do not answer; empty unless this node leads
-	outdated chan struct{} // closed when one of the two fields above changes; nil until LostMembers needs it
+	outdated chan struct{} // closed when the leader or the list of lost nodes changes; nil until needed
 	contacts map[raft.ServerID]contact
 }
 
@@ -152,8 +152,9 @@ func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, v
 		if s.ID == sc.serverID {
 			continue
 		}
-		// Members answer only a leader, so their timeout starts when this node became leader. The former leader's
-		// timeout starts at its last message, so it has already expired after an election.
+		// Other nodes answer heartbeats only once this node leads, so their timeout starts when this node became the
+		// leader. The former leader's timeout starts at its last message instead. After an election, that timeout has
+		// already expired.
 		first := own.at.Add(sc.patience)
 		if s.ID == own.from {
 			first = r.LastContact().Add(sc.heartbeat)

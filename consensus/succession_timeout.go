@@ -7,9 +7,11 @@ import (
 )
 
 // A vote is synced to the disks of the candidate and the voter. If that takes longer than the election timeout, the
-// candidate gives up before the votes arrive, and every election fails. So the timeout doubles with each term that
-// has no working leader. A node that cannot reach a majority keeps its short timeout, because it fails in the
-// pre-vote, which starts no new term.
+// candidate gives up before the votes arrive, and every election fails. So the timeout doubles with each term that has
+// no working leader.
+//
+// A node that cannot reach a majority keeps its short timeout, because it fails in the pre-vote, which starts no new
+// term.
 const (
 	maxElectionDoublings = 5
 	// electionLook is how often paceElections updates the election timeout while there is no working leader.

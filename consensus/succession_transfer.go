@@ -23,11 +23,12 @@ var (
 	errTransferStuck = errors.New("raft has refused all entries, since it counts a transfer of leadership that has ended as under way; start the node again")
 )
 
-// offers records the voters to which this node has tried to transfer its leadership. Each voter gets at most one
-// offer per term, to avoid a bug in raft 1.7.3. The goroutine that replicates to a peer has a buffer for one
-// request. A transfer that times out may leave its request in that buffer, which blocks the next transfer to the
-// peer. If the node then loses its leadership, nothing empties the buffer, and Raft refuses entries whenever the
-// node leads again.
+// offers records the voters to which this node has tried to transfer its leadership. Each voter gets at most one offer
+// per term, to avoid a bug in raft 1.7.3.
+//
+// In that version, the goroutine that replicates to a peer has a buffer for one request. A transfer that times out may
+// leave its request in that buffer, which blocks the next transfer to the peer. If the node then loses its leadership,
+// nothing empties the buffer, and Raft refuses entries whenever the node leads again.
 type offers struct {
 	mu     sync.Mutex
 	busy   bool                     // a leadership transfer is in progress
@@ -51,9 +52,10 @@ func (o *offers) open(term uint64, servers []raft.Server) (raft.Server, error) {
 	return raft.Server{}, errNoSuccessor
 }
 
-// close records the end of an attempt to transfer the leadership. The argument made is false if Raft refused to try.
-// The argument term must be the current term, because Raft may have started the transfer in a later term than the term
-// passed to offers.open.
+// close records the end of an attempt to transfer the leadership. The flag is false if Raft refused to try.
+//
+// Pass the current Raft term, not the term that was passed to offers.open. Raft may have started the transfer in a
+// later term.
 func (o *offers) close(to raft.ServerID, made bool, term uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -67,8 +69,8 @@ func (o *offers) close(to raft.ServerID, made bool, term uint64) {
 	o.latest[to] = term
 }
 
-// left reports whether a leadership transfer is in progress, or one of the servers has not been offered the leadership
-// in this term.
+// left reports whether the leadership may still pass to another node in this term. That is the case if a transfer is in
+// progress, or if this node has not tried all of the given servers yet.
 func (o *offers) left(term uint64, servers []raft.Server) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -133,8 +135,8 @@ func (sc *succession) mayOffer(to []raft.Server) bool {
 	return sc.offers.left(sc.raft.Load().CurrentTerm(), to)
 }
 
-// successors returns the other voters in order of preference. Voters that answer come first, and among them the
-// voter with the longest log.
+// successors returns the other voters in order of preference. Voters that answer come first, sorted by the length of
+// their logs, longest first.
 func (sc *succession) successors(r *raft.Raft) []raft.Server {
 	var list []raft.Server
 	for _, s := range r.GetConfiguration().Configuration().Servers {

@@ -50,7 +50,7 @@ func (w *writes) begin(own applier) {
 	w.proposer = newProposer(own, w.raftStopped, w.distances, w.stamp)
 }
 
-// refuseStoring makes commits that store data fail with the given error. nil allows them again.
+// refuseStoring makes commits that store data fail with the given error. Pass nil to allow these commits again.
 func (w *writes) refuseStoring(why *event.Error) { w.noSpace.Store(why) }
 
 // proposeIn allows this node to propose Raft entries in the given term. A term of 0 stops all proposals.

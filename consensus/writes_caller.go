@@ -17,8 +17,8 @@ type Caller struct {
 	// is nil, everything is allowed. Grants is called in each call of SubmitAs, and again if permissions are revoked
 	// before a commit is executed.
 	Grants func() (Grants, uint64)
-	// InsteadOfAppend returns an alternative permission that allows appending an event without permissions for its
-	// stream and source. It returns false if there is none. The field may be nil.
+	// InsteadOfAppend lets a caller append an event without permissions for the event's stream and source. It returns
+	// the permission that the caller needs instead, or false if there is no such permission. The field may be nil.
 	InsteadOfAppend func(v *core.View, stream string, encoded []byte) (core.Right, bool)
 	// Lacked is called with the missing permission when a commit is denied. If the commit acknowledges or rejects a
 	// delivered event, the second argument is the caller's permission to do so. Lacked may be nil.
@@ -41,8 +41,8 @@ type permit struct {
 	view     *core.View                        // nil if neither permissions nor events need a check
 	machines *core.Mux
 	caughtUp bool // the node has already caught up with the leader once for these commits
-	// behind is true if the last checked commit refers to an object that this node does not know; see
-	// core.Right.Unseen.
+	// behind is true if this node may lag behind the leader, because the last checked commit refers to an object that
+	// the node does not know. See core.Right.Unseen.
 	behind bool
 }
 
@@ -118,8 +118,8 @@ func (p *permit) check(commit []byte) error {
 	return err
 }
 
-// allowsInstead reports whether the caller may append an event although it lacks the permission r, because it has an
-// alternative permission. See Caller.InsteadOfAppend.
+// allowsInstead is for a caller that lacks the given permission to append an event. It reports whether the caller has
+// an alternative permission; see Caller.InsteadOfAppend.
 func (p *permit) allowsInstead(r core.Right) bool {
 	if r.Verb != core.Append || r.Event == nil || p.caller.InsteadOfAppend == nil {
 		return false
@@ -157,9 +157,10 @@ func (p *permit) fit(op int, encoded []byte) *event.Error {
 	return nil
 }
 
-// permit checks the permissions and the events of a commit. This node may lag behind, and not know of a new permission
-// or of a run that was started through another node. So if a permission or an object is missing, it catches up with the
-// leader and checks again.
+// permit checks the permissions and the events of a commit.
+//
+// If a permission or an object is missing, this node catches up with the leader and checks again. The node may simply
+// not have seen a new permission yet, or a run that was started through another node.
 func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	err := p.check(commit)
 	if code := event.CodeOf(err); p.caughtUp || code != event.CodeNotFound && code != event.CodeDenied && !p.behind {
@@ -193,8 +194,8 @@ type outdated struct {
 	done   Done
 }
 
-// sendAgain checks and submits again the commits that were not executed because their checks had become outdated. It
-// keeps their order.
+// sendAgain retries commits that were not executed because their permission checks had become outdated. It checks them
+// again, and submits them in their original order.
 func (w *writes) sendAgain(list []outdated) {
 	if !w.beginTask() {
 		for _, o := range list {

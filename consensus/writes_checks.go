@@ -30,10 +30,13 @@ func (w *writes) withAdmission(items []queued) []queued {
 	return admitted
 }
 
-// refuseAdmission tells the caller that a state machine has refused its commit. The error no_responder may be wrong,
-// because a follower may acknowledge a new subscription before the leader has applied it. So the leader catches up and
-// checks again. If the commit then passes, the caller must retry. Proposing the commit that late would put it behind
-// later commits of the same client session.
+// refuseAdmission tells the caller that a state machine has refused its commit.
+//
+// The error no_responder may be wrong, because a follower may acknowledge a new subscription before the leader has
+// applied it. So for that error, the leader catches up and checks again.
+//
+// If the commit then passes, the caller must retry. Proposing the commit that late would put it behind later commits of
+// the same client session.
 func (w *writes) refuseAdmission(q queued, err *event.Error) {
 	if !lacksResponder(err) {
 		q.from.refused(q.index, err)
@@ -51,8 +54,9 @@ func lacksResponder(err *event.Error) bool {
 		slices.ContainsFunc(err.Violations, func(v event.Violation) bool { return v.Err.Code == event.CodeNoResponder })
 }
 
-// withSpace refuses the commits that store data while disk space is low, and returns the rest: internal commits, and
-// commits that end or delete things. With enough space it costs one atomic load.
+// withSpace refuses commits that store data if disk space is low, and returns the remaining commits. Internal commits
+// always pass, and so do commits that only end or delete things. If there is enough space, the check costs one atomic
+// load.
 func (w *writes) withSpace(items []queued) []queued {
 	refusal := w.noSpace.Load()
 	if refusal == nil {

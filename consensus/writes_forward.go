@@ -53,7 +53,8 @@ func (w *writes) forwarded(items []queued, reply []byte, err error) {
 	}
 }
 
-// giveUp answers outcome_unknown for the commits that are safe to retry, unless they already have an answer.
+// giveUp stops waiting for the commits that are safe to retry. Their callers get the error outcome_unknown, unless they
+// already have an answer.
 func giveUp(items []queued) {
 	for _, q := range items {
 		if q.repeatable {
@@ -62,7 +63,8 @@ func giveUp(items []queued) {
 	}
 }
 
-// serve proposes the commits that another node forwarded. If term is not 0, it proposes them only in that term.
+// serve proposes the commits that another node forwarded. It proposes them only in the given Raft term. A term of 0
+// allows any term.
 func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 	commits, err := parseCommits(payload)
 	if err != nil {

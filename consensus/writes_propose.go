@@ -16,7 +16,7 @@ func (w *writes) Propose(ctx context.Context, op uint32, body []byte) error {
 	})
 }
 
-// Waiting returns how many commits the leader has queued or in flight, 0 on a node that does not lead.
+// Waiting returns how many commits the leader has queued or in flight. It returns 0 on a node that does not lead.
 func (w *writes) Waiting() int {
 	if w.raft.Load() == nil {
 		return 0
@@ -35,7 +35,7 @@ const maxProposedBytes = 4 << 20
 //
 // The done callback is called exactly once, from any goroutine, possibly before Enqueue returns. It must not block. It
 // gets nil once this node has applied the operation, or else the error that Propose would return. The caller may reuse
-// body after Enqueue returns.
+// the body's bytes after Enqueue returns.
 func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	if len(body) > maxProposedBytes {
 		done(event.TooLarge("proposed operation in bytes", int64(len(body)), maxProposedBytes))

@@ -17,17 +17,18 @@ const (
 	// proposerDepth is the number of entries in flight. The followers store one entry while the leader writes the next.
 	// More entries are allowed if the round trip to the followers is long; see dueLocked.
 	proposerDepth = 2
-	// maxOverlapBytes limits the bytes in flight up to which a long round trip to the followers allows extra entries.
-	// The limit exists because a leadership transfer waits for all entries in flight.
+	// If the round trip to the followers is long, the leader may have extra entries in flight, but only up to
+	// maxOverlapBytes in total. The limit exists because a leadership transfer waits for all entries in flight.
 	maxOverlapBytes = 4 << 20
 	// Each entry costs every node a message and a sync. While at least crowdedCommits commits are in flight, the
 	// next entry waits until it has fullEntryBytes. Under such load, larger batches help more than sending early.
 	crowdedCommits = 16
 	fullEntryBytes = 64 << 10
-	// These constants limit the queue. Further commits are refused as overloaded.
+	// These constants limit the leader's queue of commits. If the queue is full, further commits fail with the error
+	// code "overloaded".
 	maxQueuedBytes   = 64 << 20
 	maxQueuedCommits = 1 << 17
-	// How long raft's main loop may take to accept an entry.
+	// enqueueTimeout is how long Raft's main loop may take to accept an entry.
 	enqueueTimeout = 2 * time.Second
 )
 
@@ -58,7 +59,7 @@ type applier interface {
 }
 
 // proposer batches the leader's queued commits into entries of the Raft log. A single goroutine builds the entries. If
-// the queue is full, further commits are refused with the error overloaded.
+// the queue is full, further commits are refused with the error code "overloaded".
 type proposer struct {
 	raft        applier
 	raftStopped <-chan struct{}         // closed when Raft has shut down
@@ -127,7 +128,7 @@ func (p *proposer) setTerm(term uint64) {
 	}
 }
 
-// openIn reports whether this node may propose in the term.
+// openIn reports whether this node may propose Raft entries in the given term.
 func (p *proposer) openIn(term uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -21,9 +21,11 @@ const answerPatience = 10 * time.Second
 // If this node refuses a commit, the commit's sequence number in its client session stays unused.
 func (w *writes) Submit(commits [][]byte, done Done) { w.SubmitAs(Caller{}, commits, done) }
 
-// SubmitAs is like Submit, but checks the caller's permissions. Permissions may be revoked before a commit is executed.
-// A commit without a session is then checked and submitted again, after the other commits. A commit with a session
-// fails with unavailable, and its sender may retry it with the same sequence number.
+// SubmitAs is like Submit, but checks the caller's permissions.
+//
+// Permissions may be revoked before a commit is executed. A commit without a session is then checked and submitted
+// again, after the other commits. A commit with a session fails with the error code "unavailable", and its sender may
+// retry it with the same sequence number.
 func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	if spans.On() {
 		done = inSpans(w.lifetime, commits, done)
@@ -40,8 +42,8 @@ func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	w.route(sub, w.seal(sub, commits))
 }
 
-// seal checks a caller's commits, and refuses the commits that may not be executed. It returns the others, each with
-// its seal: added data, such as the caller's identity, that the nodes need to apply the commit.
+// seal checks a caller's commits, and refuses the commits that may not be executed. It returns the other commits. To
+// each of them it adds the data that the nodes need to apply it, such as the caller's identity.
 func (w *writes) seal(sub *submission, commits [][]byte) []queued {
 	permit := w.permitOf(sub.caller)
 	defer permit.close()
@@ -67,8 +69,8 @@ func (w *writes) seal(sub *submission, commits [][]byte) []queued {
 	return items
 }
 
-// sealRoom estimates how many bytes writes.seal adds to a commit. They are 24 bytes of hashes to detect a duplicate of
-// one event, plus the id of the call that waits for the result.
+// sealRoom estimates how many bytes writes.seal adds to a commit. The estimate covers 24 bytes of deduplication hashes
+// for one event, plus the id of the call that waits for the result.
 const sealRoom = 48
 
 // route passes checked commits to the leader, which may be this node. If that fails, it reports the error to the

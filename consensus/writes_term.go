@@ -20,8 +20,8 @@ func inTerm(entry []byte, term uint64) raft.Log {
 	return raft.Log{Data: entry, Extensions: binary.BigEndian.AppendUint64(nil, term)}
 }
 
-// checkTerms fails if Raft is about to store an entry in a different term than inTerm gave it. Raft cannot skip a
-// single entry, so the leader then steps down, which costs an election.
+// checkTerms fails if Raft is about to store an entry in a term other than the term for which the entry was proposed
+// (see inTerm). Raft cannot skip a single entry, so the leader then steps down, which costs an election.
 func checkTerms(entries []*raft.Log) error {
 	for _, l := range entries {
 		if len(l.Extensions) == 8 && binary.BigEndian.Uint64(l.Extensions) != l.Term {

@@ -15,7 +15,7 @@ import (
 type Done func(i int, result []byte, err *event.Error)
 
 // submission is a list of commits whose results one caller waits for. Each commit has a waiter id, by which its result
-// finds the caller. The ids are consecutive, and the field first holds the lowest.
+// finds the caller. The ids are consecutive, starting at submission.first.
 type submission struct {
 	waiters  *waiters
 	done     Done
@@ -24,8 +24,8 @@ type submission struct {
 	open     []owed // for each commit, whether it still needs an answer
 	left     int
 
-	// These two fields let the node submit a commit again if permissions change before it is executed. The field
-	// commits is nil once all commits are answered.
+	// These two fields let the node submit a commit again if permissions change before it is executed. The list of
+	// commits is set to nil once all of them are answered.
 	caller  Caller
 	commits [][]byte
 
@@ -79,8 +79,8 @@ func newWaiters() *waiters {
 	return &waiters{next: binary.LittleEndian.Uint64(b[:]), byID: map[uint64]*submission{}}
 }
 
-// add registers a caller that waits for the results of n commits. The commits get consecutive ids, starting at the
-// returned submission's field first. add returns nil once the node is closing.
+// add registers a caller that waits for the results of n commits. The commits get consecutive ids, starting at
+// submission.first. The result is nil once the node is closing.
 func (w *waiters) add(n int, deadline time.Time, done Done) *submission {
 	return w.enter(&submission{done: done, deadline: deadline}, n)
 }
@@ -104,8 +104,8 @@ func (w *waiters) enter(s *submission, n int) *submission {
 	return s
 }
 
-// handTo records that commits are about to be passed to the leader of a term. The argument bound is true if the leader
-// will propose them only in that term. handTo returns false if this node has already seen a later term.
+// handTo records that commits are about to be passed to the leader of a term. The flag is true if the leader will
+// propose them only in that term. handTo returns false if this node has already seen a later term.
 func (s *submission) handTo(term uint64, bound bool, items []queued) bool {
 	w := s.waiters
 	w.mu.Lock()
@@ -149,8 +149,8 @@ func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	return s, i, true
 }
 
-// resolve passes the outcomes of applied entries to the callers that wait on this node. The argument term is the term
-// of the last command in these entries, or 0 if they had no command.
+// resolve passes the outcomes of applied entries to the callers that wait on this node. Pass the Raft term of the last
+// command in these entries, or 0 if they had no command.
 func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
 	var answers []answer
 	var again []outdated
@@ -190,8 +190,8 @@ func answerOf(s *submission, i int, o core.Outcome) answer {
 	return answer{sub: s, index: i, result: o.Result}
 }
 
-// endTermsLocked appends an error answer for each commit that was passed to the leader of an earlier term, and whose
-// result this node no longer expects.
+// endTermsLocked fails the commits that were passed to the leader of an earlier term, if this node no longer expects
+// their results. It appends an answer with an error for each such commit.
 func (w *waiters) endTermsLocked(answers []answer) []answer {
 	for _, s := range w.queue {
 		if s.left == 0 || s.term == 0 || s.term >= w.term {
@@ -240,7 +240,7 @@ func (w *waiters) refuse(s *submission, i int, err *event.Error) {
 	}
 }
 
-// expire answers outcome_unknown for all commits that have waited past their deadline.
+// expire fails all commits that have waited past their deadline. Their callers get the error outcome_unknown.
 func (w *waiters) expire(now time.Time) {
 	w.giveUp(func(s *submission) bool { return s.left == 0 || now.After(s.deadline) })
 }

@@ -43,7 +43,7 @@ func OpenChain(path string, earlier []string) (*Chain, error) {
 	return OpenChainWithKeys(path, earlier, nil)
 }
 
-// OpenChainWithKeys is OpenChain for backups that may be encrypted. keys may be nil.
+// OpenChainWithKeys is like OpenChain, but can also open encrypted backups. The keys may be nil.
 func OpenChainWithKeys(path string, earlier []string, keys *encryption.Keys) (_ *Chain, err error) {
 	f, err := OpenWithKeys(path, keys)
 	if err != nil {
@@ -132,8 +132,9 @@ func (c *Chain) Size() int64 {
 }
 
 // Extract writes the state and the journal into an empty directory, as state.db and journal/*.seg. It checks each
-// file's digest while writing, syncs the file, and then reads it again to verify its content. If the wrote callback is
-// not nil, it is called with the size of each write. After an error, the files written so far remain.
+// file's digest while writing, syncs the file, and then reads it again to verify its content.
+//
+// The optional progress callback (wrote) gets the size of each write. After an error, the files written so far remain.
 func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote func(n int)) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
 	return x.all(c.File, dir, func(i int, path string) error {
@@ -146,7 +147,7 @@ func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote 
 	})
 }
 
-// ExtractWith is like Chain.Extract, but gets the segments that the backup lacks from the copies callback. The callback
+// ExtractWith is like Chain.Extract, but gets the segments that the backup lacks from a callback (copies). The callback
 // must return at least one copy of the segment's file. The first copy that can be read is used.
 func (f *File) ExtractWith(ctx context.Context, seam fault.Seam, dir string, wrote func(n int), copies func(*Segment) []io.Reader) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
@@ -171,8 +172,8 @@ type extraction struct {
 	wrote func(n int)
 }
 
-// all extracts the backup f into dir. For each journal segment that f does not hold, it calls the callback named other,
-// which must write the segment's file.
+// all extracts the backup f into dir. For each journal segment that f does not hold, it calls the given callback. The
+// callback must write the segment's file.
 func (x *extraction) all(f *File, dir string, other func(i int, path string) error) error {
 	journal := filepath.Join(dir, "journal")
 	if err := x.seam.Do(fault.OpCreate, journal, func() error { return os.MkdirAll(journal, 0o700) }); err != nil {
@@ -267,7 +268,7 @@ func (x *extraction) copy(w io.Writer, r io.Reader) error {
 	return err
 }
 
-// check opens an extracted file, and passes it to the check callback, which verifies the content as Verify does.
+// check opens an extracted file and passes it to the callback. The callback verifies the content, as Verify does.
 func (x *extraction) check(path string, check func(context.Context, SizedReaderAt) error) error {
 	file, err := os.Open(path)
 	if err != nil {

@@ -29,7 +29,7 @@ type File struct {
 // segments. Use Verify to check them.
 func Open(path string) (*File, error) { return OpenWithKeys(path, nil) }
 
-// OpenWithKeys is Open for a backup that may be encrypted. keys may be nil.
+// OpenWithKeys is like Open, but can also open an encrypted backup. The keys may be nil.
 func OpenWithKeys(path string, keys *encryption.Keys) (*File, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -50,7 +50,8 @@ func OpenWithKeys(path string, keys *encryption.Keys) (*File, error) {
 	return f, nil
 }
 
-// OpenReader is like Open, for a backup that is not a local file. name identifies the backup in error messages.
+// OpenReader is like Open, for a backup that is not a local file. The given name identifies the backup in error
+// messages.
 func OpenReader(name string, r SizedReaderAt) (*File, error) {
 	f, err := parse(r, r.Size())
 	if err != nil {
@@ -60,7 +61,7 @@ func OpenReader(name string, r SizedReaderAt) (*File, error) {
 	return f, nil
 }
 
-// Path is where the file was opened.
+// Path returns the path with which the backup was opened.
 func (f *File) Path() string { return f.path }
 
 // Name is the file's name without its folder.
@@ -85,7 +86,7 @@ func decryptAndParse(file io.ReaderAt, size int64, keys *encryption.Keys) (*File
 	return parse(content, content.Size())
 }
 
-// parse reads the header, the trailer and the manifest of a backup of size bytes.
+// parse reads the header, the trailer and the manifest of a backup. The size is the backup's length in bytes.
 func parse(r io.ReaderAt, size int64) (*File, error) {
 	var head [len(magic)]byte
 	var tail [tailBytes]byte
@@ -128,8 +129,8 @@ func checkMagic(got, want, verb string) error {
 	return nil
 }
 
-// locate computes the offset of each journal segment in the backup file. It checks that the data ends exactly where the
-// manifest begins. The argument manifest is that offset.
+// locate computes the offset of each journal segment in the backup file. It checks that the data ends exactly at the
+// given offset, where the manifest begins.
 func (f *File) locate(manifest int64) error {
 	at := int64(len(magic))
 	next := func(p *Part) error {

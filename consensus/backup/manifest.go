@@ -43,8 +43,8 @@ type Head struct {
 	// Index and Term identify the last Raft entry that the state has applied.
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	// First and Last are the positions of the oldest and the newest event. Last is the position of the backup. If all
-	// events were deleted, First is Last + 1. Both are 0 before the first event.
+	// First and Last are the positions of the oldest and the newest event. The backup shows the cluster as it was at
+	// Last. If all events were deleted, First is Last + 1. Both are 0 before the first event.
 	First event.Position `json:"first"`
 	Last  event.Position `json:"last"`
 	// Since lists the earlier backups that hold segments of this backup, oldest first.
@@ -53,13 +53,13 @@ type Head struct {
 	Segments int        `json:"segments"` // number of segment lines after the head
 }
 
-// Ancestor is an earlier backup, with the name that its file had.
+// Ancestor identifies an earlier backup on which an incremental backup depends. It includes that backup's file name.
 type Ancestor struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 }
 
-// Part is a file within the backup.
+// Part describes one file within a backup: the state file or a journal segment.
 type Part struct {
 	Size   int64  `json:"size"` // bytes
 	SHA256 string `json:"sha256"`
@@ -119,8 +119,8 @@ func (p *Part) check() error {
 	return nil
 }
 
-// check validates a segment's line in the manifest. The argument before is the previous segment, or nil for the first
-// segment.
+// check validates a segment's line in the manifest. It also compares the line with the previous segment (before), which
+// is nil for the first line.
 func (s *Segment) check(h *Head, before *Segment) error {
 	here := s.In == ""
 	switch {

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Values of Damage.Part for damage that is not in a segment.
+// Damage.Part has one of these values if the corruption is not in a journal segment.
 const (
 	StatePart = "state.db"
 	WholeFile = "file"
@@ -29,9 +29,10 @@ type Damage struct {
 // SegmentName returns the name under which Damage.Part reports a journal segment.
 func SegmentName(s *Segment) string { return fmt.Sprintf("journal/%020d.seg", uint64(s.First)) }
 
-// Verify reads the whole file and returns the damaged parts, or nil if there are none. If the read callback is not nil,
-// it is called with the size of each read. Each byte is read twice: once for the digests and once to check the stored
-// records. Verify returns an error only if a read fails or ctx ends.
+// Verify reads the whole file and returns the damaged parts, or nil if there are none.
+//
+// The optional progress callback gets the size of each read. Each byte is read twice: once for the digests and once to
+// check the stored records. Verify returns an error only if a read fails or ctx ends.
 func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	v := verifier{f: f, ctx: ctx, read: read, whole: sha256.New()}
 	if err := v.digests(); err != nil {
@@ -80,7 +81,7 @@ type verifier struct {
 	damage []Damage
 }
 
-// digests checks the SHA-256 of each part and of the whole file.
+// digests checks the SHA-256 of the state file, of each journal segment, and of the whole backup.
 func (v *verifier) digests() error {
 	f := v.f
 	v.whole.Write([]byte(magic))
@@ -172,7 +173,7 @@ func (s *section) ReadAt(p []byte, at int64) (int, error) {
 
 func (s *section) Size() int64 { return s.size }
 
-// SizedReaderAt is the content of a file.
+// SizedReaderAt gives random access to a file's content, and reports the file's size.
 type SizedReaderAt interface {
 	io.ReaderAt
 	Size() int64

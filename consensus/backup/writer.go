@@ -18,7 +18,7 @@ const (
 	tailBytes = 8 + sha256.Size + 8
 )
 
-// Writer writes a backup: the state first, the segments in order, then Close.
+// Writer writes a backup. Call State first, then Segment for each journal segment in order, and finally Close.
 type Writer struct {
 	w        io.Writer
 	whole    hash.Hash
@@ -62,7 +62,8 @@ func (b *Writer) State(r io.Reader) error {
 	return nil
 }
 
-// Segment adds a segment and reads its file from r. r is nil if an earlier backup holds the segment (see Segment.In).
+// Segment adds a journal segment to the backup, and copies the segment's file from the reader. Pass a nil reader if an
+// earlier backup holds the segment (see Segment.In).
 func (b *Writer) Segment(s Segment, r io.Reader) error {
 	if r != nil {
 		part, err := b.part(r)

@@ -104,8 +104,8 @@ func recordSize(data, extensions int) int {
 	return recordHeader + (data+extensions+7)&^7 + recordTrailer
 }
 
-// appendRecord encodes a Raft entry and appends it to dst. The argument place is the entry's number within its batch.
-// The argument unsynced counts the entries before the batch that may not be synced yet.
+// appendRecord encodes a Raft entry and appends it to dst. The record also stores the entry's number within its batch
+// (place), and how many entries before the batch may not be synced yet (unsynced).
 func appendRecord(dst []byte, l *raft.Log, place, unsynced uint32) []byte {
 	start, version := len(dst), byte(recordSynced)
 	if unsynced > 0 {
@@ -131,7 +131,8 @@ func appendRecord(dst []byte, l *raft.Log, place, unsynced uint32) []byte {
 	return append(dst, recordEnd[:]...)
 }
 
-// recordLength returns a record's total size from its header. ok is false if b does not begin with a valid header.
+// recordLength returns a record's total size from its header. The second result is false if b does not begin with a
+// valid header.
 func recordLength(b []byte) (size int, ok bool) {
 	if len(b) < recordHeader || b[0] != recordMagic0 || b[1] != recordMagic1 || b[2] < recordSynced || b[2] > recordUnsynced {
 		return 0, false
@@ -211,7 +212,8 @@ type arena struct {
 // arenaKeepBytes is the largest buffer that is kept for smaller batches. A larger buffer is garbage collected.
 const arenaKeepBytes = 4 << 20
 
-// reset makes room for size bytes. It invalidates all slices that take has returned.
+// reset empties the buffer, and makes room for the given number of bytes. Slices returned by arena.take must not be
+// used afterwards.
 func (a *arena) reset(size int) {
 	if cap(a.buf) < size || cap(a.buf) > max(size, arenaKeepBytes) {
 		a.buf = make([]byte, 0, size)
@@ -219,7 +221,7 @@ func (a *arena) reset(size int) {
 	a.buf = a.buf[:0]
 }
 
-// take returns an empty slice with room for size bytes.
+// take returns an empty slice with room for the given number of bytes.
 func (a *arena) take(size int) []byte {
 	begin := len(a.buf)
 	if cap(a.buf)-begin < size {

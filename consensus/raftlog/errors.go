@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// The process exit codes that this package passes to Config.Fatal.
+// These are the process exit codes that this package passes to Config.Fatal.
 const (
 	ExitStorage = 10 // a write or sync failed
 	ExitCorrupt = 11 // stored data is corrupt
@@ -21,15 +21,15 @@ var (
 	// ErrClosed is returned by every method after Close, and after a fatal error.
 	ErrClosed = errors.New("raft log is closed")
 
-	// ErrStalled is the error that Fatal gets with ExitStall.
+	// ErrStalled means that a write to the leader's log took too long. Config.Fatal gets it with the exit code
+	// ExitStall.
 	ErrStalled = errors.New("raft log write is stalled")
 
-	// ErrTooLarge is returned, before anything is written, for a record that
-	// raft-wal could not read back.
+	// ErrTooLarge means that a record is too large for the library raft-wal to read back. Nothing has been written.
 	ErrTooLarge = errors.New("raft log record is too large")
 )
 
-// CorruptError says where the damage is.
+// CorruptError names the file and the offset at which the Raft log is corrupt.
 type CorruptError struct {
 	File   string // path of the file
 	Offset int64  // first byte that is known to be wrong, or where its frame begins

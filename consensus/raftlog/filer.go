@@ -8,8 +8,9 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// filer wraps raft-wal's segment filer, and works around the bugs listed in doc.go. Its readers never reuse the buffers
-// that they return, so decoded entries may point into them.
+// filer creates, opens and deletes log files for the library raft-wal. It wraps the library's own implementation, and
+// works around the bugs listed in doc.go. Its readers never reuse the buffers that they return, so decoded entries may
+// point into them.
 type filer struct {
 	*segment.Filer
 	dir   string
@@ -22,7 +23,7 @@ type filer struct {
 
 	mu       sync.Mutex
 	fatal    func(error) error // nil until the log is open
-	rotating chan struct{}     // closed when the switch to the next log file is done; nil if none runs
+	rotating chan struct{}     // closed once the switch to the next log file is done; nil between switches
 }
 
 var _ types.SegmentFiler = (*filer)(nil)
@@ -154,8 +155,8 @@ func (r reader) GetLog(index uint64) (*types.PooledBuffer, error) {
 	return own(r.SegmentReader.GetLog(index))
 }
 
-// own copies a record out of a pooled buffer. A record larger than 64 KiB needs no copy, because raft-wal does not pool
-// its buffer.
+// own copies a record out of raft-wal's pooled buffer, so that the caller may keep the bytes. A record larger than 64
+// KiB needs no copy, because raft-wal does not pool such large buffers.
 func own(b *types.PooledBuffer, err error) (*types.PooledBuffer, error) {
 	if err != nil || b.CloseFn == nil {
 		return b, err
@@ -166,8 +167,8 @@ func own(b *types.PooledBuffer, err error) (*types.PooledBuffer, error) {
 	return &types.PooledBuffer{Bs: owned}, nil
 }
 
-// indexedReader reads a log file (segment) with an index in memory. The file itself has no index if it was ended early,
-// by deleting the newest entries of the log.
+// indexedReader reads a log file that has no index of its own, using an index in memory. Deleting the newest entries of
+// the log leaves such a file, because it ends the file early.
 type indexedReader struct {
 	file    types.ReadableFile
 	info    types.SegmentInfo

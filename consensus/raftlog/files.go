@@ -90,8 +90,8 @@ func (fs *files) OpenWriter(dir, name string) (types.WritableFile, error) {
 	return fs.openTail(filepath.Join(dir, name), false)
 }
 
-// openTail opens a segment for appends. The argument zeroed is true if the whole file is known to be filled with
-// written zeros.
+// openTail opens the newest log file for appends. The flag says whether zeros are known to have been written to the
+// whole file.
 func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -161,8 +161,8 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
-// Sync makes the last batch durable, or leaves that to the background goroutine (see Log.Write). The batch that exceeds
-// the segment's size is always synced here, because the file is closed next.
+// Sync makes the last batch durable, or leaves that to the background goroutine (see Log.Write). The batch that fills
+// the file is always synced here, because the file is closed next.
 func (f *segmentFile) Sync() error {
 	if f.end.Load() <= f.size && f.unsynced.takes(f) {
 		return nil
@@ -291,7 +291,7 @@ func makeDir(seam fault.Seam, dir string) error {
 	return store.SyncDir(seam, filepath.Dir(dir))
 }
 
-// readAll reads the n bytes at offset.
+// readAll reads exactly n bytes at the given offset.
 func readAll(r io.ReaderAt, offset, n int64) ([]byte, error) {
 	b := make([]byte, n)
 	got, err := r.ReadAt(b, offset)

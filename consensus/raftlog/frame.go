@@ -22,9 +22,11 @@ const (
 	fileHeader  = 32
 	frameHeader = 8
 
-	// lineBytes is the size of a CPU cache line, the unit that a power loss leaves either fully written or unwritten. A
-	// disk writes larger sectors, but it reads them from memory line by line, while the next batch may be changing that
-	// memory (unsynced.go).
+	// lineBytes is the size of a CPU cache line. After a power loss, each block of this size is either fully written or
+	// not written at all.
+	//
+	// A disk's sectors are larger. But the disk reads a sector from memory one cache line at a time, while the next
+	// batch may be changing that memory (unsynced.go).
 	lineBytes = 64
 
 	walMagic = 0x58eb6b0d
@@ -41,7 +43,8 @@ type frame struct {
 	crc    uint32 // set only for a commit frame
 }
 
-// parseFrame reads a frame header. ok is false if the header is invalid. A header of zeros has the kind frameNone.
+// parseFrame reads a frame header. The second result is false if the header is invalid. A header of zeros has the kind
+// frameNone.
 func parseFrame(b []byte) (f frame, ok bool) {
 	if len(b) < frameHeader || b[1] != 0 || b[2] != 0 || b[3] != 0 {
 		return frame{}, false
@@ -60,7 +63,7 @@ func parseFrame(b []byte) (f frame, ok bool) {
 	return f, true
 }
 
-// end returns the file offset after the frame. pos is the offset at which the frame begins.
+// end returns the file offset at which the frame ends, given the offset at which it begins.
 func (f frame) end(pos int64) int64 {
 	return pos + frameHeader + (int64(f.length)+7)&^7
 }
@@ -85,8 +88,9 @@ func allZero(b []byte) bool {
 	return bytes.Equal(b, zeroChunk[:len(b)])
 }
 
-// hasHole reports whether a part of b[lo:hi] was never written: a block of lineBytes that overlaps the range is all
-// zeros. The argument begin is the offset of the batch. Earlier bytes belong to another batch, and are ignored.
+// hasHole reports whether a part of b[lo:hi] was never written. It looks for a block of lineBytes that overlaps the
+// range and has only zeros. It ignores the bytes before the start of the batch (begin), because they belong to another
+// batch.
 func hasHole(b []byte, begin, lo, hi int64) bool {
 	for line := lo &^ (lineBytes - 1); line < hi; line += lineBytes {
 		from, to := max(line, begin), min(line+lineBytes, int64(len(b)))

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// Report is the result of Inspect.
+// Report describes the contents of a Raft log, and any damage in it. Inspect returns it.
 type Report struct {
 	// First and Last are the indexes of the oldest and the newest entry. Both are 0 if the log is empty.
 	First, Last uint64
@@ -51,7 +51,7 @@ type inspection struct {
 	count recovery // used only to add up the entries' sizes
 }
 
-// note records err in i.Damage if it is about corruption. It returns any other error.
+// note adds the error to i.Damage if the error reports corruption. It returns any other error.
 func (i *inspection) note(err error) error {
 	if errors.Is(err, ErrCorrupt) {
 		i.Damage = append(i.Damage, err)
@@ -60,8 +60,8 @@ func (i *inspection) note(err error) error {
 	return err
 }
 
-// segments checks every file of the Raft log, and continues after a damaged file. The argument found says whether the
-// meta file, which lists these files, exists.
+// segments checks every file of the Raft log, and continues after a damaged file. The flag is true if the list of these
+// files (the meta file) exists.
 func (i *inspection) segments(found bool) error {
 	if !found {
 		left, err := filepath.Glob(filepath.Join(i.dir, "*.wal"))

@@ -20,20 +20,20 @@ import (
 
 // Config configures a Log. The zero value works; production sets Fatal and Leading.
 type Config struct {
-	// Fatal is called once, at the first error that makes the log unusable, before that error is returned. code is
-	// ExitStorage, ExitCorrupt or ExitStall. In production, Fatal exits the process. It may be nil.
+	// Fatal is called once, at the first error that makes the log unusable, before that error is returned. The exit
+	// code is ExitStorage, ExitCorrupt or ExitStall. In production, Fatal exits the process. It may be nil.
 	Fatal func(code int, err error)
 
 	// Leading reports whether this node leads and can reach a quorum of other nodes, so that another node could take
 	// over. It is called once a write has taken StallAfter. If it is nil, stalls are not detected.
 	Leading func() bool
 
-	// StallAfter is how long a write may take on a leader. Default 3 s.
+	// StallAfter is how long a leader's write may take before the log calls Fatal. The default is 3 s.
 	StallAfter time.Duration
 
-	// SegmentBytes is the size of a segment file, at least 64 KiB and at most 1 GiB;
-	// the last batch of a segment may exceed it. Default 32 MiB. Large segments keep
-	// deleted entries longer, small ones rotate more often.
+	// SegmentBytes is the size of one log file, from 64 KiB to 1 GiB. The default is 32 MiB. The last batch in a file
+	// may exceed this size. With large files, deleted entries stay on disk longer. With small files, the log must
+	// switch to a new file more often.
 	SegmentBytes int
 
 	// Seam lets tests inject faults into file operations. It is nil in production.
@@ -84,7 +84,7 @@ type Log struct {
 
 	unsynced *unsynced
 
-	// The field deleted is the highest index that was deleted from the start of the log since Open. GetLog needs it,
+	// This field holds the highest index that was deleted from the start of the log since Open. GetLog needs it,
 	// because raft-wal still returns deleted entries that lie in the newest log file. An emptied log may restart at a
 	// lower index.
 	deleted atomic.Uint64
@@ -103,9 +103,11 @@ var (
 	_ raft.MonotonicLogStore = (*Log)(nil)
 )
 
-// Open opens or creates the log and the store for Raft's term and vote in dir. Nothing else may use that directory. It
-// first reads and checks the whole log. It does not repair corruption, but returns ErrCorrupt. Open never calls Fatal:
-// use ExitCode to get the exit code for its error.
+// Open opens or creates the Raft log in the given directory, together with the store for Raft's term and vote. Nothing
+// else may use that directory.
+//
+// Open first reads and checks the whole log. It does not repair corruption, but returns ErrCorrupt. Open never calls
+// Fatal: use ExitCode to get the exit code for its error.
 func Open(dir string, cfg Config) (*Log, error) {
 	if err := cfg.normalise(); err != nil {
 		return nil, fmt.Errorf("open raft log: %w", err)
@@ -211,7 +213,8 @@ func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{e
 // StoreLogs implements raft.LogStore: one write and one sync for all entries.
 func (l *Log) StoreLogs(entries []*raft.Log) error { return l.store(entries, false) }
 
-// store appends entries to the log. If the argument later is true, it may leave their sync to the background goroutine.
+// store appends entries to the log. If the flag is true, it may return before they are synced. The background goroutine
+// then syncs them.
 func (l *Log) store(entries []*raft.Log, later bool) error {
 	if len(entries) == 0 {
 		return nil
@@ -312,7 +315,7 @@ func (l *Log) Oldest() uint64 {
 // is nil.
 func (l *Log) Stalled() time.Duration { return l.stall.stalled() }
 
-// Close ends all work on the log and the stable store. It may be called twice.
+// Close closes the log and the store for Raft's term and vote. It is safe to call twice.
 func (l *Log) Close() error {
 	l.changing <- struct{}{}
 	defer func() { <-l.changing }()
@@ -356,8 +359,8 @@ func (l *Log) ended() bool {
 	return true
 }
 
-// locate returns an error with the file and offset of the corruption that was found while reading the entry with the
-// given index.
+// locate finds the corruption that made the read of the given entry fail. It returns an error that names the file and
+// the offset.
 func (l *Log) locate(index uint64, cause error) error {
 	for _, info := range l.meta.segments() {
 		if index < info.BaseIndex || (info.MaxIndex != 0 && index > info.MaxIndex) {

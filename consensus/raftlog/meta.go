@@ -27,9 +27,11 @@ type metaState struct {
 	Version int                   `json:"version"`
 	State   types.PersistentState `json:"state"`
 
-	// Created is one more than the id of the newest segment whose file is known to be durable with its full size. Only
-	// the last segment may be newer and lack its file. That happens after a crash between listing the segment and
-	// creating the file.
+	// Created says which log files must exist. Each segment with a lower id is known to have a durable file of full
+	// size.
+	//
+	// Only the last segment may lack its file. That happens after a crash between listing the segment and creating the
+	// file.
 	Created uint64 `json:"created"`
 
 	// Clean records exactly where the data in the newest log file ends. A clean Close sets it, and the next Open
@@ -42,7 +44,8 @@ type cleanMark struct {
 	End     int64  `json:"end"`
 }
 
-// metaStore implements types.MetaStore over one file that is replaced whole.
+// metaStore stores the list of log files (segments) in one file, which it replaces on each change. It implements
+// types.MetaStore.
 //
 // raft-wal's default store keeps the list of segments in bbolt, without a CRC. A flipped bit in the list, or in bbolt's
 // newer meta page, can drop the newest segment from the list. raft-wal would then delete that segment.
@@ -57,7 +60,8 @@ type metaStore struct {
 
 var _ types.MetaStore = (*metaStore)(nil)
 
-// openMeta reads the meta file in dir. found is false if the file does not exist.
+// openMeta reads the meta file, which lists the files of the Raft log. The second result is false if the directory has
+// no meta file.
 func openMeta(dir string, seam fault.Seam) (m *metaStore, found bool, err error) {
 	m = &metaStore{path: filepath.Join(dir, metaName), seam: seam}
 	b, err := os.ReadFile(m.path)
@@ -96,7 +100,7 @@ func metaTrailer(body []byte) string {
 	return fmt.Sprintf("\n%08x\n", crc32.Checksum(body, castagnoli))
 }
 
-// update applies the change callback to the log's metadata, and replaces the meta file atomically.
+// update lets the callback change the log's metadata, and then replaces the meta file atomically.
 func (m *metaStore) update(change func(*metaState)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

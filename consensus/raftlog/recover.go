@@ -101,7 +101,7 @@ func (r *recovery) checkNames(found bool) error {
 	return nil
 }
 
-// checkSealed checks a segment that is not appended to any more.
+// checkSealed checks a finished log file for corruption.
 func (r *recovery) checkSealed(path string, info types.SegmentInfo) error {
 	return mapSegment(path, info, func(b []byte) error {
 		s, err := scanSegment(path, b, info)
@@ -127,7 +127,7 @@ func (r *recovery) checkSealed(path string, info types.SegmentInfo) error {
 // write, or the switch to the next file.
 func (r *recovery) checkTail(path string, info types.SegmentInfo) error {
 	if !r.meta.state.isCreated(info.ID) {
-		// Nothing was appended to this segment, and raft-wal creates a missing file again.
+		// This log file has no entries, so it is safe to remove. raft-wal will create it again.
 		return store.Remove(r.seam, path)
 	}
 	var s scan

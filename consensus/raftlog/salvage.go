@@ -12,7 +12,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// ErrAbove means that the log cannot be salvaged, because the damage may affect entries that the state has not applied.
+// ErrAbove means that a damaged Raft log cannot be repaired, because the damage may affect entries that the state has
+// not applied.
 var ErrAbove = errors.New("raft log is damaged above what the state holds, or where it ends cannot be told")
 
 /*
@@ -58,15 +59,15 @@ type salvage struct {
 	parts       []salvagedPart // the newest first
 }
 
-// salvagedPart lists the intact entries at the end of one log file. The field first is the Raft index at which they
-// start.
+// salvagedPart lists the intact entries at the end of one log file, and the Raft index at which they start.
 type salvagedPart struct {
 	info    types.SegmentInfo
 	first   uint64
 	offsets []uint32 // file offset of each intact entry
 }
 
-// find collects intact entries, from the newest segment backwards, until it reaches the index s.applied+1.
+// find collects the intact entries that the state has not applied yet. It works backwards from the newest log file,
+// until it reaches the index s.applied+1.
 func (s *salvage) find(segments []types.SegmentInfo) error {
 	for i := len(segments) - 1; i >= 0; i-- {
 		info := segments[i]
@@ -128,7 +129,7 @@ func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, 
 	return part, err
 }
 
-// sound returns an error unless a scan reached the valid end of the segment. It uses the same checks as Open.
+// sound checks that a scan has read a log file up to the real end of its data. It uses the same checks as Open.
 func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found scan, tail bool) error {
 	switch {
 	case !tail && (found.rest || found.last(info) < info.MaxIndex || found.indexStart != info.IndexStart):
@@ -141,8 +142,9 @@ func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found sca
 	return nil
 }
 
-// nextBatch returns the offset and first index of the next batch after an offset. It returns zeros if no such batch
-// begins between the segment's base index and the index s.applied+1.
+// nextBatch finds the next batch of entries after the given offset. It returns the batch's offset and the index of its
+// first entry. That index must lie between the file's first index (base) and s.applied+1. If there is no such batch,
+// both results are 0.
 func (s *salvage) nextBatch(b []byte, after int64, base uint64) (begin int64, index uint64) {
 	for at := (after + 7) &^ 7; at+frameHeader < int64(len(b)); at += frameHeader {
 		f, ok := parseFrame(b[at:])
@@ -160,7 +162,7 @@ func (s *salvage) nextBatch(b []byte, after int64, base uint64) (begin int64, in
 	return 0, 0
 }
 
-// salvageBatch is how many entries are written at once.
+// salvageBatch is how many entries are copied at once from a damaged log to the new log.
 const salvageBatch = 64
 
 // write creates the new log, with the salvaged entries and the stored term and vote.

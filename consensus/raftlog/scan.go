@@ -9,7 +9,7 @@ import (
 // scan is the result of one pass over a segment file.
 type scan struct {
 	offsets    []uint32 // frame offset of each entry in a complete batch, starting at the base index
-	end        int64    // end of the last whole batch, 0 = there is none
+	end        int64    // offset at which the last complete batch ends; 0 if there is none
 	indexStart uint64   // offset of the data of the file's index; 0 if the file has no index
 	rest       bool     // true if non-zero bytes follow the last whole batch
 }

@@ -15,8 +15,9 @@ const (
 	// sparePieceBytes is how much of the next segment file is written and synced at a time. Syncing a whole segment
 	// would delay every commit: the log's syncs wait for it, and all nodes prepare their files at the same moment.
 	sparePieceBytes = 1 << 20
-	// Once the current log file is half full, spareSpeed zeros are written to the next file for each appended byte. So
-	// that file is complete when five sixths of the current file are full.
+	// spareSpeed sets how fast the next log file is filled with zeros. The filling starts when the current file is half
+	// full, and writes spareSpeed zeros for each appended byte. So the next file is ready when the current file is five
+	// sixths full.
 	spareSpeed = 3
 )
 
@@ -29,11 +30,11 @@ type spare struct {
 	warn func(error)
 
 	due  atomic.Int64  // how many bytes the file should have by now
-	want chan struct{} // signals that the field due has changed; capacity 1
+	want chan struct{} // signals a change of spare.due; capacity 1
 	stop chan struct{}
 	done chan struct{}
 
-	mu     sync.Mutex // held while the file is written, so that take waits for it
+	mu     sync.Mutex // held while the file is written, so that spare.take waits for the write
 	filled int64      // bytes of the file that are synced
 }
 
@@ -46,8 +47,8 @@ func startSpare(dir string, size int64, seam fault.Seam, warn func(error)) *spar
 	return s
 }
 
-// follow asks the background goroutine to grow the next log file in step with the current file. The argument end is how
-// far the current file is filled. It never blocks.
+// follow asks the background goroutine to grow the next log file in step with the current file. The caller passes the
+// offset up to which the current file is filled. The call never blocks.
 func (s *spare) follow(end int64) {
 	if s == nil || end <= s.size/2 {
 		return
@@ -94,8 +95,8 @@ func (s *spare) addPiece() bool {
 	return s.filled < s.due.Load() && s.growLocked(min(s.filled+sparePieceBytes, s.size))
 }
 
-// growLocked extends the next log file to the given size, and reports success. After a failure the file is started
-// again, because its content on disk is unknown.
+// growLocked extends the next log file to the given size, and reports success. After a failure the file is rewritten
+// from its beginning, because its content on disk is unknown.
 func (s *spare) growLocked(size int64) bool {
 	if err := growZeroFile(s.seam, s.path, s.filled, size); err != nil {
 		s.filled = 0
@@ -106,7 +107,7 @@ func (s *spare) growLocked(size int64) bool {
 	return true
 }
 
-// close stops the goroutine and removes the file.
+// close stops the background goroutine, and removes the log file that it was preparing.
 func (s *spare) close() {
 	if s == nil {
 		return

@@ -32,8 +32,8 @@ const (
 
 	stableBucket = "conf" // the bucket in which raft-boltdb's Set stores values
 
-	// Raft stores a vote by two calls: first this key, then the candidate. It acts on the vote
-	// only after both.
+	// Raft stores a vote with two calls. The first call stores the term under this key, and the second call stores the
+	// candidate. Raft acts on the vote only after both calls.
 	voteTermKey = "LastVoteTerm"
 )
 
@@ -46,8 +46,9 @@ var (
 /*
 Stable is raft's stable store (current term, last vote) on raft-boltdb.
 
-All keys are kept in one row, written whole at each Set. The term of a vote waits in memory for
-the next Set, which brings the candidate. That saves two syncs, and no crash leaves half a vote. The stored layout is:
+All keys are kept in one row, which each Set rewrites completely. Raft stores a vote with two calls: first the term,
+then the candidate. Stable keeps the term in memory until the second call. That saves two syncs, and a crash cannot
+leave half a vote. The stored layout is:
 
 	version u8, transaction u64, count u32, (key length u32, key, value length u32, value) × count, CRC32C u32
 
@@ -74,8 +75,8 @@ type Stable struct {
 
 var _ raft.StableStore = (*Stable)(nil)
 
-// openStable opens the store for Raft's term and vote in dir. If the argument fresh is true, the log is new and the
-// store need not exist.
+// openStable opens the store for Raft's term and vote in dir. The store must already exist, unless the log is new
+// (fresh).
 func openStable(dir string, fresh bool, seam fault.Seam, ended func() bool, fatal func(error) error) (*Stable, error) {
 	s := &Stable{path: filepath.Join(dir, stableName), seam: seam, ended: ended, fatal: fatal, values: map[string][]byte{}}
 	_, err := os.Stat(s.path)

@@ -84,8 +84,8 @@ func (w *stallWatch) stalled() (longest time.Duration) {
 	return longest
 }
 
-// run looks for a hanging disk operation, eight times within each period of w.after. It calls w.leading only after an
-// operation has taken that long.
+// run looks for a hanging disk operation. It checks eight times within each timeout period (w.after). It asks whether
+// the node leads only after an operation has reached that timeout.
 func (w *stallWatch) run() {
 	defer close(w.done)
 	interval := w.after / 8
@@ -121,9 +121,9 @@ func (w *stallWatch) run() {
 	}
 }
 
-// discountSuspension subtracts the argument late from the duration of all running disk operations. The watching
-// goroutine itself did not run for that long, so the process or its machine was suspended, and the disk is not at
-// fault.
+// discountSuspension keeps a suspended process or machine from looking like a hanging disk. The caller passes the time
+// for which the watching goroutine itself did not run. That time is subtracted from the duration of all running disk
+// operations.
 func (w *stallWatch) discountSuspension(late time.Duration, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

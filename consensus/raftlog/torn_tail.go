@@ -35,7 +35,7 @@ func checkTornTail(path string, b []byte, info types.SegmentInfo, s *scan) error
 	return nil
 }
 
-// tornTailCheck holds the state of checkTornTail, which tells an interrupted write from corruption.
+// tornTailCheck holds the state of checkTornTail, which distinguishes an interrupted write from corruption.
 type tornTailCheck struct {
 	path string
 	b    []byte
@@ -44,8 +44,8 @@ type tornTailCheck struct {
 	next uint64 // index of the next entry
 
 	// These fields describe the batch that is being checked.
-	begin  int64  // offset of the batch; the file had only zeros from here on before it was written
-	first  uint64 // index of its first entry
+	begin  int64  // offset of the batch; before its write, the rest of the file had only zeros
+	first  uint64 // index of the batch's first entry
 	broken bool   // true if a part of the batch was never written
 }
 
@@ -56,7 +56,7 @@ func (j *tornTailCheck) corrupt(pos int64, format string, args ...any) error {
 // hole reports whether a block of lineBytes that overlaps the byte range [lo, hi) was never written.
 func (j *tornTailCheck) hole(lo, hi int64) bool { return hasHole(j.b, j.begin, lo, hi) }
 
-// batch checks the batch of entries at the given offset, and returns the offset after it. The result more is true if
+// batch checks the batch of entries at the given offset, and returns the offset after it. It also reports whether
 // another batch follows.
 func (j *tornTailCheck) batch(begin int64) (end int64, more bool, err error) {
 	j.begin, j.first, j.broken = begin, j.next, false
@@ -86,8 +86,8 @@ func (j *tornTailCheck) batch(begin int64) (end int64, more bool, err error) {
 	return 0, false, nil
 }
 
-// entry checks one stored Raft entry for corruption that an interrupted write cannot explain. The result done is true
-// if the rest of the file needs no check.
+// entry checks one stored Raft entry for corruption that an interrupted write cannot explain. It returns true if the
+// rest of the file needs no check.
 func (j *tornTailCheck) entry(pos int64, f frame) (done bool, err error) {
 	head, end := pos+frameHeader, f.end(pos)
 	if f.length%8 != 0 || f.length < recordHeader+recordTrailer || f.length > maxRecordBytes {
@@ -125,8 +125,9 @@ func (j *tornTailCheck) entry(pos int64, f frame) (done bool, err error) {
 	return false, nil
 }
 
-// writtenBeforeSync reports whether the first lost entry may still have been unsynced when this record's batch was
-// written. If that entry was already synced, a crash cannot have lost it, so the file is corrupt.
+// writtenBeforeSync examines a record that follows an incomplete entry. It reports whether the record may have been
+// written before that entry was synced. If the entry was already synced, a crash cannot have damaged it, so the file is
+// corrupt.
 func (j *tornTailCheck) writtenBeforeSync(record []byte) bool {
 	_, unsynced := recordBatch(record)
 	return unsynced <= j.torn
@@ -152,9 +153,10 @@ func (j *tornTailCheck) commit(pos int64, f frame) error {
 	return nil
 }
 
-// gap checks the rest of the file after zeros were found at pos instead of a header. The zeros must reach the end of
-// their block of lineBytes. Any complete record after them must have been written before the first lost entry was
-// synced.
+// gap checks whether an interrupted write explains the zeros that were found at pos instead of a header.
+//
+// The zeros must reach the end of their block of lineBytes. Any complete record after them must have been written
+// before the first lost entry was synced.
 func (j *tornTailCheck) gap(pos int64) error {
 	edge := min((pos+lineBytes)&^(lineBytes-1), int64(len(j.b)))
 	if pos < edge && !allZero(j.b[pos:edge]) {

@@ -25,7 +25,8 @@ func (l *Log) Write(entries []*raft.Log) error { return l.store(entries, true) }
 // the log has failed or is closed.
 func (l *Log) AwaitDurable(index uint64) error { return l.unsynced.await(index) }
 
-// Durable returns the highest index, up to the given index, that is known to be durable.
+// Durable returns the index of the last entry that is known to be synced to disk. The result is at most the given
+// index.
 func (l *Log) Durable(index uint64) uint64 {
 	l.unsynced.mu.Lock()
 	defer l.unsynced.mu.Unlock()
@@ -66,14 +67,16 @@ func (u *unsynced) before(index uint64) uint64 {
 	return index - u.first
 }
 
-// write announces the range of entries that the caller writes next, and allows their sync in the background.
+// write records the index range of the entries that the caller is about to write. This allows the background goroutine
+// to sync them.
 func (u *unsynced) write(first, last uint64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.writing = [2]uint64{first, last}
 }
 
-// takes passes the sync of f to the background goroutine if a Log.Write is in progress, and reports whether it did.
+// takes asks the background goroutine to sync the file, and returns true. If no Log.Write is in progress, it returns
+// false, and the caller must sync the file itself.
 func (u *unsynced) takes(f *segmentFile) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()

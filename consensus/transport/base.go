@@ -10,8 +10,9 @@ import (
 // returns zeros if there is no copied state. The raft log may lack that entry and all earlier entries.
 type Base func() (index, term uint64)
 
-// aboveBase removes the entries that this node's copied state already includes from an AppendEntries call. The last
-// such entry is the base. A leader sends such entries if it does not know how far this node has advanced:
+// aboveBase shortens an incoming AppendEntries call if this node has copied its state from another node. It removes the
+// entries that the copied state already includes. The last such entry is the base. A leader sends such entries if it
+// does not know how far this node has advanced:
 //
 //	leader sends    prev │ entries ────────────▶
 //	                            base ▲
@@ -19,9 +20,10 @@ type Base func() (index, term uint64)
 //
 // A leader resumes replication at the index that a follower had when it disconnected. If the follower has copied a
 // state since then, its log has no entry at that index, and raft 1.7.3 refuses the call. The leader then steps back
-// through its whole log, one entry per call, and finally sends an unnecessary snapshot. Removing the entries is
-// safe: they are committed, so every leader that Raft accepts has the same entries. If the call has a different
-// term for the base entry, it is passed on unchanged.
+// through its whole log, one entry per call, and finally sends an unnecessary snapshot.
+//
+// Removing the entries is safe: they are committed, so every leader that Raft accepts has the same entries. If the call
+// has a different term for the base entry, it is passed on unchanged.
 func (base Base) aboveBase(rpc raft.RPC) raft.RPC {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || base == nil || isHeartbeat(rpc) {

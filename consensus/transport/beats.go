@@ -7,8 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// beats delays heartbeats. Raft sends each follower a heartbeat every 35 to 70 ms, and these wakeups are most of an
-// idle leader's work. beats sends one heartbeat per interval instead, to all followers at the same time.
+// The type beats reduces the number of heartbeats by delaying them. Raft sends each follower a heartbeat every 35 to 70
+// ms, and these wakeups are most of an idle leader's work. beats sends one heartbeat per interval instead, to all
+// followers at the same time.
 //
 // A heartbeat is not delayed if the previous heartbeat failed, or if a linearizable read has since asked for proof of
 // the leadership.

@@ -17,9 +17,11 @@ import (
 type Config struct {
 	Listen string // host:port
 
-	// ID is this node's server id. Raft also uses it as the node's address, because Raft identifies nodes by
-	// address, and a real host and port may change or move to another node. The port refuses connections that are
-	// meant for another id. Tests may leave ID empty. The port then uses its listening address, and accepts any id.
+	// ID is this node's server id. Raft also uses it as the node's address, because Raft identifies nodes by address,
+	// and a real host and port may change or move to another node.
+	//
+	// The port refuses connections that are meant for another id. Tests may leave ID empty. The port then uses its
+	// listening address, and accepts any id.
 	ID raft.ServerID
 
 	// Resolve returns the address of a peer. It runs before each call, so addresses may change. If it is nil or
@@ -32,8 +34,8 @@ type Config struct {
 	// introduce themselves (see Hello). If it is nil, all nodes are admitted.
 	Admit func(from raft.ServerID) error
 
-	// Hello receives another node's introduction, and returns this node's introduction. The argument from is the server
-	// id that the caller's certificate proves, or "" if there is no such proof.
+	// Hello receives another node's introduction, and returns this node's introduction. It gets the caller's server id
+	// if the caller's certificate proves that id, and "" otherwise.
 	Hello func(from raft.ServerID, introduction []byte) ([]byte, error)
 	Serve Handler // answers forwarded requests
 	Local
@@ -58,8 +60,8 @@ type Config struct {
 	RaftLogger hclog.Logger // by default, logs are discarded
 	Logger     *slog.Logger // by default, logs are discarded
 
-	callIdle     time.Duration // default callIdle; shorter in tests
-	replyTimeout time.Duration // default replyTimeout; shorter in tests
+	callIdle     time.Duration // timeout for a stalled incoming call; only tests override the default
+	replyTimeout time.Duration // timeout for a peer's reply; only tests override the default
 }
 
 func (c *Config) normalise() {

@@ -85,11 +85,13 @@ func (c *calledConn) Close() error {
 
 // callingConn is a connection over which raft's network transport calls a peer.
 //
-// Raft sets one deadline for a whole call, and scales a snapshot's deadline with its size. That is too long for a
-// dead peer, because the leader waits and keeps its log the whole time. It is too short for a large call on a slow
-// network, which would fail on every retry. So callingConn gives each write its own deadline, and waits at most
-// rpcTimeout for the answer. The receiver of a snapshot may need hours to fetch segments, or seconds for its disk.
-// So a snapshot does not time out while its receiver answers heartbeats.
+// Raft sets one deadline for a whole call, and scales a snapshot's deadline with its size. That is too long for a dead
+// peer, because the leader waits and keeps its log the whole time. It is too short for a large call on a slow network,
+// which would fail on every retry. So callingConn gives each write its own deadline, and waits at most rpcTimeout for
+// the answer.
+//
+// The receiver of a snapshot may need hours to fetch journal segments, or may wait seconds for its disk. So a snapshot
+// does not time out while its receiver answers heartbeats.
 type callingConn struct {
 	net.Conn
 	alive  func() bool // reports whether a snapshot is being sent to the peer, and the peer still answers

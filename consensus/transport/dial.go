@@ -18,7 +18,7 @@ func (p *Port) dial(ctx context.Context, to raft.ServerID, address string, purpo
 	return p.dialOver(ctx, to, address, purpose, func(raw net.Conn) net.Conn { return raw })
 }
 
-// dialOver is like dial, but lets the callback named under wrap the TCP connection before TLS is added.
+// dialOver is like dial, but lets the given callback wrap the TCP connection before TLS is added.
 func (p *Port) dialOver(ctx context.Context, to raft.ServerID, address string, purpose byte, under func(net.Conn) net.Conn) (net.Conn, error) {
 	conn, err := p.greetNode(ctx, to, address, purpose, under, p.secureDialled)
 	if err != nil && p.cfg.Security.speaksPlain(err) {
@@ -87,7 +87,7 @@ func (p *Port) DialAPI(ctx context.Context, peer raft.ServerID) (net.Conn, error
 	return oslimit.Trusted.Keep(p.dial(ctx, peer, address, forAPI))
 }
 
-// goneTimeout is how long a host may take to refuse a connection, in addition to the round trip.
+// goneTimeout limits the check whether a peer's port refuses connections. The network's round-trip time is added to it.
 const goneTimeout = 100 * time.Millisecond
 
 // Gone reports whether a peer's address refuses connections. That means that the host is up, but the node's process

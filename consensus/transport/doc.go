@@ -52,11 +52,14 @@
 //
 // # An idle leader
 //
-// raft 1.7.3 calls each follower hundreds of times per second, even if nothing has changed. idle.go delays calls
-// that carry no new information, and beats.go delays heartbeats until they are needed. If a client waits on a
-// follower, notice.go reports a commit to the follower sooner than Raft would. It does so for forwarded commits and
-// reads, and also for readers that tail the journal unless the log is busy. If the log is busy, a follower with
-// tailing readers applies the committed entries while it syncs a call's new entries.
+// raft 1.7.3 calls each follower hundreds of times per second, even if nothing has changed. idle.go delays calls that
+// carry no new information, and beats.go delays heartbeats until they are needed.
+//
+// If a client waits on a follower, notice.go reports a commit to the follower sooner than Raft would. It does so for
+// forwarded commits and reads, and also for readers that wait for new events.
+//
+// During a steady stream of writes, the leader sends no extra message for such readers, because the next entries soon
+// carry the commit index. The follower then applies the committed entries while it syncs the new entries.
 //
 // # Concurrency
 //

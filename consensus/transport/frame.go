@@ -19,8 +19,8 @@ import (
 //	    13      n  payload
 const (
 	frameHeaderBytes = 13
-	// maxFrameBytes exceeds both the largest commit (4 MiB) with its envelope, and the largest batch of commits
-	// that a client can submit in one frame.
+	// maxFrameBytes is the size limit of one message (frame) between nodes. It exceeds both the largest commit (4 MiB)
+	// with its envelope, and the largest batch of commits that a client can submit in one frame.
 	maxFrameBytes = 64 << 20
 
 	// Payloads smaller than copyBelow are copied into one buffer. Larger payloads are written without a copy.
@@ -83,8 +83,8 @@ type frameWriter struct {
 	gather []byte // headers and small payloads of a batch
 }
 
-// write writes the frames in order. The result whole is the number of frames that were written completely. The peer
-// cannot have received any later frame.
+// write writes the frames in order. It returns the number of frames that were written completely. The peer cannot have
+// received any later frame.
 func (w *frameWriter) write(frames []frame) (whole int, err error) {
 	for whole < len(frames) {
 		n, size := whole, 0

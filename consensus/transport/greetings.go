@@ -9,10 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/base/remote"
 )
 
-// greetings holds up to maxGreeting accepted connections that have not yet identified themselves as nodes. If it is
-// full, a new connection evicts a connection from the address that has the most. So one address cannot lock out the
-// nodes at other addresses. The oldest connection of that address is evicted, because real nodes identify
-// themselves immediately.
+// greetings holds up to maxGreeting accepted connections that have not yet identified themselves as nodes.
+//
+// If the list is full, the address with the most connections loses one of them. So one address cannot lock out the
+// nodes at other addresses. That address loses its oldest connection, because real nodes identify themselves
+// immediately.
 type greetings struct {
 	mu   sync.Mutex
 	list []greeted // oldest first

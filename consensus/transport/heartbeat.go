@@ -9,13 +9,13 @@ import (
 // State returns a node's current Raft state and term.
 type State func() (state raft.RaftState, term uint64)
 
-// heartbeats answers heartbeats in Raft's place.
+// The type heartbeats answers the leader's heartbeats, instead of leaving that to the Raft library.
 //
-// Raft's own fast path runs the whole AppendEntries handler on a transport goroutine. There, a heartbeat with a
-// newer term changes the state and term in a race with the main loop (raft issue 695). A follower that is already
-// in the heartbeat's term has nothing to change, so heartbeats answers at once. The leader then keeps its
-// leadership even if the follower's main loop is waiting for the disk. The main loop gets a copy, so that it
-// records the contact. All other heartbeats are handled only by the main loop.
+// Raft's own fast path runs the whole AppendEntries handler on a transport goroutine. There, a heartbeat with a newer
+// term changes the state and term in a race with the main loop (raft issue 695). A follower that is already in the
+// heartbeat's term has nothing to change, so this type answers at once. The leader then keeps its leadership even if
+// the follower's main loop is waiting for the disk. The main loop gets a copy, so that it records the contact. All
+// other heartbeats are handled only by the main loop.
 //
 // The answer states only that this node was in the request's term at that moment. So the leader may use it to confirm
 // its leadership for a linearizable read.
@@ -60,8 +60,8 @@ func (h *heartbeats) handle(rpc raft.RPC) {
 	}, nil)
 }
 
-// copyToMain sends a copy of a heartbeat to the main loop, which records the contact with the leader. At most one copy
-// is pending, so that the many heartbeats that linearizable reads can trigger do not keep the loop busy.
+// copyToMain sends a copy of a heartbeat to the main loop, which records the contact with the leader. Linearizable
+// reads can trigger many heartbeats. To limit the loop's work, at most one copy is pending.
 func (h *heartbeats) copyToMain(rpc raft.RPC) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -19,9 +19,9 @@ const (
 
 var errHelloTooLong = errors.New("introduction is too long")
 
-// Hello sends this node's introduction to the node at address, and returns the result of that node's Config.Hello. Each
-// introduction is one line without the line feed. The returned function checks a server id against the certificate of
-// the node that answered.
+// Hello sends this node's introduction to the node at the given address, and returns the result of that node's
+// Config.Hello. Each introduction is one line without the line feed. The returned function checks a server id against
+// the certificate of the node that answered.
 func (p *Port) Hello(ctx context.Context, address string, own []byte) (answer []byte, is func(raft.ServerID) error, err error) {
 	if len(own) >= maxHelloBytes {
 		return nil, nil, fmt.Errorf("introduce this node: %w: %d bytes", errHelloTooLong, len(own))

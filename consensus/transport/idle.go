@@ -33,7 +33,7 @@ type News struct {
 type progress struct {
 	stored    uint64 // the index of the last entry in the log
 	committed uint64 // the index of the last entry that is committed, and durable on this node
-	term      uint64 // the term of the entry at index committed
+	term      uint64 // the term of the last committed entry
 	urged     uint64 // followers must learn at once of commits up to this index; see Urge
 	// eager lists the followers with waiting readers (see SetEager), or is nil. A pointer keeps News comparable.
 	eager *[]raft.ServerID
@@ -41,8 +41,9 @@ type progress struct {
 	ended bool
 }
 
-// over reports whether calls in the given term must ignore this progress. A later leader may have replaced the
-// entries that the followers received in that term, so its commit index does not apply to these entries.
+// over reports whether this record of the leader's log is no longer valid for calls in the given term. A later leader
+// may have replaced the entries that the followers received in that term. The later leader's commit index must not be
+// applied to the old entries.
 func (p progress) over(term uint64) bool { return p.ended || p.term > term }
 
 // Stored records that the leader's log now ends at the given index.
@@ -100,7 +101,7 @@ func (n *News) look() (now progress, next <-chan struct{}) {
 
 // told describes the last AppendEntries call that a follower has accepted, and so what the follower knows.
 type told struct {
-	term, end, committed uint64 // The field end is the index up to which the follower's log matches the leader's log.
+	term, end, committed uint64 // the call's term, the last matching log index, and the commit index
 	endTerm              uint64 // the term of the last matching entry
 	target               raft.ServerAddress
 	header               raft.RPCHeader
@@ -119,7 +120,7 @@ type idling struct {
 }
 
 // hold delays an AppendEntries call while it has no new information for the follower. It returns the call to send, and
-// true. If it returns false, it has filled in resp itself, and nothing must be sent.
+// true. If it returns false, it has filled in the response itself, and the caller must not send the call.
 func (i *idling) hold(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (*raft.AppendEntriesRequest, bool) {
 	if i.news == nil || len(args.Entries) > 0 {
 		return args, true

@@ -34,7 +34,7 @@ var errStopping = errors.New("the node is stopping")
 
 // Go sends a request to a peer asynchronously. Requests to the same peer are sent in order. The done callback is called
 // once, with the answer or with an error that wraps ErrNotSent or ErrNoAnswer. It may run on any goroutine, even before
-// Go returns, and must not block. The caller must not modify payload until done is called.
+// Go returns, and must not block. The caller must not modify the payload until the callback runs.
 func (p *Port) Go(peer raft.ServerID, kind byte, payload []byte, done func(answer []byte, err error)) {
 	if len(payload) > maxFrameBytes {
 		done(nil, fmt.Errorf("%w: %w: %d bytes, at most %d", ErrNotSent, errFrameTooLarge, len(payload), maxFrameBytes))
@@ -48,7 +48,7 @@ func (p *Port) Go(peer raft.ServerID, kind byte, payload []byte, done func(answe
 	l.send(&request{kind: kind, payload: payload, done: done})
 }
 
-// link returns the connection to a peer, nil once the port is closed.
+// link returns the connection to a peer. It returns nil once the port is closed.
 func (p *Port) link(peer raft.ServerID) *link {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,7 +78,7 @@ type request struct {
 type link struct {
 	port    *Port
 	peer    raft.ServerID
-	wake    chan struct{} // capacity 1
+	wake    chan struct{} // wakes the writer goroutine; capacity 1
 	running sync.WaitGroup
 
 	mu      sync.Mutex
@@ -154,7 +154,7 @@ func (l *link) run() {
 	}
 }
 
-// connection returns the open connection, or makes one.
+// connection returns the open connection to the peer. If there is none, it dials the peer.
 func (l *link) connection() (net.Conn, error) {
 	l.mu.Lock()
 	conn := l.conn

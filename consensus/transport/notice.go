@@ -9,16 +9,20 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// The log is busy if each of the last busyEntries entries arrived within busyGap of the previous commit. The next entry
-// then carries the commit index soon, and separate messages with the commit index would only slow the producers down. A
-// few entries are not enough evidence, because even a low write rate causes a short burst after each slow sync.
+// Under a steady stream of writes, the leader does not report each commit in a separate message. The next entry carries
+// the commit index soon, and extra messages would only slow the writers down.
+//
+// The log counts as busy if each of the last busyEntries entries arrived within busyGap of the previous commit. A few
+// entries are not enough evidence, because even a low write rate causes a short burst after each slow sync.
 const (
 	busyGap     = 500 * time.Microsecond
 	busyEntries = 16
 )
 
-// Urge reports that a client on a follower is waiting for the entries stored so far. As soon as they are committed,
-// the transport sends the followers a notice: an AppendEntries call without entries, made without Raft's knowledge.
+// Urge reports that a client on a follower is waiting for the entries stored so far. As soon as these entries are
+// committed, the transport itself sends the commit index to the followers. It uses an AppendEntries call without
+// entries.
+//
 // Without Urge, followers learn of a commit with the next entry or after Raft's commit timeout. So writes from the
 // leader's own clients cost no extra message to each follower.
 func (n *News) Urge() {
@@ -26,8 +30,9 @@ func (n *News) Urge() {
 	n.ring()
 }
 
-// SetEager sets the followers on which readers are waiting. They are notified of each commit immediately, unless
-// the log is busy. News keeps a reference to the slice.
+// SetEager sets the followers on which readers wait for new events. The leader tells these followers of each commit at
+// once. It skips that message during a steady stream of writes, because the next entry soon carries the commit index.
+// News keeps a reference to the slice.
 func (n *News) SetEager(followers []raft.ServerID) {
 	if n == nil {
 		return
@@ -41,11 +46,11 @@ func (n *News) SetEager(followers []raft.ServerID) {
 }
 
 // isEager reports whether the leader must report each commit at once to the followers that have waiting readers. It
-// need not do so while the log is busy.
+// need not do so during a steady stream of writes, because the next entry soon carries the commit index.
 func (p progress) isEager() bool { return p.eager != nil && p.inRow < busyEntries }
 
-// countLocked counts how many entries were stored in quick succession. The count shows whether the log is busy (see
-// busyEntries).
+// countLocked counts how many entries were stored in quick succession. Once the count reaches busyEntries, the leader
+// stops sending a separate message for each commit to followers with waiting readers.
 func (n *News) countLocked() {
 	if n.now.eager != nil && (n.now.committed < n.now.stored || time.Since(n.committedAt) < busyGap) {
 		n.now.inRow = min(n.now.inRow+1, busyEntries)
@@ -100,9 +105,9 @@ func (t *Raft) send(id raft.ServerID, n notice) bool {
 	return t.Inner.AppendEntries(id, n.target, &call, &resp) == nil && resp.Success && resp.Term == call.Term
 }
 
-// dueNotices returns a notice (a call that only reports the commit index) for each follower that has the whole log, but
-// needs a newer commit index now. Followers that lack entries will soon get the commit index with these entries. Each
-// follower has at most one notice in flight.
+// dueNotices returns the calls that must be sent now to report a new commit index. Only followers that already have the
+// whole log get such a call. The other followers will soon get the commit index with their missing entries. Each
+// follower has at most one such call in flight.
 func (i *idling) dueNotices() map[raft.ServerID]notice {
 	now := i.news.current()
 	i.mu.Lock()
@@ -138,7 +143,9 @@ func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 	}
 }
 
-// noticeIn returns a copy of an incoming AppendEntries call without its entries, if readers are waiting on this node.
+// noticeIn lets waiting readers on this follower see committed events sooner. If readers are waiting, it returns a copy
+// of an incoming AppendEntries call without the entries.
+//
 // Raft reads a call's commit index only after it has synced the call's entries. If Raft gets the copy first, it applies
 // the committed entries during that sync. The answer to the copy is ignored.
 func (t *Raft) noticeIn(rpc raft.RPC) (raft.RPC, bool) {

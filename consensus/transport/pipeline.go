@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// pipelineFrom is the smallest round-trip time at which the leader sends calls to a follower without waiting for
-	// earlier answers. A nearer follower spends most of a call on its disk, and is faster with fewer and larger calls.
+	// If the round trip to a follower takes at least pipelineFrom, the leader sends calls without waiting for earlier
+	// answers. For a nearer follower, most of a call's time goes to its disk, so fewer and larger calls are faster.
 	pipelineFrom = time.Millisecond
 	// maxInFlight bounds the unanswered calls of a pipeline.
 	maxInFlight = 64
@@ -113,8 +113,10 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 }
 
 // hold delays an AppendEntries call without entries until there is a new commit index. It returns nil if the call is
-// not needed. A transfer of leadership waits for the goroutine that is delayed here, if calls are in flight. So the
-// delay is long only if the pipeline has been idle for long.
+// not needed.
+//
+// While calls are in flight, this delay would also hold up a leadership transfer. So a long delay is allowed only after
+// the pipeline has been idle for a long time.
 func (p *pipeline) hold(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	idle := time.Since(p.lastSent)
 	if idle >= holdFor {
@@ -148,8 +150,8 @@ func (p *pipeline) hold(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequ
 	}
 }
 
-// pace delays Raft's next call by the time that the follower needs to sync a call. Faster calls would queue at
-// the follower, with a sync each. Entries that wait at the leader instead share one call.
+// pace delays Raft's next call by the time that the follower needs to sync a call. More frequent calls would queue at
+// the follower, and each would need its own sync. If the entries wait at the leader instead, they share one call.
 func (p *pipeline) pace() {
 	synced := time.NewTimer(time.Duration(p.syncTime.Load()) - time.Since(p.lastSent))
 	defer synced.Stop()
@@ -164,8 +166,8 @@ func (p *pipeline) pace() {
 	}
 }
 
-// readAnswers passes the follower's acknowledgements to Raft, and returns why the pipeline must end.
-// Raft does not get a refusal from here: the follower repeats it in answer to Raft's next single call.
+// readAnswers passes the follower's acknowledgements to Raft, and returns why the pipeline must end. It does not pass
+// refusals on. The follower will refuse again when Raft makes its next call outside the pipeline.
 func (p *pipeline) readAnswers() error {
 	var lastAnswer time.Time
 	for {

@@ -52,7 +52,7 @@ type Port struct {
 	end      context.CancelFunc
 	once     sync.Once
 	done     sync.WaitGroup // the port's own goroutines
-	served   sync.WaitGroup // connections that Raft has, or will be given
+	served   sync.WaitGroup // counts the connections that Raft serves or is about to serve
 	secured  pki.Connections
 
 	mu    sync.Mutex
@@ -171,7 +171,8 @@ func (p *Port) forget(conn net.Conn) {
 	delete(p.conns, conn)
 }
 
-// greet reads the purpose of an accepted connection and serves it, or hands it to Raft.
+// greet reads the first bytes of an accepted connection, which state its purpose. It then serves the connection, or
+// hands it to Raft.
 func (p *Port) greet(raw net.Conn) {
 	if tcp, ok := raw.(*net.TCPConn); ok {
 		_ = tcp.SetKeepAliveConfig(keepAlive) // a failure only delays the detection of a dead host

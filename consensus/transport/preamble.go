@@ -44,8 +44,8 @@ const (
 
 var errOtherNode = errors.New("meant for another node")
 
-// preamble returns the first bytes of a connection, which name its purpose and the nodes. The argument from is ""
-// without TLS.
+// preamble returns the first bytes of a connection, which name its purpose and the nodes. Without TLS, the caller's
+// server id (from) is empty.
 func preamble(purpose byte, to, from raft.ServerID) ([]byte, error) {
 	if len(to) > math.MaxUint8 || len(from) > math.MaxUint8 {
 		return nil, fmt.Errorf("server id of %d bytes", max(len(to), len(from)))
@@ -83,7 +83,8 @@ type greeting struct {
 	from    raft.ServerID // the caller's server id, or "" without TLS
 }
 
-// receivePreamble secures an accepted connection and reads its purpose, caller and callee.
+// receivePreamble adds TLS to an accepted connection, if TLS is configured. It then reads the first bytes, which name
+// the connection's purpose, its caller and its intended receiver.
 func (p *Port) receivePreamble(raw net.Conn) (greeting, error) {
 	if err := raw.SetDeadline(time.Now().Add(preambleTimeout)); err != nil {
 		return greeting{}, fmt.Errorf("set deadline: %w", err)

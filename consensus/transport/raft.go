@@ -18,7 +18,7 @@ var errBusy = errors.New("raft's main loop is busy")
 // for a disk sync.
 const rpcQueue = 64
 
-// Inner is the transport that is wrapped: raft.NetworkTransport in production,
+// Inner is the Raft library's transport, which this package wraps. It is raft.NetworkTransport in production,
 // raft.InmemTransport in simulations.
 type Inner interface {
 	raft.Transport
@@ -71,8 +71,8 @@ var (
 	_ raft.WithClose   = (*Raft)(nil)
 )
 
-// WrapRaft wraps inner, and starts reading its Consumer channel. local.Receive receives each snapshot before Raft
-// sees the call.
+// WrapRaft wraps a transport of the Raft library, and starts reading its incoming calls. The function local.Receive
+// gets each snapshot before Raft sees the call.
 func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 	queue := make(chan raft.RPC, rpcQueue)
 	lifetime, end := context.WithCancelCause(context.Background()) // cancelled by Close
@@ -153,9 +153,11 @@ func (t *Raft) enqueue(rpc raft.RPC) bool {
 	}
 }
 
-// receive reads a snapshot, and then passes the call to Raft with an empty stream. The inner transport does not
-// read from the connection until the call is answered. After an error, receive discards data until the stream ends
-// or breaks. Otherwise Raft's transport would decode the rest of the snapshot as calls.
+// receive reads a snapshot, and then passes the call to Raft with an empty stream. The inner transport does not read
+// from the connection until the call is answered.
+//
+// After an error, the remaining data is discarded until the stream ends or breaks. Otherwise Raft's transport would
+// decode the rest of the snapshot as calls.
 func (t *Raft) receive(rpc raft.RPC, req *raft.InstallSnapshotRequest) {
 	got := t.snapshots.take(rpc.Reader, req, t.install)
 	if got.Error != nil {
@@ -164,7 +166,7 @@ func (t *Raft) receive(rpc raft.RPC, req *raft.InstallSnapshotRequest) {
 	rpc.Respond(got.Response, got.Error)
 }
 
-// install hands a snapshot that was received to Raft and returns its answer.
+// install passes a fully received snapshot to Raft, and returns Raft's answer.
 func (t *Raft) install(req *raft.InstallSnapshotRequest) raft.RPCResponse {
 	received := *req
 	received.Size = 0
@@ -212,9 +214,12 @@ func (t *Raft) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *
 	return nil
 }
 
-// deposed reports whether this node is in a later term than an outgoing call. Raft's replication goroutine may outlive
-// the node's leadership, and would then send a later leader's entries and commit index in the old term. A delayed call
-// of that term could replace these entries at the follower, although they are committed.
+// deposed reports whether an outgoing call belongs to an earlier term than this node's current term. Such a call must
+// not be sent.
+//
+// Raft's replication goroutine may outlive the node's leadership. It would then send a later leader's entries and
+// commit index in the old term. A delayed call of that term could replace these entries at the follower, although they
+// are committed.
 func (t *Raft) deposed(args *raft.AppendEntriesRequest) bool {
 	if t.hearts.state == nil {
 		return false

@@ -27,9 +27,9 @@ var (
 // detects a sender that stops sending.
 type Receiver func(ctx context.Context, stream io.Reader, req *raft.InstallSnapshotRequest) (release func(), err error)
 
-// receptions receives one snapshot at a time. A new snapshot cancels the current snapshot, unless the current
-// snapshot has a later term. The cancelled snapshot is useless: either its sender has abandoned it, or a later
-// leader has taken over.
+// The type receptions makes sure that this node receives only one snapshot at a time. A new snapshot cancels the
+// current snapshot, unless the current snapshot has a later term. The cancelled snapshot is useless: either its sender
+// has abandoned it, or a later leader has taken over.
 type receptions struct {
 	receive  Receiver
 	lifetime context.Context // cancelled when the transport closes

@@ -71,7 +71,7 @@ func (r *Rounds) Acked(id raft.ServerID) uint64 {
 	return r.acks[id].round
 }
 
-// LastAck returns when this server last answered a message, zero for never.
+// LastAck returns when this server last answered a message. It returns the zero time if the server has never answered.
 func (r *Rounds) LastAck(id raft.ServerID) time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -109,8 +109,8 @@ func (r *Rounds) sending(req *raft.AppendEntriesRequest) uint64 {
 	return r.current
 }
 
-// answered records a follower's answer, which confirms this node's leadership. The argument round is the number that
-// the method sending returned for the call.
+// answered records a follower's answer, which confirms this node's leadership. Pass the round number that
+// Rounds.sending returned for the call.
 func (r *Rounds) answered(id raft.ServerID, round uint64, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
 	if resp.Term != req.Term {
 		return

@@ -20,11 +20,11 @@ import (
 // reads from a connection. A nil *Security disables TLS.
 type Security struct {
 	Credentials *pki.Credentials // this node's credentials
-	// AnyHolder also accepts a certificate that the certificate authority has signed, but that does not say whom it
-	// belongs to. Otherwise a certificate must name the node that presents it.
+	// If AnyHolder is true, the port also accepts a certificate that does not name its holder, provided that the
+	// certificate authority has signed it. Otherwise a certificate must name the node that presents it.
 	AnyHolder bool
-	// Plain also accepts connections without TLS, and connects without TLS to nodes that do not support it. Use it
-	// while a cluster switches to or from TLS.
+	// If Plain is true, the port also accepts connections without TLS, and connects without TLS to nodes that do not
+	// support it. Use it while a cluster switches to or from TLS.
 	Plain bool
 }
 
@@ -33,7 +33,7 @@ const revokedInterval = time.Second
 
 var errNoNode = errors.New("the certificate is not a node's")
 
-// secureAccepted adds TLS to an incoming connection, if TLS is configured. raw must already have a deadline.
+// secureAccepted adds TLS to an incoming connection, if TLS is configured. The connection must already have a deadline.
 func (p *Port) secureAccepted(raw net.Conn) (net.Conn, error) {
 	s := p.cfg.Security
 	if s == nil {
@@ -53,7 +53,7 @@ func (p *Port) secureAccepted(raw net.Conn) (net.Conn, error) {
 	return conn, err
 }
 
-// secureDialled adds TLS to an outgoing connection, if TLS is configured. raw must already have a deadline.
+// secureDialled adds TLS to an outgoing connection, if TLS is configured. The connection must already have a deadline.
 func (p *Port) secureDialled(raw net.Conn) (net.Conn, error) {
 	if p.cfg.Security == nil {
 		return raw, nil
@@ -115,7 +115,7 @@ func nodeName(id raft.ServerID) string {
 	return string(id)
 }
 
-// endRevoked closes connections whose keys are revoked while they are open.
+// endRevoked closes each open connection whose peer uses a key that has since been revoked.
 func (p *Port) endRevoked() {
 	ticker := time.NewTicker(revokedInterval)
 	defer ticker.Stop()

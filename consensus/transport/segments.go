@@ -177,8 +177,8 @@ func answerSegment(conn net.Conn, answer byte, size int64) error {
 	return nil
 }
 
-// sendSegment sends the file in pieces. If it cannot be read to its end, the
-// connection ends early, which the receiver notices.
+// sendSegment sends the file in pieces. If the file cannot be read to its end, the connection ends early, which the
+// receiver notices.
 func (p *Port) sendSegment(conn net.Conn, file SegmentFile) error {
 	var sum hash.Hash = sha256.New()
 	piece := make([]byte, segmentPieceBytes)

@@ -15,9 +15,10 @@ const (
 	maxServingBytes = 64 << 20
 )
 
-// Handler answers a request. It must not block, and must call reply once, from any goroutine. It receives the requests
-// of one connection in order, and owns the payload. The argument from is the server id that the caller's certificate
-// proves, or "" if there is no such proof.
+// Handler answers another node's request. It must not block, and must call the reply callback once, from any goroutine.
+// It receives the requests of one connection in order, and owns the payload.
+//
+// It gets the caller's server id if the caller's certificate proves that id, and "" otherwise.
 type Handler func(from raft.ServerID, kind byte, payload []byte, reply func([]byte))
 
 // serveFrames answers the requests of a connection until it ends.
@@ -71,8 +72,8 @@ func (a *answers) admit(size int) bool {
 	return !a.ended
 }
 
-// add queues the answer to a request for writing. The argument size is the size of the request's payload. The answer is
-// dropped if the connection has ended.
+// add queues the answer to a request for writing. The given size is the length of the request's payload, not of the
+// answer. The answer is dropped if the connection has ended.
 func (a *answers) add(f frame, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

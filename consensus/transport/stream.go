@@ -60,7 +60,7 @@ func (s stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Con
 	return conn, nil
 }
 
-// identified is a server id as a net.Addr.
+// identified wraps a server id, so that it can be used as a net.Addr.
 type identified string
 
 func (identified) Network() string  { return "edri" }
@@ -79,7 +79,7 @@ func (p *Port) installing(peer raft.ServerID, address raft.ServerAddress) (done 
 	}
 }
 
-// installAlive reports whether a snapshot is being sent to address, and the node there has answered recently.
+// installAlive reports whether a snapshot is being sent to the given address, and the node there has answered recently.
 func (p *Port) installAlive(address string) bool {
 	p.mu.Lock()
 	peer, installing := p.installs[address]

@@ -18,7 +18,7 @@ func (a *Archiver) aloneLoop(ctx context.Context) {
 	for pause(ctx, max(a.cfg.Lag/2, filesInterval)) {
 		alone := !a.cfg.HasLeader()
 		var err error
-		if alone && wasAlone { // an ordinary election is over by now
+		if alone && wasAlone { // no leader at two checks in a row, which is longer than a normal election
 			err = a.UploadAlone(ctx)
 		}
 		if err != nil && !warned && ctx.Err() == nil {
@@ -80,8 +80,8 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 // the entries that UploadAlone has uploaded or found in the archive.
 func (a *Archiver) Uploaded() uint64 { return max(a.Released(), a.uploadedAlone.Load()) }
 
-// listChainAfter finds how far the archive's Raft entries reach without a gap, as listChain does. The argument uploaded
-// is an index that a leader has reported as archived, or 0. The listing skips the objects up to that index.
+// listChainAfter finds how far the archive's Raft entries reach without a gap, as listChain does. The listing skips the
+// objects up to the given index, which a leader has reported as archived. Pass 0 if no such index is known.
 func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Name, error) {
 	if uploaded > 0 {
 		t.chain.restart(uploaded)

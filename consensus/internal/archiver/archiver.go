@@ -48,7 +48,7 @@ type Archiver struct {
 
 	uploadedBytes, failures, gaps atomic.Uint64
 	uploadedAlone                 atomic.Uint64 // the index that UploadAlone has reached
-	ledIn                         atomic.Uint64 // see LedIn
+	ledIn                         atomic.Uint64 // last Raft term in which this node led the uploads; 0 if none
 
 	mu       sync.Mutex
 	progress Progress
@@ -64,7 +64,7 @@ func New(cfg Config) *Archiver {
 	return &Archiver{cfg: cfg, stored: stored, kept: kept, began: time.Now()}
 }
 
-// KeyID returns the id of the key with which this node encrypts, or zero.
+// KeyID returns the id of the key with which this node encrypts its uploads. It returns zero if they are not encrypted.
 func (a *Archiver) KeyID() encryption.KeyID { return a.cfg.Keys.Current() }
 
 // Run uploads to the archive whenever this node is responsible for that. It returns when ctx ends.
@@ -97,7 +97,8 @@ func (a *Archiver) Run(ctx context.Context) {
 	}
 }
 
-// LedIn returns the last Raft term in which the node has led the uploads since it started, or 0.
+// LedIn returns the last Raft term in which this node ran the uploads as the leader. It returns 0 if the node has not
+// done so since it started.
 func (a *Archiver) LedIn() uint64 { return a.ledIn.Load() }
 
 // Drain uploads the applied entries at once, if the node leads. It gives up if the archive fails or ctx ends.
@@ -108,7 +109,7 @@ func (a *Archiver) Drain(ctx context.Context) {
 }
 
 // mayWrite reports whether the replicated state allows this cluster to write to the archive. It also raises or clears
-// the alarm about a restored cluster.
+// the alarm which says that a restored cluster does not write to the archive.
 func (a *Archiver) mayWrite() bool {
 	v := a.cfg.View()
 	defer v.Close()

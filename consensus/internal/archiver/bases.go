@@ -71,8 +71,9 @@ func (t *Term) takeBase(ctx context.Context, erasure event.Position) error {
 }
 
 func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
-	// Upload the pending Raft entries first, because they may hold erased events. Their object must end before the
-	// index of the base backup. Otherwise the archive would keep that object for as long as the backup.
+	// Upload the pending Raft entries first, because they may hold erased events. The archive object with these entries
+	// must end before the base backup's index. Otherwise the archive would keep the erased events for as long as it
+	// keeps the backup.
 	if err := t.awaitEntries(ctx, t.State().Meta().Index); err != nil {
 		return err
 	}
@@ -109,8 +110,8 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
 	afterGap := t.chain.setBase(file)
 	if afterGap {
-		// The archive lacks some Raft entries, but the new base backup ends the alarm about its lag. Make package
-		// keeper list the archive, so that it raises an alarm about the gap.
+		// The archive lacks some Raft entries. The new base backup clears the alarm that the archive lags behind, so
+		// the gap could go unnoticed. Make package keeper list the archive and raise an alarm about the gap.
 		t.archiver.kept.Doubt()
 	}
 	t.publish()
@@ -141,8 +142,8 @@ func (t *Term) lastErasure() (event.Position, error) {
 	return erasure.Position, err
 }
 
-// checkErasure returns errErasure if a new erasure has begun. The argument known is the position of the last erasure
-// that the caller has seen.
+// checkErasure returns errErasure if a new erasure has begun. The caller passes the position of the last erasure that
+// it has seen.
 func (t *Term) checkErasure(known event.Position) error {
 	last, err := t.lastErasure()
 	if err == nil && last != known {

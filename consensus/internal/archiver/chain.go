@@ -11,7 +11,7 @@ import (
 type chain struct {
 	mu    sync.Mutex
 	start uint64 // the index before the chain's first entry
-	// end is the chain's last entry. The chain has all writes up to the time end.Stamp.
+	// end identifies the last uploaded Raft entry. The uploaded entries hold all writes up to the time end.Stamp.
 	end     archive.Point
 	current bool // true if the node has applied no entry after chain.end
 
@@ -77,8 +77,8 @@ func (c *chain) setBase(base archive.File) (afterGap bool) {
 	return afterGap
 }
 
-// newestBase returns the newest base backup. The result outgrown is true if another base backup is needed, because the
-// later Raft entries have a gap or would take too long to replay.
+// newestBase returns the newest base backup. It also reports whether another base backup is needed. That is the case if
+// the later Raft entries have a gap or would take too long to replay.
 func (c *chain) newestBase(leastSize int64) (base archive.File, outgrown bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,9 +6,9 @@
 // goroutines. One uploads entries (entries.go). The second uploads segments and bases in turn (segments.go, bases.go),
 // so no segment is uploaded while a base is taken. The third checks and deletes objects (keeping.go).
 //
-// The leader sends its Progress in the status message that nodes exchange every second. From it the other nodes learn
-// which entries they may delete, and which object they must see if they have the same archive (probe.go). A node that
-// knows no leader uploads its own last entries (alone.go).
+// The leader sends its Progress in the status message that nodes exchange every second. From that message, the other
+// nodes learn which entries they may delete. They also learn the name of an object, which they read to check that they
+// use the same archive (probe.go). A node that knows no leader uploads its own last entries (alone.go).
 //
 // # Invariants
 //

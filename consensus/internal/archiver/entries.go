@@ -15,8 +15,8 @@ const (
 	// twice as much, so that it can end at the last applied entry. The object can then record the hash of the state,
 	// which is known only for that entry.
 	entriesBytes = 8 << 20
-	// The timeout for an upload of entries is putTimeout, plus one second for each slowestBytes. So a single dead
-	// connection cannot delay the upload by a minute.
+	// The timeout for an upload of Raft entries is putTimeout, plus one second for every slowestBytes of data. The
+	// timeout keeps a single dead connection from delaying the upload by a minute.
 	putTimeout   = 20 * time.Second
 	slowestBytes = 128 << 10
 )
@@ -24,7 +24,7 @@ const (
 // entriesLoop uploads the applied entries when the oldest has waited for Config.Lag, or when many are pending.
 func (t *Term) entriesLoop(ctx context.Context) {
 	var writer archive.EntriesWriter
-	var complete time.Time // all entries that were applied by then are uploaded
+	var complete time.Time // all entries applied before this time are uploaded
 	for ctx.Err() == nil {
 		looked, now := time.Now(), t.Now()
 		meta := t.State().Meta()
@@ -47,7 +47,7 @@ func (t *Term) entriesLoop(ctx context.Context) {
 	}
 }
 
-// uploadEntries uploads one object with the next entries, at most up to meta.Index.
+// uploadEntries uploads the next Raft entries to the archive as one object. It includes no entry beyond meta.Index.
 func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta core.Meta) error {
 	file, err := t.putEntries(ctx, w, t.chain.last(), meta.Index, endOf(meta))
 	if errors.Is(err, ErrEntryGone) {
@@ -68,8 +68,8 @@ func endOf(meta core.Meta) *archive.End {
 	return &archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}}
 }
 
-// putEntries uploads one object with Raft entries. The first entry is after.Index+1, and the argument last is the
-// highest index to include. The argument known describes the state at that index, or is nil.
+// putEntries uploads Raft entries to the archive as one object. It starts at after.Index+1, and includes no entry
+// beyond the given last index. The caller may pass a description of the state at that index (known), or nil.
 func (t *Term) putEntries(ctx context.Context, w *archive.EntriesWriter, after archive.Point, last uint64, known *archive.End) (archive.File, error) {
 	spool, err := t.Spool()
 	if err != nil {
@@ -127,7 +127,8 @@ func stampOf(e archive.Entry) int64 {
 	return command.Stamp
 }
 
-// awaitEntries requests an immediate upload of the entries up to index, and waits for it. It fails if the upload fails.
+// awaitEntries requests an immediate upload of the entries up to the given Raft index, and waits for it. It fails if
+// the upload fails.
 func (t *Term) awaitEntries(ctx context.Context, index uint64) error {
 	t.urgent.Add(1)
 	defer t.urgent.Add(-1)

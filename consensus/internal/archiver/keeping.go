@@ -11,7 +11,8 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// This file runs package keeper, which verifies the archive and deletes its old objects, beside the uploads.
+// This file connects the archiver to package keeper. That package verifies the archive and deletes old objects while
+// the uploads continue.
 
 const (
 	lossAlarm  = "archive: loss"
@@ -20,12 +21,12 @@ const (
 	// UndoNote is the name under which the replicated state stores the archive's previous retention period
 	// (keeper.State.Undo).
 	UndoNote = "undo"
-	// The leader checks at an interval of lagsPerGuard * Config.Lag whether another cluster writes to the archive. With
-	// the default lag, that is once a minute.
+	// The leader regularly checks whether another cluster writes to the archive. The interval is lagsPerGuard *
+	// Config.Lag, which is one minute by default.
 	lagsPerGuard = 12
 )
 
-// Report returns the status of the archive. If the argument brief is true, it does not list the archive's objects.
+// Report returns the status of the archive. For a brief report, it does not list the archive's objects.
 func (a *Archiver) Report(ctx context.Context, brief bool) (keeper.Report, error) {
 	var uploaded archive.Point
 	if t := a.term.Load(); t != nil {
@@ -119,7 +120,8 @@ func (t *Term) stopForRival(err error) error {
 	return err
 }
 
-// refill uploads Raft entries again that the archive has lost. It reports false if no node has these entries any more.
+// refill repeats the upload of Raft entries that the archive has lost. It returns false if no node has these entries
+// any more.
 func (t *Term) refill(ctx context.Context, after archive.Point, last uint64) (bool, error) {
 	var w archive.EntriesWriter
 	for after.Index < last {

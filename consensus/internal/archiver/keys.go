@@ -29,9 +29,9 @@ func (t *Term) checkKeys(ctx context.Context) error {
 	return t.explainKey(t.archiver.kept.CheckKeys(ctx, slices.Concat(settings.Earlier, []event.Epoch{t.Epoch})))
 }
 
-// putBarrier writes an archive.Barrier if this node encrypts and the archive has an unencrypted base backup. That
-// object stops older releases, which ignore encrypted objects, from restoring outdated data. Call putBarrier before any
-// encrypted upload.
+// putBarrier keeps older edri releases, which ignore encrypted objects, from restoring outdated data. It writes a
+// marker object (archive.Barrier) if this node encrypts and the archive has an unencrypted base backup. Call it before
+// any encrypted upload.
 func (t *Term) putBarrier(ctx context.Context) error {
 	v := t.View()
 	settings, err := v.Archive()
@@ -54,7 +54,7 @@ func (t *Term) putBarrier(ctx context.Context) error {
 // checkKey returns an error if this node lacks the encryption key with the given id.
 func (c *Config) checkKey(id encryption.KeyID) error { return c.explainKey(c.Keys.Check(id)) }
 
-// explainKey adds the remedy to an error about a missing key.
+// explainKey extends an error about a missing encryption key with advice on how to fix it.
 func (c *Config) explainKey(err error) error {
 	if errors.Is(err, encryption.ErrKey) {
 		return fmt.Errorf("%w; restart %s with that key in the file that the setting backup-key names", err, c.ID)

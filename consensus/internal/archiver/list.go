@@ -13,7 +13,7 @@ import (
 )
 
 // listPages lists the objects of one kind in order, starting at the given Raft index. It passes each page of the
-// listing to the use callback. It skips objects in cold storage.
+// listing to the callback. It skips objects in cold storage.
 func (t *Term) listPages(ctx context.Context, epoch event.Epoch, kind archive.Kind, from uint64, use func([]objects.Object)) error {
 	folder := fmt.Sprintf("%s/%s", epoch, kind)
 	pager := objects.Pager{Store: t.Store, Folder: folder, After: fmt.Sprintf("%s/%020d", folder, from)}
@@ -50,8 +50,10 @@ func (t *Term) findChain(ctx context.Context) error {
 	return err
 }
 
-// listChain stores in t.chain the archive's newest base backup, and how far the Raft entries after it reach. It returns
-// the name of the newest file. Without a base backup, t.chain starts at the applied index and the name is zero.
+// listChain finds the archive's newest base backup, and how far the Raft entries after it reach. It stores both in
+// t.chain, and returns the name of the newest file.
+//
+// If there is no base backup, t.chain starts at the last applied index, and the returned name is the zero value.
 func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
 	catalog, err := t.listKind(ctx, t.Epoch, archive.Base)
 	if err != nil {
@@ -68,7 +70,7 @@ func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
 }
 
 // extendChain lists the archived Raft entries that t.chain does not know yet, and adds them. It returns the name of the
-// last listed file, or the argument newest if there is no such file.
+// last listed file. If it finds no file, it returns the name that the caller passed.
 func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Name, error) {
 	err := t.listPages(ctx, t.Epoch, archive.Entries, t.chain.last().Index+1, func(page []objects.Object) {
 		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
@@ -79,9 +81,10 @@ func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Na
 	return newest, err
 }
 
-// isForeign reports whether a file belongs to a different history: this cluster has no entry at the file's index, or
-// that entry is newer than the file. This happens if the disks were reset to an earlier state. Further uploads would
-// then mix two histories.
+// isForeign reports whether an archived file comes from a different history of this cluster. That happens if the disks
+// were reset to an earlier state. Further uploads would then mix two histories.
+//
+// A file is foreign if this cluster has no Raft entry at the file's index, or if that entry is newer than the file.
 func (t *Term) isForeign(ctx context.Context, name archive.Name) (bool, error) {
 	switch applied := t.State().Meta().Index; {
 	case name.Index == 0:

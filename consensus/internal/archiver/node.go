@@ -21,10 +21,11 @@ type Node struct {
 	State     func() *core.State
 	View      func() *core.View
 	Now       func() int64  // the cluster's time, in nanoseconds since 1970
-	LeadsIn   func() uint64 // the term in which the node leads, or 0
+	LeadsIn   func() uint64 // the Raft term in which the node leads; 0 if it does not lead
 	HasLeader func() bool   // whether the node knows a leader, which may be the node itself
 	Committed func() uint64 // Raft's commit index
-	// Propose proposes a commit and waits until the node has applied it. It proposes only in the given term.
+	// Propose proposes a commit and waits until the node has applied it. It fails unless the node leads in the given
+	// Raft term.
 	Propose func(ctx context.Context, term uint64, build func(waiter uint64) []byte) error
 
 	// Entries returns one or more consecutive Raft entries from the start of the index range [first, last]. The node

@@ -23,12 +23,12 @@ const (
 
 // Progress says how far the leader's uploads have come. It is sent as a protobuf message with the fields in this order.
 type Progress struct {
-	Index uint64 // the entries up to here are uploaded or lost; 0: not known
+	Index uint64 // Raft entries up to this index are uploaded or lost; 0 if unknown
 	// Until is the cluster's time up to which all writes can be restored; 0: not known.
 	Until   int64
-	Current bool   // nothing was written since Until
+	Current bool   // the cluster has had no writes after the time in the field Until
 	Base    string // name of the last object of the newest base backup
-	Stopped bool   // see Term.Stop
+	Stopped bool   // the leader has stopped writing to the archive; see Term.Stop
 
 	Key encryption.KeyID // key of new objects; zero if they are not encrypted
 	Gap bool             // entries after Base are lost, so a new base backup is needed
@@ -110,7 +110,8 @@ func (a *Archiver) Status() Status {
 	return s
 }
 
-// Progress returns the node's own progress if it leads, and else the leader's.
+// Progress returns the progress of the uploads to the archive. A follower returns the progress that the leader last
+// reported.
 func (a *Archiver) Progress() Progress {
 	a.mu.Lock()
 	defer a.mu.Unlock()

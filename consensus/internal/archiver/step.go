@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// step is the retry state of a task that a Term repeats. The wait doubles after each failure. Only one goroutine runs
-// the task.
+// step holds the retry state of one of the leader's archive tasks, such as uploading entries. The wait before a retry
+// doubles after each failure. Only one goroutine runs the task.
 type step struct {
 	name     string // for messages, such as "upload entries"
 	maxPause time.Duration
@@ -18,8 +18,8 @@ type step struct {
 	next    time.Time              // earliest time of the next attempt
 }
 
-// try runs the work callback, unless the task s must still wait after a failure. It reports whether the callback ran
-// and succeeded.
+// try runs the callback as the next attempt of the given task. It does nothing if the task must still wait after a
+// failure. It reports whether the callback ran and succeeded.
 func (t *Term) try(ctx context.Context, s *step, work func(context.Context) error) bool {
 	if time.Now().Before(s.next) {
 		return false
@@ -42,7 +42,7 @@ func (t *Term) try(ctx context.Context, s *step, work func(context.Context) erro
 	return false
 }
 
-// problem returns the error of the last try, or "".
+// problem returns the error message of the task's last attempt, or "" if that attempt did not fail.
 func (s *step) problem() string {
 	if text := s.failure.Load(); text != nil {
 		return *text

@@ -71,7 +71,8 @@ func (t *Term) Clear(subject string) { t.Alarm(subject, "") }
 // WantBase requests a new base backup. Segments that are not archived yet are uploaded first.
 func (t *Term) WantBase() { t.baseWanted.Store(true) }
 
-// Stop ends all writing and deleting in this Term, with an alarm.
+// Stop keeps this leader from writing to the archive or deleting from it for the rest of the Term. It also raises an
+// alarm.
 func (t *Term) Stop(why string) {
 	t.stop()
 	t.Raise(stoppedAlarm, "the archive gets no new writes: "+why)
@@ -125,8 +126,8 @@ func (t *Term) begin(ctx context.Context) error {
 	return nil
 }
 
-// own records in the state that this epoch writes to the archive. From that record, a restored cluster learns that it
-// is not the writer.
+// own records in the state that this cluster, identified by its epoch, is the archive's writer. A restored cluster has
+// a new epoch, so the record tells it that it is not the writer.
 func (t *Term) own(ctx context.Context) error {
 	v := t.View()
 	settings, err := v.Archive()
@@ -179,6 +180,7 @@ func (t *Term) publish() {
 	})
 }
 
-// nameTerm returns the Raft term to put in the name of a base backup or of a file of Raft entries. A deposed leader may
-// have applied entries of a later term, and isForeign requires that no entry has a higher term than its file's name.
+// nameTerm returns the Raft term to put in the name of a base backup or of a file of Raft entries. That term must be at
+// least as high as the term of every entry in the file, because isForeign relies on this. The leader's own term may be
+// too low: a deposed leader may have applied entries of a later term.
 func (t *Term) nameTerm() uint64 { return max(t.Number, t.State().Meta().Term) }

@@ -16,7 +16,7 @@ import (
 const (
 	// pageTimeout limits the time to list a folder with few objects.
 	pageTimeout = time.Minute
-	// reportPatience is how long a report waits for the archive's first answer.
+	// reportPatience is how long Report waits for the first response from the archive's object store.
 	reportPatience = 5 * time.Second
 )
 
@@ -62,8 +62,9 @@ const versionsWarning = "the bucket has versioning, so it keeps deleted objects 
 // maxReportedFaults keeps a report readable.
 const maxReportedFaults = 20
 
-// Report returns the status of the archive. Unless the argument brief is true, it lists the base backups, the journal
-// segments and the newest Raft entries. The argument uploaded is the last entry that the archive must have.
+// Report returns the status of the archive. For a full report, it lists the base backups, the journal segments and the
+// newest Raft entries. For a brief report, it skips these listings. The caller passes the last entry that the archive
+// must have (uploaded).
 func (a *Archive) Report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
 	deletions := a.deletions.Load()
 	r, err := a.report(ctx, uploaded, brief)
@@ -123,7 +124,8 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 // Doubt makes the next call of Keeper.Step list the whole archive, to look for lost objects.
 func (a *Archive) Doubt() { a.surveyWanted.Store(true) }
 
-// erasedUntil estimates when the last object from before the last erasure is deleted.
+// erasedUntil estimates when erased events will be gone from the archive. That is when the last object that predates
+// the latest erasure is deleted.
 func (s *survey) erasedUntil(n *note, now int64) int64 {
 	erasure, own := s.state.Erasure, s.own()
 	remains := len(own.sound.Entries) > 0 && own.sound.Entries[0].First <= erasure.Index
@@ -145,8 +147,7 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 	return max(now, now+clean-n.cutoff(now, s.state.Keep)+int64(s.state.roundInterval()))
 }
 
-// list yields the objects of a folder whose names sort behind the argument after. It stops once it has yielded an
-// error.
+// list yields the objects of a folder whose names sort after the given name. It stops once it has yielded an error.
 func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[objects.Object, error] {
 	return func(yield func(objects.Object, error) bool) {
 		pager := objects.Pager{Store: a.Store, Folder: folder, After: after}

@@ -8,8 +8,8 @@ import (
 
 const (
 	defaultBudget = 1 << 30
-	// minCost is the minimum number of bytes that reading a file takes from the daily read budget (Archive.Budget).
-	// Object stores charge for each request too.
+	// Each file that is read counts as at least minCost bytes of the daily read budget (Archive.Budget), because object
+	// stores also charge for each request.
 	minCost = 16 << 10
 )
 
@@ -18,17 +18,20 @@ const (
 type reread struct {
 	// Credit is how many bytes may still be read. A large file makes it negative, and later checks then read less.
 	Credit int64 `json:"credit,omitempty"`
-	// Index is the cluster's index when the cycle began. Later files wait for the next cycle, so each cycle ends.
+	// Index is the cluster's Raft index when this cycle of checks began. Newer files wait for the next cycle, so that
+	// this cycle can finish.
 	Index uint64 `json:"index,omitempty"`
-	// Epoch and After say where the cycle continues. Epoch is an index into State.epochs, and After is the last file
-	// read.
+	// Epoch and After say where the checks continue. Epoch is an index into State.epochs. The field After names the
+	// last file that was read.
 	Epoch int    `json:"epoch,omitempty"`
 	After string `json:"after,omitempty"`
 }
 
 // grant increases the number of bytes that may be read to verify old files. Each periodic check of the archive gets its
-// share of the daily budget. If credit is left over, the previous check reached the last file, so reading starts again
-// at the first file.
+// share of the daily budget.
+//
+// If the previous check did not use up its share, it must have reached the last file. In that case, reading starts
+// again at the first file.
 func (r *reread) grant(budget int64, state *State) {
 	if r.Credit > 0 || r.Index == 0 {
 		*r = reread{Index: state.Index}

@@ -18,8 +18,8 @@ import (
 const (
 	// checkSlice is how long Keeper.Step verifies objects before it saves its progress and returns.
 	checkSlice = 5 * time.Second
-	// maxDamaged limits the size of note.Damaged. Beyond it, damaged files of entries are not recorded, but damaged
-	// bases and segments still are.
+	// maxDamaged limits the list of corrupt files (note.Damaged). Once the list is full, no more files of Raft entries
+	// are added. Corrupt base backups and journal segments are always added.
 	maxDamaged = 1000
 )
 
@@ -59,8 +59,11 @@ func (k *Keeper) fillPage(ctx context.Context, epoch string) (err error) {
 	return err
 }
 
-// checkObject verifies an archived file, if the given object is the file's first piece. It reads only a file that is
-// new, was damaged at its last check, or is the next old file to be verified again.
+// checkObject verifies an archived file. A file may be stored as several objects, and only its first object triggers
+// the check.
+//
+// The file is read only if it is new, if it was damaged at its last check, or if its turn for a repeated check has
+// come.
 func (k *Keeper) checkObject(ctx context.Context, object objects.Object) error {
 	name, _ := archive.ParseObject(object.Name)
 	file, whole := k.latest.files[name.ID]

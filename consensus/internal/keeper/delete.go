@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// confirmInterval is how often a leader confirms, while it deletes objects, that it is still allowed to.
+	// While a leader deletes objects from the archive, it checks every confirmInterval that it may still delete them.
 	confirmInterval = 5 * time.Second
 	// maxRefusals is the number of failed deletions after which the rest of a folder is skipped.
 	maxRefusals = 20
@@ -63,7 +63,7 @@ func (p *plan) keepFrom(s *survey, e *epochSurvey, floor uint64) {
 	}
 }
 
-// oldestKept returns the index of the newest restorable base backup at or before the cutoff time, or 0 if there is
+// oldestKept returns the Raft index of the newest restorable base backup at or before the cutoff time, or 0 if there is
 // none.
 func (e *epochSurvey) oldestKept(cutoff int64) (index uint64) {
 	for _, base := range e.sound.Bases {

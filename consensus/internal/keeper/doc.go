@@ -2,21 +2,24 @@
 //
 // The leader runs a Keeper beside its uploads. It has three duties:
 //
-//	each minute  look for another cluster that writes to the archive, and stop (owner.go)
+//	each minute  stop writing if another cluster writes to the archive (owner.go)
 //	each hour    list new objects (survey.go); report lost objects and upload them again (repair.go)
 //	each day     a round: list all objects, read the new ones (check.go) and some old ones (budget.go),
-//	             then delete (delete.go)
+//	             then delete expired objects (delete.go)
 //
-// A new leader does the first two duties at once. The round's progress and all findings are saved in the replicated
+// A new leader does the first two duties immediately. The round's progress and all findings are saved in the replicated
 // state (note.go), so a round finishes even if the leader changes often.
 //
 // # The rule for deleting
 //
-// The oldest kept base is the newest restorable base that is older than the retention period (State.Keep). An object
-// from before that base is deleted, unless a kept base or the replicated state refers to it. The same rule applies to
-// an epoch that the cluster has taken over. Such an epoch is deleted completely once both its end and a base of the
-// cluster's own epoch are older than the retention period. A shorter retention period takes effect after a day
-// (keep.go).
+// A base is a backup from which a restore starts. Among the restorable bases that are older than the retention period
+// (State.Keep), only the newest must stay. It is the oldest kept base. An object from before that base is deleted,
+// unless a kept base or the replicated state refers to it.
+//
+// The same rule applies to an epoch that the cluster has taken over. Such an epoch is deleted completely once both its
+// end and a base of the cluster's own epoch are older than the retention period.
+//
+// A shorter retention period takes effect after a day (keep.go).
 //
 // # Invariants
 //

@@ -17,10 +17,10 @@ import (
 // This file protects the archive if its retention period is shortened by mistake, or by a restore.
 
 const (
-	// undoTime is how long the previous retention period still applies after an operator has shortened it.
+	// undoTime is how long the archive's old retention period still applies after an operator has set a shorter period.
 	undoTime = day
-	// keepRecord is the name format of the objects in EPOCH/keep: a Raft index, and the retention period in
-	// nanoseconds.
+	// keepRecord is the name format of the objects in the folder EPOCH/keep, which record the archive's retention
+	// period. A name consists of a Raft index and the period in nanoseconds.
 	keepRecord = "%020d-%020d"
 )
 
@@ -30,8 +30,9 @@ type undo struct {
 	Since int64         `json:"since"`
 }
 
-// KeepInForce returns the retention period that applies now. If that is still the previous, longer period, the result
-// until is the time at which it stops applying. Otherwise that result is 0.
+// KeepInForce returns the archive's retention period that applies now. After an operator shortens the period, the old
+// period applies for another day. During that day, the second result is the time at which the old period ends.
+// Otherwise the second result is 0.
 func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err error) {
 	if len(s.Undo) == 0 {
 		return s.Keep, 0, nil
@@ -48,8 +49,8 @@ func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err err
 	return u.Keep, now + left, err
 }
 
-// UndoFor returns the value to store in State.Undo before the archive's retention period changes. The argument keep is
-// the new period. If it is shorter, the value preserves the old period for a day, so that a mistake can be undone.
+// UndoFor returns the value to store in State.Undo before the archive's retention period is set to the given duration.
+// If the new period is shorter, the value preserves the old period for a day, so that a mistake can be undone.
 func (s *State) UndoFor(keep time.Duration, now int64) ([]byte, error) {
 	inForce, _, err := s.KeepInForce(now)
 	if err != nil || keep >= s.Keep {
@@ -67,8 +68,8 @@ func (k *Keeper) stateInForce() (State, error) {
 	return state, err
 }
 
-// recordKeep writes the retention period into the archive. A cluster that is restored to an earlier time gets the
-// setting of that time. Only this record tells it that the period was extended later.
+// recordKeep writes the retention period into the archive. A restored cluster starts with the period that applied at
+// its restore point. Only this record can tell that cluster if the period was extended later.
 func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
 	if k.recorded == state.Keep {
 		return nil
@@ -93,7 +94,8 @@ func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
 	return nil
 }
 
-// recordedKeep returns the last recorded retention period of an epoch, or 0, and the names of all records.
+// recordedKeep returns the last retention period that the archive records for an epoch, or 0 if it records none. It
+// also returns the names of all objects that hold such records.
 func (a *Archive) recordedKeep(ctx context.Context, epoch event.Epoch) (last time.Duration, names []string, err error) {
 	list, err := a.listFew(ctx, keepFolder(epoch))
 	for _, object := range list {
@@ -107,9 +109,11 @@ func (a *Archive) recordedKeep(ctx context.Context, epoch event.Epoch) (last tim
 	return last, names, err
 }
 
-// InheritedKeep returns the retention period that a restored cluster should adopt: the period of the cluster that last
-// wrote to one of the epochs. If that cluster recorded none, the longest recorded period is used. The result is 0 if
-// this cluster already owns the archive, or if its own period is at least as long.
+// InheritedKeep returns the archive retention period that a restored cluster should adopt. This is the period of the
+// cluster that last wrote to one of the given epochs. If that cluster recorded no period, the longest recorded period
+// is used.
+//
+// The result is 0 if this cluster already owns the archive, or if its own period is at least as long.
 func (a *Archive) InheritedKeep(ctx context.Context, earlier []event.Epoch) (time.Duration, error) {
 	state, err := a.State()
 	if err != nil || state.Owner == state.Epoch {

@@ -40,7 +40,8 @@ func (s *State) epochs() []event.Epoch {
 	return append(epochs, s.Epoch)
 }
 
-// roundInterval returns the time between two rounds of checks: a day, or the retention period if that is shorter.
+// roundInterval returns the time between two periodic checks of the archive: a day, or the retention period if that is
+// shorter.
 func (s *State) roundInterval() time.Duration { return min(day, s.Keep) }
 
 // Leader has the functions of the leading node that a Keeper needs. All fields are required.
@@ -77,12 +78,13 @@ type Keeper struct {
 
 	recorded time.Duration // the retention period that is known to be recorded in the archive
 
-	// These hold Leader.Elapsed at the last call of Guard, the last listing, and the last save of the progress.
+	// These fields hold the times of the last call of Guard, the last listing of the archive, and the last save of the
+	// progress. The times come from Leader.Elapsed.
 	guarded, surveyed, saved time.Duration
 	clockOffset              int64 // the cluster's time minus Leader.Elapsed; 0 before the first reading
 
-	refusal               error         // see Refusal
-	firstRefused, retryAt time.Duration // values of Leader.Elapsed
+	refusal               error         // last error from deleting old objects; see Refusal
+	firstRefused, retryAt time.Duration // when deletions first failed, and when to retry (Leader.Elapsed)
 }
 
 // New returns a Keeper that continues from the progress that the previous leader saved.

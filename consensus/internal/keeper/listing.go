@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// Each listing of the archive bypasses the cache for at least the newest freshEntries files of Raft entries. So the
-	// Keeper notices at once if such a file is lost.
+	// The newest files of Raft entries are always listed from the archive, never from the cache. So the Keeper notices
+	// at once if such a file is lost. freshEntries is the minimum number of these files.
 	freshEntries = 200
 	// summaryAge is how long a cached listing stays valid. It matters if no daily check renews the cache, as in a
 	// restored cluster.
@@ -128,7 +128,8 @@ func (l *listing) add(s *survey, n *note, object objects.Object) {
 	}
 }
 
-// addEntries adds a file of entries, and merges adjacent ranges. Files must come in the order of their last index.
+// addEntries adds a file of Raft entries to the listing, and merges adjacent index ranges. The caller must add the
+// files in the order of their last index.
 func (l *listing) addEntries(name archive.Name, sound bool) {
 	l.end = archive.Point{Index: name.Index, Stamp: max(l.end.Stamp, name.Stamp)}
 	if !sound {

@@ -40,8 +40,8 @@ type round struct {
 	Open  bool          `json:"open,omitempty"`
 	// Refused is true if the pass has ended, but the object store refused to delete some old objects.
 	Refused bool `json:"refused,omitempty"`
-	// Epoch and After say where the round continues. Epoch is an index into State.epochs, and After is the last checked
-	// object.
+	// Epoch and After say where the check of the archive continues. Epoch is an index into State.epochs. The field
+	// After names the last checked object.
 	Epoch int    `json:"epoch,omitempty"`
 	After string `json:"after,omitempty"`
 	Proof proof  `json:"proof,omitzero"`
@@ -52,7 +52,7 @@ type knownBase struct {
 	Stamp int64  `json:"stamp"`
 }
 
-// jump is a period that no leader saw pass, because the clock jumped forward or the cluster was down.
+// jump is a gap in the time that the leaders observed: either the clock jumped forward, or the cluster was down.
 type jump struct {
 	To int64 `json:"to"`
 	By int64 `json:"by"`
@@ -89,9 +89,10 @@ func (n *note) roundIsDue(state *State, now int64) bool {
 	return age >= int64(state.roundInterval()) || age < -minJump || state.Keep < n.Round.Keep
 }
 
-// readClock returns the cluster's time, and records any forward jump of it. A new leader has no earlier reading to
-// compare with. It uses the age of the saved progress (k.note) instead, because a running cluster saves its progress in
-// each periodic check.
+// readClock returns the cluster's time, and records any forward jump of that time.
+//
+// A new leader has no earlier reading to compare with. It uses the age of the saved progress (k.note) instead, because
+// a running cluster saves its progress in each periodic check.
 func (k *Keeper) readClock(ctx context.Context) (int64, error) {
 	now, elapsed := k.Now(), int64(k.leader.Elapsed())
 	skipped := now - elapsed - k.clockOffset
@@ -109,8 +110,8 @@ func (k *Keeper) readClock(ctx context.Context) (int64, error) {
 	return now, k.save(ctx)
 }
 
-// cutoff returns the earliest time that must remain restorable. Clock jumps do not count toward the retention period.
-// It also drops the jumps that no longer matter.
+// cutoff returns the earliest time to which the archive must be able to restore. Time that the clock skipped in a
+// forward jump does not count toward the retention period. cutoff also forgets the jumps that no longer matter.
 func (n *note) cutoff(now int64, keep time.Duration) int64 {
 	// Drop the jumps that were undone by setting the clock back.
 	n.Jumps = slices.DeleteFunc(n.Jumps, func(j jump) bool { return j.To > now+minJump })

@@ -15,8 +15,8 @@ type RivalError struct{ why string }
 
 func (e *RivalError) Error() string { return e.why }
 
-// Guard returns a *RivalError if the archive has a marker object that says that another cluster has taken it over, or
-// an object that this cluster cannot have written.
+// Guard returns a *RivalError if another cluster writes to the archive. It looks for a marker object that announces a
+// takeover, and for objects that this cluster cannot have written.
 func (k *Keeper) Guard(ctx context.Context) error {
 	state, err := k.State()
 	if err != nil {
@@ -71,7 +71,8 @@ func (a *Archive) checkOwner(ctx context.Context, state *State, n *note) error {
 	return a.checkForeign(ctx, state.Epoch, n.Foreign)
 }
 
-// checkOrigin rejects a file of this cluster's epoch whose index or term the cluster has not reached.
+// checkOrigin detects an archived file that this cluster cannot have written. It returns an error if the file has this
+// cluster's epoch, but a Raft index or term that the cluster has not reached.
 func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
 	state, err := k.State()
 	if err != nil || name.Index <= state.Index && name.Term <= state.Term {
@@ -130,9 +131,11 @@ func (a *Archive) CheckKeys(ctx context.Context, epochs []event.Epoch) error {
 	return nil
 }
 
-// TakeOver makes this cluster the only writer among all clusters that share its history. It stops these clusters by
-// writing a marker object into each of their epochs. The callback named own must then commit these epochs as
-// core.Archive.Earlier. Finally TakeOver deletes the markers in its own epoch. It is safe to retry after an error.
+// TakeOver makes this cluster the archive's only writer among all clusters that share its history. It is safe to retry
+// after an error.
+//
+// It stops the other clusters by writing a marker object into the folder of each of their epochs. The callback must
+// then commit these epochs as core.Archive.Earlier. Finally, TakeOver deletes the markers in this cluster's own epoch.
 func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) error) error {
 	state, err := a.State()
 	if err != nil {

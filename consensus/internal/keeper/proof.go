@@ -72,8 +72,10 @@ func (p *plan) replacements(s *survey) []archive.File {
 }
 
 // replacementsOfBases returns the files to verify before an epoch's old base backups are deleted: the oldest kept
-// backup and its journal segments. It returns nil if no backup is deleted. It omits the segments that all deleted
-// backups need too. If such a segment is damaged, keeping the old backups would not help.
+// backup and its journal segments. It returns nil if no backup is deleted.
+//
+// It omits a segment if every backup that will be deleted also needs that segment. If such a segment is damaged,
+// keeping the old backups would not help.
 func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
 	old := slices.DeleteFunc(slices.Clone(e.bases), func(base archive.File) bool { return !p.isBefore(base.Name) })
 	if len(old) == 0 {

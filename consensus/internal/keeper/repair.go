@@ -49,8 +49,9 @@ func (k *Keeper) surveyAndRepair(ctx context.Context, full bool) error {
 	return nil
 }
 
-// dropRows deletes the state's record of an archived segment if retention has deleted the segment or its object is
-// lost. The leader uploads each existing segment that has no record.
+// dropRows deletes outdated records of archived journal segments from the state. A record is outdated if retention has
+// deleted the segment, or if the archive has lost its copy. The leader then uploads each existing segment that has no
+// record.
 func (k *Keeper) dropRows(ctx context.Context, s *survey) error {
 	for _, row := range s.state.Rows {
 		name, _ := archive.ParseName(row.Object)
@@ -100,9 +101,10 @@ func (k *Keeper) refill(ctx context.Context, e *epochSurvey) error {
 	return nil
 }
 
-// holes returns the ranges of Raft entries that the archive has lost after its first restorable base backup. It splits
-// the ranges at each base backup, so that entries from before an erasure never share an object with entries that are
-// kept longer.
+// holes returns the ranges of Raft entries that the archive has lost after its first restorable base backup.
+//
+// It splits the ranges at each base backup. Otherwise entries with erased events could be uploaded in the same object
+// as newer entries, which the archive keeps longer.
 func (e *epochSurvey) holes() []hole {
 	if len(e.sound.Bases) == 0 {
 		return nil
@@ -154,7 +156,7 @@ func (n *note) recordSurvey(s *survey, now int64) (urgent bool) {
 	return urgent
 }
 
-// firstNewFault returns the first fault that has not raised an alarm yet, or "".
+// firstNewFault returns the first fault that has not raised an alarm yet, or "" if there is no such fault.
 func (n *note) firstNewFault(faults []string) string {
 	for _, fault := range faults {
 		if !slices.Contains(n.Told, crc32.ChecksumIEEE([]byte(fault))) {
@@ -164,8 +166,10 @@ func (n *note) firstNewFault(faults []string) string {
 	return ""
 }
 
-// alarm returns the text of the alarm about lost data, or "". The alarm lasts for a day even if the leader has repaired
-// the loss, because an operator must find the cause. It lasts longer while the archive still needs a new base backup.
+// alarm returns the text of the alarm about lost data, or "" if no alarm is needed.
+//
+// The alarm lasts for a day even if the leader has repaired the loss, because an operator must find the cause. It lasts
+// longer while the archive still needs a new base backup.
 func (k *Keeper) alarm(now int64) string {
 	recent := max(now-k.note.FaultAt, k.note.FaultAt-now) < int64(day)
 	if k.note.Fault == "" || !recent && !k.baseNeeded {

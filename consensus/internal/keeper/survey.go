@@ -30,8 +30,8 @@ type survey struct {
 }
 
 type epochSurvey struct {
-	// The field sound has the base backups that can be restored, and the ranges of intact Raft entries. Each range
-	// merges consecutive objects.
+	// This catalog lists the base backups that can be restored, and the ranges of intact Raft entries. One range may
+	// span several consecutive objects.
 	sound  archive.Catalog
 	bases  []archive.File // all bases whose upload finished, including damaged bases
 	end    archive.Point  // the latest point that the epoch is known to have reached
@@ -55,8 +55,8 @@ func (s *survey) fault(format string, args ...any) {
 	s.faults = append(s.faults, fmt.Sprintf(format, args...))
 }
 
-// survey lists the archive. Unless the argument full is true, it uses a cached listing for the older files of Raft
-// entries.
+// survey lists the archive's objects. Unless the caller asks for a full listing, it takes the older files of Raft
+// entries from a cache.
 func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point, full bool) (*survey, error) {
 	s := &survey{
 		state: state, full: full, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
