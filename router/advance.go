@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// keptDone is how far behind a subscription's cursor, in positions, the router keeps the rows of finished events.
-	// If a member acknowledges an event twice, the row tells it which commit finished the event first.
+	// keptDone is how long the router remembers a finished event, measured in positions behind the subscription's
+	// cursor. If a member acknowledges the event again within that range, it learns which commit finished the event.
 	keptDone = 10_000
-	// trimStep is the minimum number of positions for which trim deletes the rows of finished events. It also limits
-	// the work: one operation examines trimStep events, plus twice the number of events that it adds.
+	// The router deletes the rows of finished events in batches, once at least trimStep positions are due. To limit the
+	// work, one operation examines at most trimStep events, plus two for each new pending event.
 	trimStep = 1000
 )
 
-// advance moves a subscription's cursor forward, and stores the matching events up to it as pending.
+// advance moves a subscription's cursor forward. It stores the matching events that the cursor passes as pending.
 func (m *Machine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
 	g, ok, err := getProgress(tx, o.generation)
 	if !ok || err != nil || g.cursor != o.from {
@@ -65,8 +65,9 @@ func (o *advanceOp) events() ([]matched, error) {
 	return list, err
 }
 
-// deleteRematchedDead deletes the dead letters whose events the operation o makes pending again. This happens after a
-// backward seek. An event cannot be both pending and a dead letter. Dead letters that o does not list are kept.
+// deleteRematchedDead keeps an event from being both pending and a dead letter. After a backward seek, the cursor
+// passes old events again. If the operation makes such an event pending, its dead letter is deleted. Other dead letters
+// are kept.
 func (g *progress) deleteRematchedDead(tx *core.Tx, o *advanceOp) error {
 	if g.lastOldDead == 0 {
 		return nil
@@ -95,8 +96,8 @@ func (g *progress) deleteRematchedDead(tx *core.Tx, o *advanceOp) error {
 	return nil
 }
 
-// trim deletes the rows of finished events that are far behind the subscription's cursor. The argument limit caps the
-// number of events that it examines. The next call continues where this call stopped.
+// trim deletes the rows of finished events that are far behind the subscription's cursor. It examines at most the given
+// number of events. The next call continues where this call stopped.
 func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 	if g.cursor < g.trimmed+keptDone+trimStep {
 		return nil

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// announceTries is how many ids the machine tries for an event that it appends. A client may already have used an
-	// id. Such a conflict must not stop the node, or keep it trying for long.
+	// announceTries is how many event ids the router tries when it appends a report, such as about a dead letter. A
+	// client may already have used an id. Such a conflict must neither stop the node nor cause a long search.
 	announceTries = 3
-	// maxForgotten is how many obsolete rows each call of announce deletes. Such a row marks an event that announce
-	// appended earlier. It is obsolete once retention has deleted that event.
+	// The router stores a row for each report that it appends to a dead-letter stream. The row is obsolete once
+	// retention has deleted the report. Each new report deletes up to maxForgotten obsolete rows.
 	maxForgotten = 4
 )
 
@@ -39,13 +39,14 @@ func announce(tx *core.Tx, config *event.Subscription, typ string, data []byte) 
 	return nil
 }
 
-// isAnnounced reports whether announce appended the event at a position.
+// isAnnounced reports whether the router itself appended the event at p to a dead-letter stream.
 func isAnnounced(tx *core.Tx, p event.Position) (bool, error) {
 	row, err := tx.Get(announcedKey(p))
 	return row != nil, err
 }
 
-// forgetAnnounced deletes a few announcement rows whose events retention has deleted.
+// forgetAnnounced deletes a few of the rows that mark events as the router's own reports. It deletes a row only if
+// retention has deleted its event.
 func forgetAnnounced(tx *core.Tx) error {
 	gone, err := endedAnnounced(tx)
 	for _, p := range gone {

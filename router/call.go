@@ -27,7 +27,7 @@ const callKept = 30 * 24 * time.Hour
 type CallAttempt struct {
 	// Call is the position of the first attempt. It is 0 if this is the first attempt.
 	Call event.Position
-	// Hash identifies the call. Only the first attempt needs it.
+	// Hash stays the same in all retries, so that linked clusters can recognize them. Only the first attempt sets it.
 	Hash          ids.Hash
 	Stream, Event []byte
 	Timeout       time.Duration
@@ -79,7 +79,7 @@ func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 }
 
 // ReleaseIn tells the router that a request will not be retried again, so the rows that connect its attempts may
-// expire. The argument first is the position of the first attempt.
+// expire. It takes the position of the first attempt.
 func (m *Machine) ReleaseIn(tx *core.Tx, first event.Position) error {
 	tx = tx.In(machineName)
 	c, err := ownCall(tx, first)
@@ -99,9 +99,9 @@ func ownCall(tx *core.Tx, first event.Position) (*call, error) {
 	return c, err
 }
 
-// sendWithUniqueID appends a request. After a retry, or in a second cluster, another event may already have the
-// request's id. The request then gets a new id. This is safe, because the router does not recognize retries by their
-// event ids; see the type call.
+// sendWithUniqueID appends a request, and gives it a new event id if its id is taken. That can happen after a retry, or
+// in a second cluster. A new id is safe, because the router does not recognize retries by their event ids (see the type
+// call).
 func (m *Machine) sendWithUniqueID(tx *core.Tx, o sendOp) (event.Position, error) {
 	p, duplicate, err := m.sendRequest(tx, o)
 	if !isTaken(duplicate, err) {
@@ -117,7 +117,7 @@ func (m *Machine) sendWithUniqueID(tx *core.Tx, o sendOp) (event.Position, error
 	return p, err
 }
 
-// isTaken reports whether sendRequest has found an event with the request's id.
+// isTaken reports whether a request's event id was already in use, judging by the results of sendRequest.
 func isTaken(duplicate bool, err error) bool {
 	return duplicate && err == nil || event.CodeOf(err) == event.CodeExists || event.CodeOf(err) == event.CodeIDConflict
 }
@@ -142,7 +142,7 @@ func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) 
 	now := max(tx.Now(), 0)
 	c.until = max(c.until, now+o.timeout+int64(outcomeKept))
 	if c.owner == ownerTimer || c.first != 0 {
-		// Keep the call longer, because two handlers may still be working when the run is deleted.
+		// Remember the attempts for longer, because two handlers may still be working on them when the run is deleted.
 		c.until = max(c.until, now+c.keep)
 	}
 	if c.first == 0 {
@@ -182,9 +182,9 @@ func (m *Machine) inherit(tx *core.Tx, c *call, p event.Position) error {
 	return nil
 }
 
-// isClosed reports whether further attempts of the request must be kept from handlers. This is true once an attempt has
-// a successful response. It is also true if a linked cluster claimed a run's request so long ago that it would not
-// recognize a retry.
+// isClosed reports whether handlers must get no more retries of the request, because the work could be done twice.
+// There are two cases. Either an attempt already has a successful response, or a linked cluster took on a run's request
+// so long ago that it would not recognize a retry.
 func (c *call) isClosed(now int64) bool {
 	return c.response != 0 || c.owner == ownerRun && !c.holder.IsZero() && now > c.claimedAt+c.keep
 }

@@ -17,9 +17,10 @@ func succeeds(response []byte) bool {
 	return err == nil && !bytes.HasPrefix(h.DataContentType, []byte("application/problem+json"))
 }
 
-// checkOnlyAnswer refuses an acknowledgement whose commit would do the work of a request a second time. The error
-// belongs to the acknowledgement and not to the response in the same commit. So the member drops the delivery without
-// reporting a failure.
+// checkOnlyAnswer refuses an acknowledgement whose commit would do the work of a request a second time.
+//
+// The commit also contains a response, but it is the acknowledgement that must fail. The member then drops the delivery
+// without reporting a failure.
 func checkOnlyAnswer(tx *core.Tx, o *settleOp, generation uint64) error {
 	body := tx.Beside(ops.Respond)
 	if body == nil || tx.Feature() < feature.Calls {
@@ -52,7 +53,8 @@ func checkOnlyAnswer(tx *core.Tx, o *settleOp, generation uint64) error {
 	return err
 }
 
-// checkUnclaimed refuses a handler's answer to a request that another cluster has claimed. c may be nil.
+// checkUnclaimed refuses a local handler's response if a linked cluster has reserved the request for itself. The record
+// of the request's attempts (c) may be nil.
 func checkUnclaimed(tx *core.Tx, o *settleOp, c *call) error {
 	r, _, err := getRequest(tx, o.position)
 	if c != nil {
@@ -116,7 +118,7 @@ func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
 }
 
 // CloseAttempt encodes the operation close_attempt, which answers a retried request whose work must not be done again.
-// It returns nil if handlers may get the request. The argument now is the cluster's time.
+// It returns nil if handlers may get the request. The current time must come from the cluster's clock.
 func CloseAttempt(v *core.View, p event.Position, now int64) ([]byte, error) {
 	c, err := viewCall(v, p)
 	if c == nil || err != nil || !c.isClosed(now) {
@@ -137,7 +139,7 @@ func CloseAttempt(v *core.View, p event.Position, now int64) ([]byte, error) {
 // goneType is the event type of the error response that a caller gets if its request's outcome is no longer known.
 const goneType = "edri.request.gone"
 
-// ResponseGone is the error of an answered request whose response was deleted.
+// ResponseGone returns the error for a request that was answered, but whose response has since been deleted.
 func ResponseGone(request event.Position) *event.Error {
 	return event.Errorf(event.CodeCompacted,
 		"request %d was answered, but a purge or retention has deleted the response; a new request would repeat the work", request)
@@ -154,7 +156,8 @@ func answerID(id, generation uint64, p event.Position) string {
 	return fmt.Sprintf("%d/%d/%d", id, generation, p)
 }
 
-// responseTo builds the router's own error response to a request. data is a problem+json document.
+// responseTo builds the router's own error response to a request. The data must be an application/problem+json
+// document.
 func responseTo(h *event.Header, id, typ string, data []byte) event.Event {
 	correlation := h.Correlation
 	if correlation == nil {

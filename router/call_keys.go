@@ -102,9 +102,11 @@ func indexedCall(tx *core.Tx, index []byte) (*call, error) {
 	return ownCall(tx, first)
 }
 
-// sendRepeated returns the position of the request for an idempotency key that was used before. If that request
-// expired while another cluster had claimed it, only that cluster knows the outcome. sendRepeated then sends a new
-// attempt there.
+// sendRepeated handles a request whose idempotency key was used before. Normally it returns the position of the earlier
+// request.
+//
+// The earlier request may have expired after a linked cluster reserved it. Only that cluster knows the outcome, so
+// sendRepeated then sends it a new attempt.
 func (m *Machine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (event.Position, error) {
 	c, err := getCall(tx, first)
 	if c == nil || err != nil || o.once.forwarded || c.owner != ownerTimer {

@@ -12,7 +12,7 @@ import (
 // skippedType is the type of the event that says which pending event a person has skipped, and why.
 const skippedType = "edri.subscription.skipped"
 
-// changePendingOp is an edri.v1.ChangePending.
+// changePendingOp is a decoded edri.v1.ChangePending, with which an operator skips or retries a pending event.
 type changePendingOp struct {
 	name     []byte
 	position event.Position

@@ -42,7 +42,7 @@ func checkSeek(o seekOp) error {
 func checkStart(s start) error {
 	switch {
 	case !s.given:
-		// A misspelled JSON field also leads here, so a missing start must not default to "now".
+		// Do not default to "now". The start may be missing only because the client misspelled a JSON field.
 		return event.Errorf(event.CodeInvalid, "start: is missing; it is one of first, now, position and time")
 	case s.kind == startTime:
 		return event.Errorf(event.CodeInvalid, "start.time in a commit: only a position is the same whenever it is executed")

@@ -62,8 +62,8 @@ func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 		case 18:
 			f.SetString(&s.Where)
 			if s.Where == "" {
-				// Reject an explicit empty value. levelOfConfig would miss the field, and older nodes cannot decode
-				// it.
+				// Reject the field if it is present but empty. Older nodes cannot decode it, and the feature level
+				// check (levelOfConfig) would not notice it.
 				f.Unknown()
 			}
 		default:
@@ -123,7 +123,8 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 		}
 	}
 	if hasHeadersWithoutPush(s.Target) {
-		// Headers are invalid without a push URL. Ignore them here, because retarget drops or rejects them later.
+		// Headers are invalid without a push URL. Ignore them here, because the function retarget drops or rejects them
+		// later.
 		s.Target.Headers = ""
 	}
 	s.Name = string(name)
@@ -152,9 +153,11 @@ func levelOfConfig(config []byte) uint32 {
 	return feature.First
 }
 
-// appliedConfig decodes a stored config for the state machine. It adds the defaults and leaves out the filter. The
-// defaults of max_deliver, backoff and dead_letter_stream must never change, because the results of Raft log entries
-// depend on them. The values are not validated again, because their allowed ranges may differ between versions.
+// appliedConfig decodes a stored config for the state machine. It adds the defaults and leaves out the filter. It does
+// not validate the values again, because the allowed ranges may differ between versions.
+//
+// The defaults of max_deliver, backoff and dead_letter_stream must never change. Old Raft entries must give the same
+// results when they are applied again.
 func appliedConfig(name, config []byte) (event.Subscription, error) {
 	s, _, err := decodeConfig(config)
 	if err != nil {

@@ -96,9 +96,11 @@ func (c *pendingUpdate) deadData(name string) []byte {
 	return append(b, "]}"...)
 }
 
-// redrive makes dead letters pending again. It leaves out dead letters beyond the cursor, which exist after a
-// backward seek, because the cursor will reach their events again. A dead letter that held back other events of its
-// ordering key is delivered before them.
+// redrive makes dead letters pending again. If a dead letter has blocked other events with its ordering key, it is
+// delivered before them.
+//
+// After a backward seek, some dead letters may lie beyond the cursor. They are left out, because the cursor will reach
+// their events anyway.
 func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
@@ -140,8 +142,8 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	return redriven(len(positions)), nil
 }
 
-// redrivable returns the positions of at most maxRedrive dead letters up to the cursor, without duplicates. If the
-// argument wanted is not empty, the result has only positions from that list.
+// redrivable selects the dead letters to redrive, and returns at most maxRedrive distinct positions. It ignores dead
+// letters beyond the cursor. If the caller lists positions, it selects only from that list.
 func redrivable(tx *core.Tx, id uint64, cursor event.Position, wanted []event.Position) ([]event.Position, error) {
 	var list []event.Position
 	if len(wanted) == 0 {
@@ -169,7 +171,7 @@ func redrivable(tx *core.Tx, id uint64, cursor event.Position, wanted []event.Po
 	return list, nil
 }
 
-// lastDead returns the last dead letter beyond a position, 0 if there is none.
+// lastDead returns the position of a subscription's newest dead letter, or 0 if it has none after the given position.
 func lastDead(tx *core.Tx, id uint64, beyond event.Position) (event.Position, error) {
 	it := tx.Scan(eventKey(kindDead, id, beyond+1), eventsEnd(kindDead, id), true)
 	defer it.Close()

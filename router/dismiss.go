@@ -15,7 +15,7 @@ import (
 // dismissedType is the type of the event that says which dead letters were dismissed, and why.
 const dismissedType = "edri.deadletter.dismissed"
 
-// dismissOp is an edri.v1.Dismiss.
+// dismissOp is a decoded edri.v1.Dismiss, with which an operator deletes dead letters.
 type dismissOp struct {
 	name      []byte
 	positions []event.Position // An empty list means all dead letters.
@@ -42,7 +42,7 @@ func decodeDismiss(b []byte) (dismissOp, error) {
 
 func checkDismiss(o dismissOp) error { return checkSkipReason(o.name, o.reason) }
 
-// checkSkipReason validates the subscription name and the required reason of a dismiss or a manual skip.
+// checkSkipReason validates the subscription name and the reason that an operator must give to dismiss or skip events.
 func checkSkipReason(name, reason []byte) error {
 	switch {
 	case len(bytes.TrimSpace(reason)) == 0:
@@ -86,8 +86,8 @@ func (m *Machine) dismiss(tx *core.Tx, o dismissOp) ([]byte, error) {
 	return dismissed(len(positions)), nil
 }
 
-// dismissedData returns the JSON data of the event that announces a dismiss or a skip. The JSON is written by hand;
-// see deadData.
+// dismissedData returns the JSON data of the report that an operator has dismissed or skipped events. The JSON is
+// written by hand, so that all nodes produce the same bytes.
 func dismissedData(name string, positions []event.Position, reason []byte) []byte {
 	b := event.AppendQuoted([]byte(`{"subscription":`), name)
 	b = append(b, `,"positions":[`...)

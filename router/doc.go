@@ -7,10 +7,11 @@
 // unfinished events. Its state grows with the number of pending events, not of delivered events. Only the leader
 // knows, in memory, which member has which event.
 //
-// A subscription has a generation, a number that no other subscription and no session
-// ever has; a seek gives it a new one. All of its progress is kept under the generation,
-// so that an operation of an earlier generation cannot touch a later one. Its first
-// generation is also its id.
+// A subscription's progress is stored under a number, called its generation. Each seek assigns a new generation, so an
+// operation from before the seek cannot change the new progress. No other subscription or session ever has the same
+// number. The first generation also serves as the subscription's id.
+//
+// An event passes through these states:
 //
 //	            matches,             ack, skip
 //	            advance             ┌──────────▶ done ──▶ (trimmed)
@@ -21,22 +22,25 @@
 //	                        ▼   │                       │
 //	                       waits◀───────────────────────┘ (pending)
 //
-// Only the leader matches events against filters. It proposes the operation advance, which lists the matching events
-// up to a new cursor. The advance comes before any settlement of these events in the log. An advance has no effect if
-// its `from` is not the current cursor, so two leaders cannot both move the cursor. To settle an event, apply checks
-// that the event is still pending in this generation. So the first settlement wins, in the same transaction as its
-// effects.
+// Only the leader matches events against filters. It proposes the operation advance, which lists the matching events up
+// to a new cursor. The operation has no effect unless it starts at the current cursor, so two leaders cannot both move
+// the cursor.
+//
+// A member settles an event by reporting a result, such as an acknowledgement. In the Raft log, this settlement always
+// follows the event's advance. The state machine accepts it only if the event is still pending in the same generation.
+// So the first settlement wins, and its effects are committed with it.
 //
 // An operator may end an event's backoff, or skip a pending event (change_pending.go).
 //
-// A new filter applies from the cursor on. The leader counts the events that this drops (filter_change.go).
+// A new filter applies from the cursor on. The leader counts the events that are skipped because of the change
+// (filter_change.go).
 //
 // # Effect ids
 //
-// Effect ids are made from the generation's key, in a format (the form) that is stored for each range of positions
-// (ids.go). The leader commits the form before it delivers an event with it. It never changes the form of an event
+// Effect ids are derived from a key that is stored for each generation. Their format, called the form, is stored for
+// each range of positions (ids.go). The leader commits a form before using it, and never changes the form of an event
 // that a member may have received (lead_ids.go). Key and form together are called a recipe. A dead letter keeps its
-// recipe after a seek.
+// recipe, and so its effect id, after a seek.
 //
 // # Rows
 //
@@ -70,21 +74,21 @@
 //
 // Invariants after every operation:
 //
-//   - An event of a generation has at most one of 'p', a place in 'q' and, of its subscription, 'd'.
-//     Below, the row of an event is its 'p' or its place in 'q'.
+//   - A subscription stores an event in at most one place: a 'p' row, a 'q' block or a 'd' row. Below, "the row
+//     of an event" means its 'p' row or its place in a 'q' block.
 //   - At or below the cursor, an event that matched is pending, dead or done. Beyond the cursor there are only dead
 //     letters from before a seek.
 //   - The rows of done events are kept from `trimmed` on, for at least 10,000 positions behind the cursor. They
 //     tell a repeated settlement which commit was first. An event without a row is done. `trimmed` begins just
 //     above the generation's first cursor, so a redriven dead letter below it leaves no row when it is done.
-//   - The retention pin is at or below every pending event that still exists. Dead letters and requests pin their
-//     own events until they are released (release.go). If there are too many dead letters whose events are gone,
-//     the oldest are deleted (forget.go).
+//   - A pin is a row that keeps retention from deleting events. A subscription's pin is at or below every pending
+//     event that still exists. Dead letters and requests pin their own events until they are released (release.go).
+//   - If there are too many dead letters whose events are gone, the oldest are deleted (forget.go).
 //   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (needs.go).
 //     The commit that deletes a needed event announces the loss (losses.go).
 //   - A barrier belongs to a dead letter of its generation. Later events of its ordering key stay pending, and the
-//     leader does not deliver them. Redrive puts the dead letter before them, dismiss deletes it, and forget keeps
-//     it.
+//     leader does not deliver them. A redriven dead letter is delivered before them. An operator may also dismiss
+//     the dead letter, but it is never deleted automatically.
 //   - A request that has a 'u' row is open.
 //   - An event that waits for a retry has exactly one timer, which makes it ready. An idempotency key has exactly
 //     one timer, which deletes it.
@@ -99,11 +103,12 @@
 // The subscriptions of links forward requests to other clusters. Claims and withdrawals ensure that such a request
 // takes effect in only one cluster (forward.go, lead_forward.go, lead_local_first.go).
 //
-// Another machine may take a delivery over, as a tunnel does. The event is then done. If that machine hands
-// it back, it is pending again with its failed attempts, outside the order of keys (takeover.go).
+// Another state machine may take a delivery over, as a tunnel does. The event then counts as done. If the delivery is
+// handed back, the event is pending again and keeps its failed attempts. Its ordering key no longer applies
+// (takeover.go).
 //
-// A fetch is a temporary member that receives one batch of deliveries (lead_fetch.go). Its leases continue after it
-// has left, and any caller that presents their tokens can renew them.
+// A fetch is a temporary member that receives one batch of deliveries (lead_fetch.go). The events stay reserved after
+// that member has left. Any caller that has their delivery tokens can extend the reservation.
 //
 // # Crashes
 //

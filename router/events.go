@@ -6,12 +6,12 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// The router stores the state of a subscription's pending and finished events, and looks it up by position. An event is
-// stored either in a row of its own or in a block, never in both. A block is one row for several consecutive positions.
-// Only this file and events_scan.go know the difference.
+// The router stores the delivery state of each pending or finished event in one of two ways. A newly matched event goes
+// into a block, which is one row for several consecutive positions. Only this file and events_scan.go need to know how
+// an event is stored.
 //
-// A newly matched event goes into a block. When an attempt fails, the event moves to its own row for good. Below the
-// feature level feature.EventBlocks there are no blocks.
+// When an attempt fails, the event leaves its block for good, and gets a row of its own. Below the feature level
+// feature.EventBlocks there are no blocks.
 
 // getPending reads the delivery state of a pending or finished event. It returns false if no state is stored.
 func getPending(tx *core.Tx, generation uint64, position event.Position) (pending, bool, error) {
@@ -41,7 +41,7 @@ func viewPending(v *core.View, generation uint64, position event.Position) (pend
 	return ownRow(v.Get(machineName, eventKey(kindPending, generation, position)))
 }
 
-// ownRow parses the result of a Get for an event that has its own row, instead of sharing a row with its neighbours.
+// ownRow decodes a row that holds the delivery state of a single event. It takes the results of a Get call.
 func ownRow(row []byte, err error) (pending, bool, error) {
 	if row == nil || err != nil {
 		return pending{}, false, err
@@ -123,8 +123,8 @@ func deletePending(tx *core.Tx, generation uint64, positions ...event.Position) 
 	return nil
 }
 
-// sweepEvents deletes the event rows that a seek or a deleted subscription has left behind. The argument limit caps the
-// number of rows, and the result is the unused part of that limit.
+// sweepEvents deletes the event rows that a seek or a deleted subscription has left behind. It deletes no more rows
+// than the limit allows, and returns the unused part of the limit.
 func (m *Machine) sweepEvents(tx *core.Tx, generation uint64, limit int) (left int, err error) {
 	left, err = sweepRows(tx, kindPending, generation, limit, func(_, row []byte) error { return m.sweepPending(tx, row) })
 	if err != nil {

@@ -14,20 +14,20 @@ const noEnd = event.Position(1<<64 - 1)
 // eventScan iterates over the pending and finished events of a subscription, oldest first. Use it like a
 // store.Iterator. It does not see changes that are made after its creation.
 type eventScan struct {
-	// The fields position and pending describe the current event. pending.failures is valid until Close.
+	// These fields hold the current event's position and delivery state. Its list of failures is valid until Close.
 	position event.Position
 	pending
 
 	from, end    event.Position
 	rows, blocks *store.Iterator
 	block        block
-	// nextRow is the next event that has its own row. nextInBlock is the next event in a block, which is a row that
-	// several events share. Each field is 0 if it has not been read yet, and noEnd if there are no more events.
+	// The scan merges two sources: rows that hold one event, and blocks, which hold several. These fields have the next
+	// position from each source. 0 means not read yet, and noEnd means that the source has no more events.
 	nextRow, nextInBlock event.Position
 	err                  error
 }
 
-// scanEvents returns the events in [from, end).
+// scanEvents returns an iterator over a subscription's pending and finished events at the positions [from, end).
 func scanEvents(tx *core.Tx, generation uint64, from, end event.Position) *eventScan {
 	return newEventScan(func(lo, hi []byte) *store.Iterator { return tx.Scan(lo, hi, false) }, generation, from, end)
 }
@@ -68,7 +68,7 @@ func (s *eventScan) Next() bool {
 	return s.err == nil
 }
 
-// readRow returns the position of the next event in a row of its own.
+// readRow moves to the next event whose state is stored in a separate row, and returns its position.
 func (s *eventScan) readRow() event.Position {
 	if s.rows.Next() {
 		return positionOf(s.rows.Key())

@@ -47,8 +47,8 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 	return nil, nil
 }
 
-// leaderOpError turns the error of an operation that the leader proposed into an error that stops the node. An
-// *event.Error would only roll the operation back, and there is no client to report it to.
+// leaderOpError makes an error fatal, so that it stops the node. It is for operations that the leader itself proposed.
+// A plain *event.Error would only roll the operation back, and no client would see the failure.
 func leaderOpError(what string, err error) error {
 	if errors.Is(err, wire.ErrMalformed) {
 		return fmt.Errorf("%w: %s: %v", core.ErrUndecodable, what, err)

@@ -22,9 +22,9 @@ import (
 // maxOldFilters is how many replaced filters a subscription keeps. At the limit, each filter change deletes the oldest.
 const maxOldFilters = 16
 
-// anyProgram is a placeholder in the list of consumer programs that still expect a replaced filter. It stands for
-// programs that the leader cannot identify, and it sorts last. The leader ignores it once the filter change is older
-// than wantedFor.
+// After a filter change, the leader lists the consumer programs that still expect the old filter. In that list,
+// anyProgram stands for all programs that the leader cannot identify. It sorts last, and is ignored once the change is
+// older than wantedFor.
 const anyProgram uint64 = math.MaxUint64
 
 // getOldFilters returns the replaced filters of a subscription, oldest first.
@@ -35,8 +35,9 @@ func getOldFilters(tx *core.Tx, generation uint64) ([]oldFilter, error) {
 	return readOldFilters(tx.Scan(numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
 }
 
-// keepOldFilter saves the current filter of s if config replaces it, so that the leader can count the events that the
-// change drops. It ignores the subscriptions of links, which change their filters whenever handlers come and go.
+// keepOldFilter saves a subscription's filter if the new config replaces it. The leader needs the old filter to count
+// the events that are skipped because of the change. It ignores the subscriptions of links, which change their filters
+// whenever handlers come and go.
 func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) error {
 	if tx.Feature() < feature.FilterLosses || s.linked {
 		return nil
@@ -78,9 +79,10 @@ func sameFilter(before, after []byte) (bool, error) {
 	return bytes.Equal(filterA, filterB) && a.Stream == b.Stream && a.StreamPrefix == b.StreamPrefix && a.Where == b.Where, nil
 }
 
-// acceptFilter runs when an operator updates a subscription. It clears the alarms about events that earlier filter
-// changes have skipped. If the leader is still counting the backlog that a change dropped, the count continues. An
-// update that keeps the filter accepts only the changes up to the last change with reported skips.
+// acceptFilter clears the alarms about events that earlier filter changes have skipped. It runs when an operator
+// updates the subscription. If the leader is still counting the skipped backlog, the count continues.
+//
+// If the update leaves the filter as it is, the newest changes that have skipped nothing so far remain tracked.
 func acceptFilter(tx *core.Tx, name []byte, s *subscription, config []byte) error {
 	list, err := getOldFilters(tx, s.generation)
 	if len(list) == 0 || err != nil {
@@ -121,7 +123,7 @@ func deleteOldFilters(tx *core.Tx, generation uint64) error {
 //	uvarints: generation, stamp, from | closes | tally
 type tallyOp struct {
 	generation uint64
-	stamp      int64          // stamp identifies the old filter.
+	stamp      int64          // the time of the filter change, which identifies the old filter
 	from       event.Position // the first skipped event that has not been reported yet
 	closes     bool           // true if the old filter's row is to be deleted
 	skipTally

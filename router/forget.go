@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// maxGone limits, per subscription, the dead letters whose events retention has deleted. Above the limit, the
-	// oldest of these dead letters are deleted too.
+	// maxGone is how many dead letters a subscription keeps after retention has deleted their events. If there are
+	// more, the oldest are deleted.
 	maxGone = 100_000
 	// maxForget is how many dead letters one forget operation deletes.
 	maxForget = 1000

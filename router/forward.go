@@ -14,7 +14,7 @@ import (
 
 // A request that crosses a link takes effect in only one cluster. One row on each side ensures this.
 //
-// At the asking side, the request's row names the cluster that has claimed it:
+// In the cluster that sends the request, the request's row names the cluster that has claimed it:
 //
 //	           claim                 the response, with the acknowledgement
 //	unclaimed ───────▶ claimed by C ───────────────────────────────────────▶ answered
@@ -29,17 +29,18 @@ import (
 // maxDeclined is how many clusters may decline a request. After that no cluster gets it.
 const maxDeclined = 64
 
-// forwardedKeys replaces the principal in the idempotency keys of forwarded requests. The real principal may change
-// while a request is in flight: the link may get a new token, or another principal may redefine it.
+// Idempotency keys are normally stored per principal. Requests from linked clusters use forwardedKeys instead, because
+// their principal may change between retries. For example, the link may get a new token, or another principal may
+// redefine it.
 const forwardedKeys = "link/"
 
 // claims records which linked cluster has the sole right to handle a request, and which clusters have declined it.
 type claims struct {
-	holder   event.Epoch // the cluster that may have begun the request; zero: none
+	holder   event.Epoch // the cluster that may have begun to handle the request, or zero if there is none
 	declined []event.Epoch
 }
 
-// allows reports whether a cluster may have the request.
+// allows reports whether the request may be forwarded to the given cluster.
 func (c *claims) allows(cluster event.Epoch) bool {
 	if !c.holder.IsZero() {
 		return cluster == c.holder && !slices.Contains(c.declined, cluster)
@@ -72,7 +73,7 @@ func checkForwarded(o *sendOp) error {
 	return cmp.Or(event.CheckName("link", o.link), origin.Check(o.origin))
 }
 
-// claimOp is an edri.v1.ClaimRequest.
+// claimOp is a decoded edri.v1.ClaimRequest, with which a linked cluster reserves or declines a request.
 type claimOp struct {
 	name    []byte
 	request event.Position
@@ -152,7 +153,7 @@ func claimRequest(tx *core.Tx, o claimOp) ([]byte, error) {
 	return wire.AppendMessage(nil, 88, claimed), nil
 }
 
-// withdrawOp is an edri.v1.WithdrawRequest.
+// withdrawOp is a decoded edri.v1.WithdrawRequest, with which a link cancels a request that has not arrived yet.
 type withdrawOp struct {
 	link    []byte
 	key     []byte

@@ -5,10 +5,12 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// A garbage row marks other rows for deletion in the background. Its key has a number, and its value has these flags.
-// garbagePending selects the events of the generation with that number. A generation is a subscription's progress
-// between two seeks. garbageDead selects the dead letters of the subscription with that id. Both flags can be set,
-// because a subscription's id is the number of its first generation.
+// A garbage row marks other rows for deletion in the background. Its key holds a number, and these flags say which rows
+// under that number are obsolete.
+//
+// With garbagePending, they are the delivery states of that generation (a subscription's progress between two seeks).
+// With garbageDead, they are the dead letters of the subscription with that id. Both flags can be set, because a
+// subscription's id equals its first generation.
 const (
 	garbagePending = 1 << iota
 	garbageDead
@@ -31,7 +33,8 @@ func discard(tx *core.Tx, number uint64, what byte) error {
 	return nil
 }
 
-// sweep deletes a batch of the rows that discard has marked as obsolete. After the last batch, it deletes the marker.
+// sweep deletes one batch of the rows that a seek or a deleted subscription has left behind. After the last batch, it
+// also deletes the row that marked them as obsolete.
 func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	key := numberKey(kindGarbage, o.number)
 	row, err := tx.Get(key)
@@ -61,8 +64,8 @@ func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	return nil, nil
 }
 
-// sweepRows deletes the rows whose keys begin with the given kind and number. The argument limit caps the number of
-// rows. The result is the unused part of that limit. If it is 0 or less, rows may remain.
+// sweepRows deletes rows whose keys begin with the given kind and number, up to the limit. It returns the unused part
+// of the limit. If that is 0 or less, rows may remain.
 func sweepRows(tx *core.Tx, kind byte, number uint64, limit int, each func(key, row []byte) error) (left int, err error) {
 	it := tx.Scan(eventKey(kind, number, 0), eventsEnd(kind, number), false)
 	defer it.Close()

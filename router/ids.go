@@ -61,8 +61,8 @@ func markDeletion(tx *core.Tx) error {
 	return err
 }
 
-// earlierForms returns the effect id formats of a subscription that has none stored. Such a subscription began before
-// the cluster reached feature.DeliveryIDs.
+// earlierForms returns the effect id formats for an old subscription, which has no stored formats. Formats are stored
+// only since the feature level feature.DeliveryIDs.
 func earlierForms(cluster event.Epoch, generation uint64, lastBefore event.Position) idForms {
 	return idForms{key: ids.Generation(cluster, generation), spans: []span{{0, formPlain}, {lastBefore + 1, formOpen}}}
 }
@@ -103,9 +103,11 @@ func getRecipe(tx *core.Tx, generation uint64, p event.Position) (recipe, error)
 	return f.at(generation, p), nil
 }
 
-// keepRecipe lets a dead letter keep its effect id if it is redriven after a seek. It stores the inputs of that id in a
-// row. The row stays until the next seek or the subscription's deletion, because a tunnel may return even a finished
-// event for another attempt.
+// keepRecipe stores the inputs of a dead letter's effect id, so that the id stays the same if the dead letter is
+// redriven after a seek.
+//
+// The row outlives the delivery, because a tunnel can make a finished event pending again. It stays until the next
+// seek, or until the subscription is deleted.
 func keepRecipe(tx *core.Tx, s *subscription, p event.Position) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil

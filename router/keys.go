@@ -9,7 +9,7 @@ import (
 // machineName is the name of the state machine and of its table.
 const machineName = "router"
 
-// Every key begins with the kind of its row, see the package's documentation.
+// The first byte of every key says which kind of row it is. The section "Rows" in doc.go explains each kind.
 const (
 	kindCount        = 'n'
 	kindSubscription = 's'

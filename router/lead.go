@@ -44,8 +44,8 @@ type Node interface {
 	Applied() <-chan struct{}
 	View() *core.View
 	Enqueue(op uint32, body []byte, done func(*event.Error))
-	// Alarm raises an alarm. ClearAlarms ends all alarms whose subjects have the prefix `kind`, except for the subjects
-	// in the list `keep`.
+	// Alarm raises an alarm. ClearAlarms ends the alarms whose subjects start with the given prefix (kind), except for
+	// the listed subjects (keep).
 	Alarm(subject, what string)
 	ClearAlarms(kind string, keep []string)
 }
@@ -59,20 +59,20 @@ type Router struct {
 	waiting waiting
 	change  atomic.Pointer[forward.Change] // signals the next change of a subscription; nil if nobody waits
 	counts  counts
-	targets chan struct{} // see TargetsChanged
-	// changing is true while readers of the state may already see a subscription change that the dispatcher has not
-	// been told about.
+	targets chan struct{} // signals changes to subscriptions with a target; see TargetsChanged
+	// This flag covers the short time in which a change to a subscription is already visible in the stored state, but
+	// the dispatcher has not been notified yet.
 	changing atomic.Bool
 
-	pushMemory int64 // see SetPushMemory
+	pushMemory int64 // the bytes that each node may use for pushes; see SetPushMemory
 }
 
-// New returns a router whose timers are in t.
+// New returns a router that stores its timers in the given table.
 func New(t *timers.Table, logger *slog.Logger) *Router {
 	return &Router{Machine: NewMachine(t), logger: logger, targets: make(chan struct{}, 1)}
 }
 
-// Lead hands out events until ctx ends. The leader runs it.
+// Lead delivers events to the members of subscriptions until ctx ends. Call it while the node is the leader.
 func (r *Router) Lead(ctx context.Context, node Node) error {
 	d := newDispatcher(node, r.logger, &r.counts, &r.changing)
 	if r.pushMemory > 0 {
@@ -86,7 +86,7 @@ func (r *Router) Lead(ctx context.Context, node Node) error {
 	return d.run(ctx)
 }
 
-// Leads reports whether Lead runs and has loaded the subscriptions.
+// Leads reports whether this node is ready to deliver events: Router.Lead is running, and has loaded the subscriptions.
 func (r *Router) Leads() bool {
 	d := r.leading.Load()
 	return d != nil && d.loaded.Load()
@@ -97,7 +97,7 @@ func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
 	s.Foresee, s.Observe, s.Admits, s.Admit = r.foresee, r.observe, r.admits, r.admit
 	s.Opened = func(*core.View) error {
-		r.tellTargets() // A node starts its targets at the first notification.
+		r.tellTargets() // A node starts its pushes and other targets only after the first notification.
 		return nil
 	}
 	s.Replaced = func(*core.View) error {
@@ -151,16 +151,17 @@ type dispatcher struct {
 	// machine's notifications identify subscriptions by this number.
 	byGeneration map[uint64]*queue
 	matcher      matcher
-	// live is the position up to which the subscriptions that have caught up have received all matching events.
+	// Subscriptions that have caught up with the journal share this position. They have received all matching events up
+	// to it.
 	live       event.Position
 	liveQueues int
 	// work lists the subscriptions that may have events to deliver.
 	work []*queue
 	// effectKeys computes effect ids. It is nil until the cluster reaches feature.DeliveryIDs.
 	effectKeys *effectKeys
-	// leases counts this leader's deliveries. Each delivery's number goes into the token that identifies it.
+	// This counter numbers the leader's deliveries. The number goes into the token that identifies a delivery.
 	leases uint32
-	// unwritten lists the subscriptions whose cursors still have to be committed. Each tick handles some of them.
+	// These subscriptions have cursors that are not committed yet. Each tick commits some of the cursors.
 	unwritten  []*queue
 	answering  answering
 	unrecorded unrecordedRequests
@@ -170,23 +171,22 @@ type dispatcher struct {
 	// unrecordedFirst is true if the current pass of the dispatcher's loop serves in-memory (unrecorded) requests
 	// before journal events. Only the dispatcher's goroutine uses it.
 	unrecordedFirst bool
-	// The field changes holds the replaced filters of each subscription, oldest first. The field counting lists the
-	// subscriptions for which the leader may still have to count events that a new filter skips. Only the dispatcher's
-	// goroutine uses these fields.
+	// These fields track the events that are skipped after a filter change. The map has each subscription's replaced
+	// filters, oldest first. The list has the subscriptions whose skipped events may not all be counted yet. Only the
+	// dispatcher's goroutine uses them.
 	changes  map[*queue][]*filterChange
 	counting []*queue
-	// retries are run at the next tick.
+	// These functions retry failed operations. The dispatcher calls them at its next periodic tick.
 	retries []func()
 	// garbage is true if seeks or deleted subscriptions may have left rows to delete. sweeping is true while an
 	// operation that deletes such rows is in flight.
 	garbage, sweeping bool
-	// The field looked is the last pin that releaseHeld has checked. A pin is a row that keeps retention from deleting
-	// events. The field releasing counts the operations in flight that remove pins.
+	// The method releaseHeld scans the pins, which are rows that keep retention from deleting events. These fields hold
+	// the last pin that it checked, and the number of its operations that are still in flight.
 	looked    core.Pin
 	releasing int
-	// These fields belong to forgetDead, which deletes surplus dead letters. deadToCount lists the subscriptions that
-	// it has yet to check. The field forgetting counts its operations in flight. keepGone equals maxGone, except in
-	// tests.
+	// The method forgetDead deletes surplus dead letters. These fields hold the subscriptions that it has yet to check,
+	// the number of its operations in flight, and how many dead letters it keeps (maxGone, except in tests).
 	deadToCount []*queue
 	forgetting  int
 	keepGone    int
@@ -257,7 +257,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	return fed || served || counting || closing || more, err
 }
 
-// wait returns when there may be something to do.
+// wait blocks until the dispatcher may have new work.
 func (d *dispatcher) wait(ctx context.Context, applied <-chan struct{}) {
 	d.mu.Lock()
 	most, due := leaseTick, min(d.nextLease, d.nextCheckpoint)
@@ -279,7 +279,7 @@ func (d *dispatcher) wait(ctx context.Context, applied <-chan struct{}) {
 	}
 }
 
-// tick does the periodic work, by the cluster's time. Its errors come from reading the state.
+// tick does the periodic work that is due by the cluster's clock. It fails only if the state cannot be read.
 func (d *dispatcher) tick() error {
 	now := d.node.Now()
 	d.mu.Lock()
@@ -315,8 +315,8 @@ func (d *dispatcher) tick() error {
 		if err := d.checkHeldBack(now); err != nil {
 			return err
 		}
-		// Commit the cursors before releaseHeld gives old events up to retention. Otherwise a subscription could report
-		// the loss of events that it does not need.
+		// Commit the cursors first, because releaseHeld lets retention delete old events. With an outdated cursor, a
+		// subscription could report the loss of events that it does not need.
 		d.checkpoint()
 		if err := d.releaseHeld(now); err != nil {
 			return err

@@ -10,8 +10,8 @@ func (r *Router) admits(op uint32) bool {
 }
 
 // admit checks an operation on the leader before it enters the Raft log. An acknowledgement or failure report must
-// belong to the event's current delivery. A request whose caller waits must match a subscription, so that the caller
-// does not wait in vain.
+// belong to the event's current delivery. If the sender of a request waits for the response, some subscription must
+// match the request.
 func (r *Router) admit(op uint32, body []byte) *event.Error {
 	d := r.leading.Load()
 	if d == nil {
@@ -85,10 +85,11 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	return nil
 }
 
-// counted reports whether the ended delivery with token t must not be counted as a failed attempt now. This is true if
-// it was already counted, is being counted, or the member gave the event back. For a token from an earlier leader, the
-// token's attempt number decides. If the token has no such number, any recorded failure is enough, because a new leader
-// counts interrupted deliveries anyway.
+// counted keeps a delivery that has ended from being counted as a failure twice. It returns true if the failure is
+// already counted or being counted, or if the member gave the event back.
+//
+// If an earlier leader made the delivery, the attempt number in its token decides. If the token has no attempt number,
+// any recorded failure is taken to be this failure. A new leader counts interrupted deliveries anyway.
 func (d *dispatcher) counted(it *item, t token) bool {
 	switch it.state {
 	case stateReady, stateAside, stateUncovered, stateSuspect:

@@ -13,12 +13,12 @@ import (
 // answerType is the event type of the error response that a caller gets if a subscription stops retrying its request.
 const answerType = "edri.request.given_up"
 
-// answering tracks the open requests on which a subscription has given up. The leader sends an error response only
-// when no other subscription can answer. Otherwise the caller would see a failure while another subscription does the
-// work.
+// The type answering tracks the requests that became dead letters while their callers still wait. The leader sends an
+// error response only when no other subscription can answer. Otherwise the caller would see a failure while another
+// subscription does the work.
 type answering struct {
 	open map[event.Position]bool
-	// look lists the requests that the dispatcher must check next.
+	// The dispatcher checks these requests next, to see whether their callers must get an error.
 	look []event.Position
 }
 
@@ -47,7 +47,7 @@ func (a *answering) lookAtAll() {
 	}
 }
 
-// loadUnanswered loads the requests that became dead letters, and whose callers the previous leader did not tell.
+// loadUnanswered loads the requests that became dead letters under an earlier leader, and still need an error response.
 func (d *dispatcher) loadUnanswered(v *core.View) error {
 	it := v.Scan(machineName, []byte{kindUnanswered}, []byte{kindUnanswered + 1}, false)
 	defer it.Close()
@@ -79,7 +79,8 @@ func (d *dispatcher) answerSome() (more bool, err error) {
 	return len(a.look) > 0, nil
 }
 
-// answer proposes the error response to a given-up request, unless another subscription may still answer it.
+// answer proposes the error response to a request that became a dead letter. It does nothing while another subscription
+// may still answer the request.
 func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	row, err := v.Get(machineName, unansweredKey(p))
 	if err != nil {
@@ -157,7 +158,7 @@ func (d *dispatcher) supersede(n noteSuperseded) {
 	}
 }
 
-// givenUpEvent makes the response to a request that a subscription gave up.
+// givenUpEvent builds the error response to a request that a subscription has stopped retrying.
 func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
 	row, err := v.Get(machineName, eventKey(kindDead, id, p))
 	if err != nil {
@@ -181,7 +182,7 @@ func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *
 	return problemOf(h, answerID(id, letter.generation, p), name, detail), nil
 }
 
-// problemOf makes the response that says why a subscription gave a request up.
+// problemOf builds the error response that says why a subscription has stopped retrying a request.
 func problemOf(h *event.Header, answerID, subscription, detail string) event.Event {
 	data := append([]byte(nil), `{"type":"`+event.ProblemGivenUp+`","title":"the request was given up","status":500,"detail":`...)
 	data = append(event.AppendQuoted(data, detail), `,"subscription":`...)

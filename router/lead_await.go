@@ -31,7 +31,7 @@ func (w *waiting) wake(notes []any) {
 	}
 }
 
-// wakeAll has all callers read their requests again.
+// wakeAll wakes all waiting callers, so that each checks the state of its request again.
 func (w *waiting) wakeAll() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -72,7 +72,7 @@ func (w *waiting) forget(p event.Position, c chan struct{}) {
 	}
 }
 
-// Viewer shows the applied state of a node.
+// Viewer provides a read-only view of a node's current state.
 type Viewer interface{ View() *core.View }
 
 // Await waits until a request is answered or expires, and returns it. If ctx ends first, it returns the open request.

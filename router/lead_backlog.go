@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// MaxPendingListed is how many pending events a Backlog has at most.
+	// MaxPendingListed is the maximum length of Backlog.Pending.
 	MaxPendingListed = 1000
 	// A Backlog counts at most maxMatching matching events, and examines at most maxMatchingLooked events to find
 	// them.
@@ -25,15 +25,15 @@ type Backlog struct {
 	Pending  []PendingEvent // the oldest pending events, sorted by position
 }
 
-// PendingEvent is an event at or below the cursor that is not done.
+// PendingEvent describes an event that a subscription has selected, but not finished.
 type PendingEvent struct {
 	Position event.Position
 	Attempts int     // the number of failed attempts
 	Last     Attempt // the last failed attempt, if any
 	Due      int64   // the time of the next attempt, in nanoseconds since 1970; 0 means now
-	// Only the leader sets the next three fields. InFlight is true if a member has the event. The field Behind is the
-	// position of the event with the same ordering key that must finish first, or 0. The field Held is true if that
-	// earlier event is a dead letter.
+	// Only the leader sets the next three fields. InFlight is true while a member is handling the event. If the event
+	// waits for an earlier event with the same ordering key, Behind is the position of that event, and otherwise 0.
+	// Held is true if that earlier event is a dead letter.
 	InFlight bool
 	Behind   event.Position
 	Held     bool
@@ -58,8 +58,8 @@ func (r *Router) BacklogOf(v *core.View, name string, limit int) (Backlog, error
 	return b, err
 }
 
-// countMatching counts the matching events beyond the cursor. It stops after `most` matches or `look` examined
-// events.
+// countMatching counts the matching events beyond the cursor. It stops at a maximum number of matches (most) or of
+// examined events (look).
 func countMatching(v *core.View, s *Subscription, most, look int) (count int, more bool, err error) {
 	query := queryOf(&s.Config)
 	query.From = max(s.Cursor+1, v.Journal().Begin(query))

@@ -13,8 +13,8 @@ import (
 const heldAlarm = "events held back of "
 
 // loadBarriers loads the subscription's barriers, which are the dead letters that block their ordering keys. If the
-// setting on_dead is no longer "hold", it removes all barriers instead. The state machine may later report the same
-// barriers again.
+// setting on_dead is no longer "hold", it removes all barriers instead. Later notifications from the state machine may
+// repeat barriers that were loaded here.
 func (q *queue) loadBarriers(v *core.View) error {
 	if q.Config.OnDead != event.OnDeadHold {
 		for p := range q.barriers {

@@ -47,9 +47,8 @@ func (q *queue) encodeFresh(to event.Position) []byte {
 // advanceEnded checks whether a proposed move of the cursor took effect. It runs after the dispatcher has processed the
 // state machine's notifications about that move.
 //
-// If one move is refused, all moves behind it fail too. The first failure that arrives here proposes all of them again.
-// The other failures belong to the old proposals and are ignored. Otherwise each would repeat all proposals again,
-// which under load would never end.
+// If one move is refused, all moves behind it fail too. Only the first failure makes the leader propose the moves
+// again. If every failure did so, the proposals would multiply, and under load they would never end.
 func (d *dispatcher) advanceEnded(q *queue, chain uint64, to event.Position) {
 	if chain == q.chain && to > q.committed {
 		d.rewind(q)
@@ -63,7 +62,7 @@ func (d *dispatcher) advanced(q *queue, to event.Position) {
 	}
 	q.committed = to
 	if q.proposed < to {
-		d.rewind(q) // A cursor move that the leader took for failed has been applied after all.
+		d.rewind(q) // The leader thought that this move of the cursor had failed, but it was applied.
 	}
 	for len(q.uncovered) > 0 && q.uncovered[0].position <= to {
 		it := q.uncovered[0]
@@ -128,8 +127,8 @@ func (d *dispatcher) checkpoint() {
 	}
 }
 
-// maxMoves is the most cursors that one operation moves. Each call of checkpoint also checks at least this many
-// subscriptions, if so many are waiting.
+// maxMoves is the maximum number of cursors that one operation moves. It is also the minimum batch size in which
+// dispatcher.checkpoint goes through the waiting subscriptions.
 const maxMoves = 200
 
 func (d *dispatcher) moveCursors(moves []move) {

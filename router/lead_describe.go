@@ -12,7 +12,7 @@ type Info struct {
 	// Oldest is the position of the first pending event, or 0 if there is none. OldestStamp is its commit time.
 	Oldest      event.Position
 	OldestStamp int64
-	// Live is zero unless this node leads.
+	// Live is the part of the status that only the leader knows. It is zero on a follower.
 	Live Live
 	// BlockingKey is the ordering key of the oldest pending event.
 	BlockingKey string
@@ -48,8 +48,8 @@ func (r *Router) Describe(v *core.View, name string) (Info, error) {
 	return r.describe(v, s)
 }
 
-// List returns the subscriptions whose names have the given prefix, in the byte order of their names. The argument
-// after is the last name of the previous page, and limit is the page size. List also reports whether more follow.
+// List returns the subscriptions whose names have the given prefix, in the byte order of their names. It returns one
+// page, which starts after the given name and has at most limit entries. List also reports whether more follow.
 func (r *Router) List(v *core.View, prefix, after string, limit int) (list []Info, more bool, err error) {
 	for s, err := range Subscriptions(v, prefix, after) {
 		if err != nil {

@@ -15,19 +15,20 @@ const (
 	maxFetchBytes = 4<<20 - 1280<<10
 	// maxFetches limits concurrent fetches. Further fetches fail with overloaded.
 	maxFetches = 10_000
-	// lookTime is how long a fetch may take to get existing events, even if its Wait is shorter. A new leader needs
-	// this time: it first waits for members to reconnect, and then commits the interrupted attempts.
+	// lookTime is how long a fetch may wait for events that are already in the journal, even if Fetch.Wait is shorter.
+	// A new leader needs this time before it can deliver. It first waits for members to reconnect, and then records the
+	// interrupted attempts.
 	lookTime = adoptionTime + time.Second
 )
 
 // Fetch holds the parameters for pulling one batch of events from a subscription.
 type Fetch struct {
 	Subscription string
-	// Version, ComputesIDs and Encode are as in Join.
+	// These fields have the same meanings as the fields of the same names in the type Join.
 	Version     uint32
 	ComputesIDs bool
 	Encode      func(dst []byte, d *Delivery) []byte
-	// Limit is the most deliveries to return, at least 1.
+	// Limit is the maximum number of deliveries to return. It must be at least 1.
 	Limit int
 	// Wait is how long to wait for the first delivery.
 	Wait time.Duration
@@ -109,7 +110,7 @@ func (m *Member) stopWaiting() {
 	wakeup.Send(d.inbox.wake)
 }
 
-// fetched records that a Fetch call got a delivery. The argument size is the length of its response so far, in bytes.
+// fetched records that a Fetch call got a delivery. It takes the size of the call's response so far, in bytes.
 func (d *dispatcher) fetched(m *Member, size int) {
 	m.fetch.got = true
 	if size >= maxFetchBytes {
@@ -127,8 +128,10 @@ func (d *dispatcher) closeFetch(m *Member) {
 }
 
 // answerFetches completes the Fetch calls that are ready, at the end of each pass of the dispatcher's loop. It reports
-// whether another pass is needed. Each call stays open for one whole pass after its last change. So it gets the events
-// of a commit together, and also the events that an acknowledgement has just unblocked.
+// whether another pass is needed.
+//
+// After a Fetch call gets a delivery or its wait ends, it stays open for one more pass. So it receives all events of a
+// commit together, and also events that an acknowledgement has just unblocked.
 func (d *dispatcher) answerFetches() (more bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -152,7 +155,8 @@ func (d *dispatcher) answerFetches() (more bool) {
 	return more
 }
 
-// prepares reports whether the leader still has work in progress that may make an event at or below `to` deliverable.
+// prepares reports whether an event up to the given position (to) may soon become ready for delivery. For example, the
+// leader may still be scanning the journal, or waiting for members to reconnect.
 func (q *queue) prepares(to, live event.Position) bool {
 	if q.room() == 0 {
 		return q.ids.setting
@@ -160,8 +164,8 @@ func (q *queue) prepares(to, live event.Position) bool {
 	return q.adopting() || q.in[stateUncovered]+q.in[stateCounting] > 0 || !q.full() && q.position(live) < to
 }
 
-// endFetch removes the temporary member of a Fetch call, and returns its deliveries. The argument gone is an error if
-// the client has left. endFetch then frees the events for other members, and returns that error.
+// endFetch removes the temporary member of a Fetch call, and returns its deliveries. If the client has left, the caller
+// passes the reason as an error. endFetch then frees the events for other members, and returns that error.
 func (m *Member) endFetch(gone error) ([]byte, error) {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -194,9 +198,11 @@ func (q *queue) memberCount() int {
 	return len(q.members)
 }
 
-// Extend gives a client more time for the fetched deliveries in the argument held, even if an earlier leader made them.
-// It frees the deliveries in giveBack without counting an attempt. It returns the deliveries that it could not extend,
-// and how long the extension lasts. It has the same errors as Join.
+// Extend gives a client more time for the fetched deliveries that it is still handling (held). They may come from an
+// earlier leader. It also frees the deliveries that the client returns (giveBack), without counting an attempt.
+//
+// The results are the deliveries that could not be extended, and the length of the extension. The errors are the same
+// as for Join.
 func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held, lease time.Duration, err error) {
 	d, err := r.leader()
 	if err != nil {
@@ -224,8 +230,8 @@ func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held
 	return lost, q.Config.AckWait, nil
 }
 
-// renew extends a member's time for a delivery, and reports whether it could. Unlike adopt, it does not revive a
-// delivery that has ended, because a client's calls may arrive out of order.
+// renew extends a member's time for a delivery, and reports whether it could. Unlike dispatcher.adopt, it does not
+// revive a delivery that has ended, because a client's calls may arrive out of order.
 func (d *dispatcher) renew(m *Member, h Held) bool {
 	t, err := tokenOf(h.Token, h.Position)
 	if it := m.queue.open[h.Position]; err != nil || it != nil && it.state != stateLeased && d.counted(it, t) {

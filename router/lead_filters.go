@@ -216,8 +216,8 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 	return ignoreCompacted(r.Err())
 }
 
-// skips reports whether the filter change c made the subscription skip an event. It returns false if a later change
-// counts the event.
+// skips reports whether the filter change c made the subscription skip an event. It returns false if the skip is
+// attributed to a later filter change.
 func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, cache *filter.Cache) (bool, error) {
 	cache.Reset()
 	h, err := event.ScanHeader(rec.Event)
@@ -228,7 +228,7 @@ func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, c
 		selected := matches(&next.was, &h, rec.Stream, rec.Stamp, cache)
 		switch {
 		case rec.Position <= next.passed:
-			// This later filter was in effect when the subscription passed the event.
+			// This later filter was in effect when the subscription's cursor reached the event.
 			return !selected, nil
 		case rec.Position <= next.through && selected:
 			return false, nil

@@ -32,13 +32,13 @@ func (d *dispatcher) checkFilterChanges(now int64) {
 		}
 	}
 	if others > 0 {
-		told = append(told, filterAlarm) // The bare prefix is unique, because no subscription has an empty name.
+		told = append(told, filterAlarm) // The summary alarm's subject is the prefix without a name.
 		d.node.Alarm(filterAlarm, event.FormatCount(others, "more subscription skips", "more subscriptions skip")+" events after a change of filter")
 	}
 	d.node.ClearAlarms(filterAlarm, told)
 }
 
-// skipSum is what an alarm says about skipped events.
+// skipSum sums up the events that filter changes have skipped, for the message of an alarm.
 type skipSum struct {
 	events      uint64
 	first, last event.Position

@@ -9,14 +9,18 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Members do not say which filter they expect, so the leader infers it. Suppose that another program changed the
-// filter at startup. A member expects the old filter if it was connected then, or had only lost its connection. It
-// also expects the old filter if it handles a type that only this filter names. If such a program may not have joined
-// yet, the leader assumes for a while that every member expects the old filter.
+// A program may change a subscription's filter at startup, while other programs still rely on the old filter. Members
+// do not say which filter they expect, so the leader infers it.
+//
+// A member expects the old filter if it had joined before the change, even if its connection was down at that moment.
+// So does a member that handles an event type which only the old filter names.
+//
+// Sometimes a program with the old filter may not have joined yet. The leader then assumes for a while that every
+// member expects the old filter.
 
 const (
-	// fetchers is the program id (see programOf) that all clients of Fetch share. The leader cannot tell them apart. So
-	// it assumes that they expect a replaced filter only until the change is older than wantedFor.
+	// All clients of Fetch share this program id (see programOf), because the leader cannot tell them apart. After a
+	// filter change, the leader assumes for the duration wantedFor that they still expect the old filter.
 	fetchers = 0
 	// maxPrograms limits the stored list of consumer programs that still expect a replaced filter.
 	maxPrograms = 1000
@@ -46,9 +50,10 @@ func programOf(j *Join) uint64 {
 	return h.Sum64()
 }
 
-// unseenChange returns the time of the subscription's last filter change, if the dispatcher may not have loaded that
-// change yet. Otherwise it returns 0. The program that changed the filter can join before the change is loaded, and
-// must not be taken for a user of the old filter.
+// unseenChange returns the time of a filter change that the dispatcher may not have loaded yet, or 0 if there is none.
+//
+// The program that changed the filter can join before the change is loaded. This time shows that the program joined
+// after the change, and so does not expect the old filter.
 func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 	if !d.inbox.behind() {
 		return 0, nil
@@ -119,7 +124,7 @@ func (c *filterChange) names(program uint64) bool {
 	return found
 }
 
-// isBackAt reports whether an old filter is in force again.
+// isBackAt reports whether the subscription has returned to the filter that the given change replaced.
 func (q *queue) isBackAt(c *filterChange) bool {
 	was, is := &c.was.Config, &q.Config
 	return was.Stream == is.Stream && was.StreamPrefix == is.StreamPrefix && was.Where == is.Where && reflect.DeepEqual(was.Filter, is.Filter)
@@ -167,7 +172,7 @@ func (q *queue) memberExpecting(c *filterChange, now int64) *Member {
 	return nil
 }
 
-// exactTypes appends the types that a filter asks for by their whole names.
+// exactTypes appends the event types that a filter matches exactly, rather than by a prefix or another pattern.
 func exactTypes(types []string, f *event.Filter) []string {
 	if typ, ok := f.Exact["type"]; ok {
 		types = append(types, typ)

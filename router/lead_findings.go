@@ -14,8 +14,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Findings are the statistics behind the warnings about a where condition, such as paths that no event had. The
-// leader collects them while it matches events, and saves them for the next leader.
+// edri warns if a `where` condition looks wrong, for example if it names a field that no event has. Findings are the
+// statistics for these warnings. The leader collects them while it matches events, and saves them for the next leader.
 const (
 	// saveEvery is the minimum time between two saves of a subscription's `where` statistics.
 	saveEvery = time.Second
@@ -23,8 +23,8 @@ const (
 	maxSaves = 20
 )
 
-// findings holds the statistics behind the warnings about a `where` condition, such as paths that no event had. They
-// cover the events that passed the subscription's filter. A seek resets them.
+// The type findings holds statistics for warnings about a `where` condition, such as that it names a field which no
+// event has. They cover the events that passed the subscription's filter. A seek resets them.
 type findings struct {
 	filter.Findings
 	where     string
@@ -100,8 +100,9 @@ func (f *findings) matches(s *Subscription, rec *log.Record, h *event.Header, ca
 // selects reports whether a subscription selects a journal record. It also adds the event to the statistics about the
 // `where` condition.
 func (f *findings) selects(s *Subscription, rec *log.Record, cache *filter.Cache) (bool, error) {
-	// f.Skips rejects an event quickly, without checking the filter. Do not use it while the `where` condition names a
-	// path that no event has had. The warning about that path must count only events that pass the filter.
+	// f.Skips is a shortcut that rejects an event without checking the filter. Avoid it while the `where` condition
+	// names a field that no event has had so far. The warning about that field must count only events that pass the
+	// filter.
 	if !f.LacksPaths() && f.Skips(s.where, rec.Event, cache) {
 		return false, nil
 	}
@@ -157,8 +158,9 @@ func (r *Router) findingsOf(v *core.View, s *Subscription) (findings, error) {
 	return f, err
 }
 
-// WhereWarnings names the paths of the `where` condition that no event had, and the values that it could not compare.
-// The example callback returns the encoded event at a position, or nil if a warning must not quote that event.
+// WhereWarnings returns warnings about the `where` condition: fields that no event had, and values that could not be
+// compared. A warning may quote an event, which it gets from the callback. The callback returns nil for an event that
+// must not be quoted.
 func (i *Info) WhereWarnings(example func(event.Position) (encoded []byte, stream string, stamp int64)) []string {
 	return i.where.Warnings(&i.findings.Findings, true, example)
 }

@@ -40,8 +40,9 @@ func (d *dispatcher) forgetDead() error {
 	return nil
 }
 
-// countGone counts the dead letters whose events retention has deleted, up to stay+maxForgetAtOnce. The argument stay
-// says how many of the newest are to be kept. The first result is the position of the newest dead letter to delete.
+// countGone counts the dead letters whose events retention has deleted. A given number of the newest (stay) are to be
+// kept, and the count stops at maxForgetAtOnce beyond that number. The first result is the position of the newest dead
+// letter to delete, or 0 if there is none.
 func countGone(v *core.View, id uint64, stay int) (through event.Position, count int, err error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventKey(kindDead, id, v.Mark.First), true)
 	defer it.Close()

@@ -13,11 +13,12 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Each member of a link's subscription forwards requests to one cluster. The leader chooses the member by which
-// clusters the request has passed, and which have claimed or declined it. While no member is eligible, the leader
-// postpones the request, so that later requests can proceed. This does not count as an attempt.
+// Each member of a link's subscription forwards requests to one cluster. The leader's choice of a member depends on the
+// clusters that the request has already visited, and on the clusters that have reserved or declined it. While no member
+// is eligible, the leader postpones the request, so that later requests can proceed. This does not count as an attempt.
 
-// asideTime is how long the leader postpones a request that no member may take, unless its state changes earlier.
+// asideTime is how long the leader postpones a request that no member may take. The wait ends early if the request's
+// state changes.
 const asideTime = time.Second
 
 // aside lists the subscriptions that have postponed a request.
@@ -43,7 +44,7 @@ func (r *Router) ClustersOf(subscription string) (clusters []event.Epoch, _ erro
 	return clusters, nil
 }
 
-// mayGo reports whether a request may go to a member's cluster.
+// mayGo reports whether a request may be forwarded to the linked cluster that the member serves.
 func mayGo(rec *log.Record, c *claims, m *Member) bool {
 	return !m.cluster.IsZero() && c.allows(m.cluster) && m.streams.Has(rec.Stream) &&
 		!origin.Passed(rec.Origin, m.cluster) && origin.Links(rec.Origin) < origin.MaxLinks
@@ -176,7 +177,7 @@ func (d *dispatcher) tickAside(now int64) {
 	}
 }
 
-// linksAreDone reports whether it is pointless to wait for a response from a linked cluster. The argument id names the
+// linksAreDone reports whether it is pointless to wait for a response from a linked cluster. It takes the id of the
 // subscription in which the request became a dead letter.
 func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *claims) bool {
 	if c.holder.IsZero() {

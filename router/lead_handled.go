@@ -29,10 +29,10 @@ const (
 type watch struct {
 	name string
 	to   event.Position
-	// open is the position of an awaited event that was unfinished at the last check. It is 0 if the subscription had
-	// not yet scanned up to the awaited position.
+	// This is the position of an unfinished event that kept the caller waiting at the last check. It is 0 if the
+	// subscription had not yet scanned the journal far enough.
 	open event.Position
-	over chan struct{} // closed when the caller should look again
+	over chan struct{} // closed when the caller should check the subscription's progress again
 }
 
 // AwaitHandled waits until a subscription has handled all events up to a position. If ctx ends first, Done is false
@@ -90,8 +90,8 @@ func (r *Router) unwatch(w *watch) {
 	}
 }
 
-// handledBy reports whether the subscription has scanned up to w.to, and each matching event is finished or waits
-// behind a dead letter. To save work, it remembers one unfinished event, and searches again only when that event is
+// handledBy reports whether the caller's wait is over. That requires every matching event up to w.to to be finished, or
+// blocked by a dead letter. To save work, it remembers one unfinished event, and searches again only when that event is
 // finished.
 func (w *watch) handledBy(q *queue, live event.Position) bool {
 	if q.position(live) < w.to {
@@ -157,7 +157,7 @@ func handled(node Viewer, name string, to event.Position) (Handled, error) {
 	return h, err
 }
 
-// lastDeadOf returns the last dead letters of a subscription up to a position, the last first.
+// lastDeadOf returns a subscription's newest dead letters up to a position, newest first.
 func lastDeadOf(v *core.View, id uint64, to event.Position, most int) (list []event.Position, err error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventKey(kindDead, id, to+1), true)
 	defer it.Close()

@@ -20,8 +20,8 @@ func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Head
 		d.hold(q, it, claimed)
 		it.lease.charge(len(rec.Event))
 	case it.position <= q.start:
-		// The previous leader may have delivered this event and crashed because of it. Commit its pending row first,
-		// so that the next leader counts this attempt.
+		// The previous leader may have delivered this event and crashed because of it. Store the event as pending
+		// before delivering it. If this leader crashes too, the next leader then counts the attempt.
 		q.put(it, stateUncovered)
 		q.place(it) // Later events with the same ordering key now wait for this event.
 		q.uncovered = append(q.uncovered, it)
@@ -129,7 +129,7 @@ func (d *dispatcher) skip(q *queue, it *item) {
 	})
 }
 
-// encodeSettle writes an edri.v1.Settle.
+// encodeSettle encodes the result of a delivery, such as a skip, as an edri.v1.Settle.
 func encodeSettle(name string, t token, verb uint64) []byte {
 	b := wire.AppendBytes(nil, 1, []byte(name))
 	b = wire.AppendUint(b, 2, uint64(t.position))
@@ -138,8 +138,10 @@ func encodeSettle(name string, t token, verb uint64) []byte {
 }
 
 // countSuspects counts a failed attempt for pending events that the previous leader may have delivered. So an event
-// that crashes nodes or members finally becomes a dead letter. From the third attempt on, the leader tries such events
-// one at a time, so that harmless events do not use up their attempts in these crashes.
+// that crashes nodes or members finally becomes a dead letter.
+//
+// From the third attempt on, the leader delivers such events one at a time. Otherwise each crash would also cost the
+// harmless events an attempt.
 func (d *dispatcher) countSuspects(q *queue) {
 	var batch []event.Position
 	for len(q.suspects) > 0 && q.free() > 0 && len(batch) < batchEvents && q.isolated == 0 {
@@ -167,9 +169,10 @@ func (d *dispatcher) countSuspects(q *queue) {
 // applies to events whose leader or member disappeared during the delivery.
 const isolateAttempts = 2
 
-// isolateFrom returns the number of failures after which events that may cause crashes are delivered one at a time. It
-// is isolateAttempts, or less if needed to leave two attempts. A harmless event that was in flight during a crash needs
-// both: the interrupted delivery uses up one attempt, and the retry needs the other.
+// isolateFrom returns the number of failures after which events that may cause crashes are delivered one at a time.
+//
+// This is normally isolateAttempts, but it is lowered so that two attempts remain. A harmless event may lose one
+// attempt in a crash that another event caused, and then needs one more.
 func (q *queue) isolateFrom() int {
 	if q.Linked {
 		return q.Config.MaxDeliver // A link's members are lost through network failures, not because of an event.
@@ -218,7 +221,7 @@ func (q *queue) failing(batch []event.Position) []event.Position {
 	return left
 }
 
-// ready marks an event as ready for delivery, and schedules its queue.
+// ready marks an event as ready for delivery, and puts its subscription on the dispatcher's work list.
 func (d *dispatcher) ready(q *queue, it *item) {
 	q.put(it, stateReady)
 	q.place(it)

@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// countedFor is how long a subscription keeps the effect id format that older clients compute themselves
-	// (formCounted), after the last such client has left.
+	// Older clients compute effect ids themselves, and need the format formCounted. countedFor is how long a
+	// subscription keeps that format after the last such client has left.
 	countedFor = 24 * time.Hour
-	// confirmEvery is how often the leader commits that members which compute their own effect ids are still connected.
-	// The next leader needs to know this.
+	// confirmEvery is how often the leader records that older clients, which compute their own effect ids, are still
+	// connected. The next leader then keeps the id format that they need.
 	confirmEvery = time.Hour
-	// changedFor is how long the alarm lasts after an event may have had two different effect ids.
+	// The leader raises an alarm if an event may have been delivered with two different effect ids. changedFor is how
+	// long that alarm lasts.
 	changedFor   = 24 * time.Hour
 	changedAlarm = "effect ids of " // The subscription's name follows this prefix.
 )
@@ -29,11 +30,11 @@ type queueIDs struct {
 	// forms holds the committed effect id formats. It is empty for a link's subscription, and until the cluster reaches
 	// feature.DeliveryIDs.
 	forms idForms
-	// setting is true while a change of the id format is being committed. Nothing is delivered meanwhile.
+	// This flag is true while a change of the id format is being committed. Nothing is delivered meanwhile.
 	setting bool
-	// handed is the highest position that this leader has handed out.
+	// This is the highest position that this leader has delivered to a member.
 	handed event.Position
-	// computed is when the leader last saw a member that computes its own effect ids.
+	// This is the time at which the leader last saw a member that computes its own effect ids.
 	computed int64
 	// alarmUntil is when the alarm about an event with two different effect ids ends. It is 0 if there is no alarm.
 	alarmUntil int64
@@ -127,7 +128,8 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		return nil
 	}
 	r := q.ids.forms.at(q.Generation, p)
-	// A redriven dead letter keeps its original effect id. Only an event at or below the cursor can be such an event.
+	// A redriven dead letter keeps its original effect id. Events beyond the committed cursor cannot have been
+	// redriven, so they need no lookup.
 	if p <= q.committed {
 		if r, err = keptRecipe(v, r, p); err != nil {
 			return err
@@ -178,7 +180,8 @@ func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	}
 }
 
-// alarmChanged raises an alarm when an event with a hashed effect id goes to a member that computes a different id.
+// alarmChanged raises the alarm that an event may have two effect ids. This happens if the leader has assigned a hashed
+// id, but the event goes to an older client that computes its own id.
 func (d *dispatcher) alarmChanged(q *queue, p event.Position) {
 	d.logger.Warn("an event may have had two effect ids", "subscription", q.Config.Name, "position", uint64(p))
 	if q.ids.alarmUntil == 0 {

@@ -8,23 +8,23 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// inbox buffers the state machine's change notifications (notes) and the results of proposed operations, until the
-// dispatcher takes them. It is unbounded, so senders never wait.
+// inbox is the dispatcher's queue of incoming messages. They are the state machine's change notifications, and the
+// results of proposed operations. The queue is unbounded, so senders never wait.
 type inbox struct {
 	wake     chan struct{}
 	changing *atomic.Bool // points to Router.changing
 
 	mu    sync.Mutex
 	notes []any
-	// early holds the notifications that arrived before the method begin was called.
+	// These notifications arrived before the dispatcher began to load the state; see inbox.begin.
 	early []batch
 	begun bool
 	after uint64 // the Raft index up to which the dispatcher has loaded the state, and needs no notifications
-	// changes counts the subscription changes that the dispatcher has not loaded yet.
+	// This is the number of subscription changes that the dispatcher has not loaded yet.
 	changes int
 }
 
-// batch holds the change notifications from several Raft entries. The field index identifies the last of these entries.
+// batch holds the change notifications from several Raft entries, with the Raft index of the last entry.
 type batch struct {
 	index uint64
 	notes []any
@@ -37,7 +37,7 @@ type outcome struct {
 	then   func()
 }
 
-// put adds the change notifications from applied Raft entries. The argument index identifies the last of these entries.
+// put queues change notifications for the dispatcher. It takes the index of the last Raft entry that they cover.
 func (b *inbox) put(index uint64, notes []any) {
 	b.mu.Lock()
 	switch {
@@ -58,8 +58,9 @@ func (b *inbox) add(o outcome) {
 	wakeup.Send(b.wake)
 }
 
-// begin tells the inbox the Raft index at which the dispatcher loads the state. The inbox drops the notifications up to
-// that index, because the state includes their changes. It keeps later notifications, which may have arrived already.
+// begin records the Raft index at which the dispatcher loads the state. Notifications up to that index are dropped,
+// because the loaded state includes their changes. Later notifications stay queued, even if they arrived before this
+// call.
 func (b *inbox) begin(index uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -26,15 +26,14 @@ type item struct {
 	blocked          bool  // true if an earlier event with the same ordering key must finish first
 	settling         bool  // true while the member's result, such as an ack, is being committed
 	crashed          bool  // the member was lost during the last attempt
-	lateCheckDelayed bool  // see delayLateCheck
+	lateCheckDelayed bool  // true if the request has waited for its next check; see delayLateCheck
 	lease            lease
-	// delivered is the cluster time at which this leader began the current attempt. It is 0 if this leader did not
-	// begin it.
+	// This is the cluster time at which this leader delivered the event for the current attempt, or 0 if it has not.
 	delivered int64
 }
 
-// lease reserves an event for one member for a limited time. The fields term, number and attempt also go into the token
-// that identifies the delivery.
+// lease reserves an event for one member for a limited time. Its Raft term, sequence number and attempt number also go
+// into the token that identifies the delivery.
 type lease struct {
 	member  *Member // nil if the member has disconnected
 	term    uint64
@@ -51,7 +50,8 @@ func (q *queue) add(it *item) {
 	q.oldest = min(q.oldest, it.position)
 }
 
-// put changes the state of an item. Any state other than stateLeased ends the item's lease.
+// put changes the delivery state of an unfinished event. Unless the new state is stateLeased, the event is no longer
+// reserved for a member.
 func (q *queue) put(it *item, s state) {
 	it.lease.refund()
 	q.in[it.state]--
@@ -65,7 +65,7 @@ func (q *queue) put(it *item, s state) {
 	}
 }
 
-// revoke tells the member that has an event to stop. The item may be nil.
+// revoke tells the member that is handling an event to stop. The event (it) may be nil.
 func (q *queue) revoke(it *item) {
 	if it != nil && it.state == stateLeased && it.lease.member != nil {
 		m := it.lease.member
@@ -98,10 +98,12 @@ func (q *queue) room() int {
 	return max(min(q.credits, q.Config.MaxInFlight-q.in[stateLeased]), 0)
 }
 
-// free returns how many more events may be prepared for delivery: q.room() minus the events that are already ready or
-// being prepared. Preparing an event from a previous leader counts a failed attempt, or stores it as pending. Without
-// this limit, events could wait for a member while each new leader counts another attempt. They would become dead
-// letters without ever being delivered.
+// free returns how many more events the leader may prepare for delivery. That is the members' capacity, minus the
+// events that are already ready or being prepared.
+//
+// The limit matters after a leader change. Preparing an event then stores it as pending, or counts a failed attempt.
+// Without the limit, each new leader would count an attempt for events that only wait for a member. They could become
+// dead letters without ever being delivered.
 func (q *queue) free() int {
 	return max(q.room()-len(q.again)-q.in[stateUncovered]-q.in[stateCounting], 0)
 }

@@ -21,7 +21,8 @@ type Lag struct {
 	// Oldest is the position of the first unfinished event, delivered or not, or 0 if there is none. While the leader
 	// searches the journal for the next match, Oldest is the position that the search has reached.
 	Oldest event.Position
-	// Positions counts from Oldest to the journal's end, whether the events match or not.
+	// Positions is the number of events from Oldest to the journal's end, including events that do not match the
+	// filter.
 	Positions uint64
 	// Age is the time since Oldest was committed.
 	Age time.Duration
@@ -38,7 +39,7 @@ type AttemptCounts struct {
 	Dead uint64
 }
 
-// finish counts the last attempt at an event.
+// finish counts an event's final attempt, after which the event is done or is a dead letter.
 func (c *AttemptCounts) finish(dead bool) {
 	if dead {
 		c.Failed++
@@ -49,8 +50,9 @@ func (c *AttemptCounts) finish(dead bool) {
 }
 
 // Lags returns the lag of the subscriptions that are furthest behind, sorted by byUrgency. A follower returns none. The
-// argument limit caps their number. The optional hides callback returns true for names to leave out. Lags visits every
-// subscription once, but its memory use and its journal reads grow only with the limit.
+// list has at most limit entries. If the optional callback returns true for a name, that subscription is left out.
+//
+// Lags visits every subscription once, but its memory use and its journal reads grow only with the limit.
 func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 	d := r.leading.Load()
 	if d == nil || limit <= 0 {
@@ -70,8 +72,8 @@ func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 
 func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.Position) []Lag {
 	var list []Lag
-	// The variable cut is true once the list has been sorted and truncated. From then on, a new entry must be more
-	// urgent than list[limit-1].
+	// This flag is true once the list has been sorted and truncated. From then on, a new entry must be more urgent than
+	// list[limit-1].
 	cut := false
 	d.mu.Lock()
 	for name, q := range d.queues {
@@ -104,8 +106,9 @@ func (q *queue) lag(last event.Position) Lag {
 	return l
 }
 
-// byUrgency sorts subscriptions with unfinished events first, and among them active before paused subscriptions. Within
-// each group, the oldest unfinished event comes first. Names break ties, so that the order is stable.
+// byUrgency sorts subscriptions into three groups: active with unfinished events, paused with unfinished events, and
+// all others. Within each group, the oldest unfinished event comes first. Names break ties, so that the order is
+// stable.
 func byUrgency(a, b Lag) int {
 	return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Oldest, b.Oldest), cmp.Compare(a.Name, b.Name))
 }

@@ -20,9 +20,9 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 	for _, it := range q.ended(now) {
 		switch {
 		case it.settling:
-			// The member's result is being committed, so wait a little longer. Otherwise the timeout and the member's
-			// own failure report (nak) could count as two attempts. That would happen if the nak came after the timeout
-			// in the Raft log, or before it and without a retry delay.
+			// The member's result is being committed, so wait a little longer. If the result is a failure, a timeout
+			// now could count the same attempt twice. That would happen if the timeout were committed first, or if the
+			// failure had no retry delay.
 			it.settling = false
 			it.lease.until = now + int64(adoptionTime)
 			q.endAt(it)
@@ -112,8 +112,9 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	return true
 }
 
-// claim makes the leader scan up to the event at p, which the previous leader delivered. The lease l reserves the event
-// for the member that is still handling it. l has no member if only the handler's result remains to be committed.
+// claim records a delivery by the previous leader, for an event that this leader has not scanned yet. The leader will
+// scan up to that event, and reserve it for the member that is still handling it. The lease has no member if the
+// handler has finished, and only its result remains to be committed.
 func (q *queue) claim(p event.Position, l lease) {
 	if q.claims == nil {
 		q.claims = map[event.Position]lease{}
@@ -124,8 +125,8 @@ func (q *queue) claim(p event.Position, l lease) {
 	q.claimsTo = max(q.claimsTo, p)
 }
 
-// leasedBy returns the event that h names, if the member still holds it under h's delivery token. Otherwise it returns
-// nil.
+// leasedBy looks up the event of a delivery. It returns nil unless the member still holds the event under the same
+// delivery token.
 func (q *queue) leasedBy(m *Member, h Held) *item {
 	t, err := tokenOf(h.Token, h.Position)
 	it := q.open[h.Position]

@@ -6,14 +6,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// leaseEnd is the time at which a lease must be checked for expiry.
+// leaseEnd is the time at which the leader must check whether a delivery has timed out.
 type leaseEnd struct {
 	position event.Position
 	until    int64
 }
 
-// leaseEnds is a min-heap, ordered by time. A new lease usually expires after all others, so a push usually costs one
-// comparison.
+// leaseEnds is a min-heap of delivery timeouts. A new delivery usually times out after all others, so adding it usually
+// costs one comparison.
 type leaseEnds []leaseEnd
 
 func (l *leaseEnds) push(e leaseEnd) {
@@ -57,11 +57,12 @@ func (l leaseEnds) down(i int) {
 	}
 }
 
-// minLeaseEnds is the heap size from which it pays to remove the entries of deliveries that have already ended.
+// The heap of timeouts keeps entries for deliveries that have already ended. Removing them is only worthwhile once the
+// heap has minLeaseEnds entries.
 const minLeaseEnds = 1024
 
-// endAt schedules the expiry check of a lease. If an earlier check is already scheduled, nothing is added, because
-// that check will schedule the next one.
+// endAt schedules a check of whether an event's delivery has timed out. If an earlier check is already scheduled,
+// nothing is added, because that check will schedule the next one.
 func (q *queue) endAt(it *item) {
 	if l := &it.lease; l.looked == 0 || l.until < l.looked {
 		l.looked = l.until
@@ -75,7 +76,8 @@ func (q *queue) endAt(it *item) {
 	}
 }
 
-// isStaleEnd reports whether a heap entry is stale, because its lease has ended or has another entry.
+// isStaleEnd reports whether a scheduled timeout check is obsolete. It is if the delivery has ended, or if another
+// check has replaced it.
 func (q *queue) isStaleEnd(end leaseEnd) bool {
 	it := q.open[end.position]
 	return it == nil || it.state != stateLeased || it.lease.looked != end.until

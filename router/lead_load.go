@@ -88,7 +88,7 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	return nil
 }
 
-// remove deletes a queue from the dispatcher. The caller must deal with the queue's members.
+// remove makes the dispatcher forget a subscription. The caller must deal with the subscription's members.
 func (d *dispatcher) remove(q *queue) {
 	d.setLive(q, false)
 	delete(d.queues, q.Config.Name)
@@ -100,8 +100,8 @@ func (d *dispatcher) remove(q *queue) {
 	}
 }
 
-// deletedUnderMember returns the error for the members of a deleted subscription. It warns about a restart, because
-// the program exits and a service manager is likely to start it again.
+// deletedUnderMember returns the error for the members of a deleted subscription. The message explains what a restart
+// of the member's program would do, because a service manager is likely to restart it once it exits.
 func deletedUnderMember(name string) *event.Error {
 	return event.Errorf(event.CodeNotFound, "subscription %q does not exist any more: it was deleted with its progress; "+
 		"a program that creates it again from the first event handles all events again, with new effect ids", name)

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A subscription that selects a request by a type prefix, or without a type, may be its handler or only an observer.
-// So the local subscription gets the request first, and the links get it afterwards.
+// If a local subscription matches a request without naming its exact type, the leader cannot tell whether it will
+// answer or only observe. So the local subscription gets the request first, and linked clusters get it afterwards.
 
 // localFirstWait is how long links wait for a subscription whose members are too busy to take a request.
 const localFirstWait = time.Second
@@ -20,7 +20,8 @@ const localFirstWait = time.Second
 // half of the request's timeout. So a handler has time to retry, but a broken observer cannot prevent forwarding.
 const localRetryWait = 10 * time.Second
 
-// takesTurns reports whether a request must not be delivered to a link and to a local subscription at the same time.
+// takesTurns reports whether links and local subscriptions must get a request one after the other, and never both at
+// once.
 func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
 
 // waitsForLocal reports whether links must wait before they forward a request that no cluster has claimed. They wait if
@@ -72,7 +73,7 @@ func (q *queue) waitsForEarlierAttempt(v *core.View, c *call) bool {
 	return counted || slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs })
 }
 
-// isBegun reports whether a member has the event, or has failed at it. The item may be nil.
+// isBegun reports whether a member is handling the event, or an attempt has already failed. The receiver may be nil.
 func (it *item) isBegun() bool {
 	return it != nil && it.state != stateAside && (it.state == stateLeased || it.state == stateFailing || it.attempts > 0)
 }

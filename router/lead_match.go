@@ -74,7 +74,7 @@ func (m *matcher) candidates(h *event.Header) iter.Seq[*queue] {
 	}
 }
 
-// exactType returns the only type that a filter can select.
+// exactType returns the event type that a filter requires, or false if it does not require one exact type.
 func exactType(f *event.Filter) (string, bool) {
 	if typ, ok := f.Exact["type"]; ok {
 		return typ, true

@@ -13,26 +13,26 @@ import (
 
 // Delivery is an event on its way to a member.
 type Delivery struct {
-	// Record is valid while Join.Encode runs.
+	// Record is the event. It is valid only during the call of Join.Encode.
 	Record     *log.Record
 	Attempt    int // counted from 1
 	Token      []byte
 	Generation uint64
-	Lease      int64 // nanoseconds
+	Lease      int64 // the time that the member has for the delivery, in nanoseconds
 	// RequestDeadline is in cluster time, in nanoseconds since 1970. It is 0 if the event is not a request.
 	RequestDeadline int64
 	// Last is true if the event becomes a dead letter when this attempt fails.
 	Last bool
 	// EffectKey is the part of the effect id after the subscription's name. If it is empty, the member builds that part
-	// from the field Generation and the event's position. The leader may then set Generation to another number than
+	// from the field Generation and the event's position. In that case, Generation may differ from
 	// Subscription.Generation.
 	EffectKey string
-	// EventKey is the prefix of the default ids of the events that the handler appends. If it is empty, EffectKey is
+	// If the handler appends events without ids, their generated ids start with EventKey. If it is empty, EffectKey is
 	// the prefix. All attempts of a retried request share one EffectKey, but each has its own EventKey.
 	EventKey string
 }
 
-// Held is an event that a member has, with the token of its delivery.
+// Held identifies a delivery that a member is handling, by the event's position and the delivery's token.
 type Held struct {
 	Position event.Position
 	Token    []byte
@@ -69,12 +69,12 @@ type Member struct {
 	encode      func(dst []byte, d *Delivery) []byte
 	ready       chan struct{}
 	answers     map[string]bool // the types of in-memory (unrecorded) requests that the member answers
-	fetch       *fetch          // nil for a streaming member
+	fetch       *fetch          // set only for the temporary member of a Fetch call
 	streams     forward.Streams // the streams whose requests a link's member forwards
 	cluster     event.Epoch     // the cluster to which a link's member forwards requests
 	program     uint64          // identifies the member's program across reconnects; see programOf
 	joinedAfter int64           // the time of a filter change just before the join, or 0; see unseenChange
-	hasInstance bool            // true if Join.Instance was set, so that a restart changes the field program
+	hasInstance bool            // true if Join.Instance was set, so that a restarted program gets a new id
 
 	// dispatcher.mu guards the next four fields. Lock it before Member.mu.
 	queue    *queue
@@ -193,7 +193,7 @@ func (m *Member) setCredits(n int) {
 	m.credits = n
 }
 
-// here reports whether the member has not left.
+// here reports whether the member still belongs to its subscription.
 func (m *Member) here() bool { return slices.Contains(m.queue.members, m) }
 
 // Extend restarts the timeout (ack_wait) of the given deliveries. If the member no longer holds one of them, the next
@@ -276,7 +276,8 @@ func (m *Member) unlist() {
 func (m *Member) Ready() <-chan struct{} { return m.ready }
 
 // Take returns the deliveries that were encoded since the last call, and the events that the member must stop handling.
-// The argument spare becomes the buffer for the next deliveries. An error means that the membership has ended.
+// The caller passes a spare buffer, into which the next deliveries are encoded. An error means that the membership has
+// ended.
 func (m *Member) Take(spare []byte) (deliveries []byte, lost []Held, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -3,8 +3,8 @@ package router
 // A node keeps each event that it pushes in memory until the receiver answers. Only the leader knows an event's size
 // before it is sent. So the leader counts that memory, and pauses the deliveries of a push that has used up its share.
 //
-// A push has used up its share if it uses as much memory as its node has left in the budget. So a single push gets
-// half of the budget, and n pushes with unresponsive receivers get 1/(n+1) each. Some memory stays free for other
+// Each node has a memory budget. A push may use only as much memory as is still free in that budget. So a single push
+// gets half of the budget, and n pushes with unresponsive receivers get 1/(n+1) each. Some memory stays free for other
 // pushes.
 
 const (
@@ -89,7 +89,7 @@ func (m *Member) throttle() {
 	case m.withheld > 0:
 		m.setCredits(m.credits + m.withheld)
 		m.withheld = 0
-		// Do not schedule a queue that was removed.
+		// Schedule more deliveries only if the subscription was not deleted or moved by a seek meanwhile.
 		if d := m.dispatcher; d.byGeneration[m.queue.Generation] == m.queue {
 			d.enqueue(m.queue)
 		}

@@ -98,7 +98,7 @@ func (d *dispatcher) changed(name string) error {
 	return d.reload(v, name)
 }
 
-// failed notes that one more attempt at an event failed.
+// failed updates the leader's memory after a failed attempt was committed.
 func (d *dispatcher) failed(q *queue, n noteWaiting) {
 	it := q.open[n.position]
 	if it == nil {

@@ -7,13 +7,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// keyQueue holds the unfinished events of one ordering key. The field holder is the event that is in flight or is
-// delivered next. The other events wait.
+// keyQueue holds the unfinished events of one ordering key. One of them (holder) is being delivered, or is delivered
+// next. The others wait for it.
 type keyQueue struct {
 	holder  event.Position
 	waiting []event.Position // ascending
-	// barriers lists the dead letters of this ordering key. No waiting event is delivered until they are removed. While
-	// they block the key, the field holder names one of them, which is not in queue.open.
+	// These dead letters block the ordering key, so no waiting event is delivered until they are removed. Meanwhile
+	// keyQueue.holder is the position of one of them, and has no entry in queue.open.
 	barriers []event.Position
 }
 
@@ -68,7 +68,7 @@ func (q *queue) passKey(key uint64, l *keyQueue) {
 	delete(q.keys, key)
 }
 
-// place lines an event up for the dispatcher, in the heap that matches the event's state. If another event with the
+// place queues an event for the dispatcher's next action, which depends on the event's state. If another event with the
 // same ordering key comes first, the event joins that key's waiting list instead.
 func (q *queue) place(it *item) {
 	if !q.takeKey(it) {
@@ -82,7 +82,8 @@ func (q *queue) place(it *item) {
 	}
 }
 
-// pushReady lines an event up for delivery by serveAgain. Events that may cause crashes go into a separate heap.
+// pushReady queues an event that is ready for delivery. Events that may cause crashes are queued separately, because
+// they are delivered one at a time.
 func (q *queue) pushReady(it *item) {
 	if it.crashed && it.attempts >= q.isolateFrom() && q.isolated != it.position {
 		heap.Push(&q.toIsolate, it.position)
@@ -91,7 +92,7 @@ func (q *queue) pushReady(it *item) {
 	}
 }
 
-// popReady returns the next item that is ready, nil if there is none.
+// popReady removes and returns the next event that is ready for delivery, or nil if there is none.
 func (q *queue) popReady() *item {
 	for {
 		from := &q.again

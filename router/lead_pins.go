@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// These constants limit each periodic scan of the pins. A pin is a row that keeps retention from deleting events. A
-	// scan examines at most maxHeldLooked pins, and gives up old events of at most maxHeldReleases subscriptions.
+	// The leader periodically scans the pins, which are rows that keep retention from deleting events. One scan
+	// examines at most maxHeldLooked pins, and drops the overdue events of at most maxHeldReleases subscriptions.
 	maxHeldLooked   = 10_000
 	maxHeldReleases = 100
-	// holdStep limits how often a lagging subscription gives old events up to retention: at most once per
-	// max_hold_age/holdStep. The limit exists because each such loss appends an event.
+	// A subscription that lags too far loses its oldest events to retention, and each loss appends a report. To keep
+	// the reports few, such losses are at least max_hold_age/holdStep apart.
 	holdStep = 100
 )
 
-// holdLimits has the age and size up to which a subscription or a request can keep retention from deleting events.
+// holdLimits says how long, and for how many bytes of events, a subscription or a request may delay retention.
 type holdLimits struct {
 	age   time.Duration
 	bytes uint64
@@ -43,8 +43,8 @@ type pinScan struct {
 	v      *core.View
 	now    int64
 	wanted event.Position // the first position that retention would keep if nothing held it back
-	ruled  event.Position // like the field wanted, but also with the maximum ages for single streams and types
-	// The map until caches, for each age and size limit, the position before which events exceed it.
+	ruled  event.Position // the same, but also counting the age limits of single streams and types
+	// This map caches the results of pinScan.passed. Events before the cached position exceed the age or size limit.
 	until map[holdLimits]event.Position
 	byID  map[uint64]*queue
 	// These fields hold the result: the subscriptions, dead letters and requests that must stop blocking retention.
@@ -130,9 +130,11 @@ func (h *pinScan) checkPin(p core.Pin) error {
 	return nil
 }
 
-// unpin adds a dead letter or a request to h.unpinned if it has blocked retention beyond its age or size limit. It
-// protects only a single event. So it counts as blocking even if only the maximum age for some stream or type may
-// delete that event.
+// unpin checks whether a dead letter or a request has delayed retention beyond its age or size limit. If so, it adds
+// the dead letter or request to h.unpinned.
+//
+// Each of them protects only one event. So the age limits of single streams and types count here too, and not only the
+// retention of the whole journal.
 func (h *pinScan) unpin(at event.Position, q *queue, id uint64) error {
 	until, err := h.passed(holdOf(q))
 	if err == nil && at < min(until, h.ruled) {
@@ -157,7 +159,7 @@ func (h *pinScan) release(at event.Position, q *queue) error {
 	return nil
 }
 
-// passed returns the position before which events exceed the given limits.
+// passed converts age and size limits into a journal position. The events before that position exceed the limits.
 func (h *pinScan) passed(of holdLimits) (event.Position, error) {
 	until, known := h.until[of]
 	if known {
@@ -181,8 +183,8 @@ func (h *pinScan) queueOf(id uint64) *queue {
 	return h.byID[id]
 }
 
-// lost updates the leader's memory after a subscription has given up the positions [from, to] to retention. It drops
-// the unfinished events in that range, and skips the part of the range that was not scanned yet.
+// lost updates the leader's memory after a subscription has lost the events in [from, to] to retention. It drops the
+// unfinished events in that range, and skips the part of the range that was not scanned yet.
 func (d *dispatcher) lost(q *queue, from, to event.Position) {
 	d.logger.Warn("a subscription held retention back for as long as it may and lost events",
 		"subscription", q.Config.Name, "generation", q.Generation, "from", uint64(from), "to", uint64(to))

@@ -7,7 +7,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// queue is a subscription in the leader's memory. The fields committed, proposed and matched divide its events:
+// queue is a subscription in the leader's memory. Three positions (q.committed, q.proposed and q.matched) divide its
+// events:
 //
 //	        committed   proposed    matched
 //	────────────┼───────────┼──────────┼───────────▶ positions
@@ -25,28 +26,29 @@ type queue struct {
 	ids      queueIDs
 	findings findings
 	saved    savedFindings
-	// expectedUntil is the time until which a link's queue expects a member to connect. It is set when the queue is
-	// created and when a member leaves.
+	// A link's subscription expects a member to connect until this time. The time is set when the leader loads the
+	// subscription, and when a member leaves.
 	expectedUntil int64
-	// Members of the previous leader may come back until rejoinUntil. lastJoin is when a member last
-	// joined while no change of filter was under way. See mayLackPrograms.
+	// These times help to guess whether a program with an old filter has yet to join (see mayLackPrograms). Members of
+	// the previous leader may reconnect until rejoinUntil. lastJoin is the time of the last join that did not overlap
+	// with a filter change.
 	rejoinUntil, lastJoin int64
 	absent                []absentProgram // programs that lost their connections, oldest first
 
 	committed, proposed, matched event.Position
 	// live is true if the subscription has caught up: it has seen all events up to dispatcher.live. During that time,
-	// the field matched is not updated.
+	// q.matched is not updated.
 	live bool
-	// more is true if the leader found a matching event beyond q.matched, but no member had capacity for it.
+	// This flag is true if the leader found a matching event beyond q.matched, but no member had capacity for it.
 	more bool
-	// ahead holds the matching events in (matched, aheadTo] that were read but not yet delivered.
+	// This read-ahead buffer holds the matching events in (q.matched, q.aheadTo], which are not delivered yet.
 	ahead   []log.Record
 	aheadTo event.Position
-	// deletions has the purges and retention settings that applied when q.ahead was read. If they change, the events in
-	// q.ahead may be deleted, and must be read again.
+	// These are the purges and retention settings that applied when the leader filled its read-ahead buffer (q.ahead).
+	// If they change, the buffer may hold deleted events, and must be filled again.
 	deletions log.Deletions
 
-	// start is the last position that a previous leader may have delivered without committing a pending row.
+	// A previous leader may have delivered events up to this position without storing them as pending.
 	start event.Position
 
 	open map[event.Position]*item
@@ -54,16 +56,16 @@ type queue struct {
 	oldest event.Position
 	in     [states]int // the number of unfinished events in each state
 	fresh  []*item     // the unfinished events beyond q.proposed, in ascending order
-	// chain counts the calls of rewind, which repeats failed proposals to move the cursor. The leader uses it to ignore
-	// the results of proposals from before the last rewind.
+	// This counter rises whenever the leader starts over after a failed move of the cursor (see dispatcher.rewind). The
+	// leader ignores the results of proposals that it made under an older value.
 	chain uint64
 
 	again     positions // the events that are ready for delivery
 	toIsolate positions // ready events that may cause crashes, and so are delivered one at a time
 	suspects  positions
 	uncovered []*item // events that must be stored as pending before their delivery, in ascending order
-	// isolated is the event in flight that is suspected of causing crashes, or 0. Only one such event is delivered at a
-	// time, so that a crash does not count against the others.
+	// This is the position of the event in flight that is suspected of causing crashes, or 0 if there is none. Only one
+	// such event is delivered at a time, so that a crash does not count against the others.
 	isolated event.Position
 	keys     map[uint64]*keyQueue
 	// barriers maps each dead letter that blocks an ordering key to the hash of that key.
@@ -75,7 +77,7 @@ type queue struct {
 	ends     leaseEnds
 	claims   map[event.Position]lease // the previous leader's deliveries of events that are not scanned yet
 	claimsTo event.Position
-	// fetchedUntil is the time until which another fetch is expected. It is 0 once that time has passed.
+	// The leader expects another Fetch call until this time. The field is 0 once the time has passed.
 	fetchedUntil int64
 
 	// adoptUntil is the time until which a new leader delivers nothing, and waits for members to reconnect. It is 0
@@ -116,8 +118,8 @@ func (q *queue) needsNoAdoption() bool { return q.allBack() && (q.live || q.matc
 // that their number is limited.
 func (q *queue) full() bool { return len(q.open)+len(q.barriers) >= q.Config.MaxPending }
 
-// position returns how far the queue has scanned. For a subscription that starts at a future position, this is beyond
-// the journal's end.
+// position returns how far the leader has scanned the journal for this subscription. For a subscription that starts at
+// a future position, this is beyond the journal's end.
 func (q *queue) position(live event.Position) event.Position {
 	if q.live {
 		return max(live, q.matched)
@@ -125,7 +127,7 @@ func (q *queue) position(live event.Position) event.Position {
 	return q.matched
 }
 
-// hasWork reports whether a call of serve would make progress.
+// hasWork reports whether the dispatcher can deliver or scan any events for the subscription now.
 func (q *queue) hasWork() bool {
 	fresh := !q.live && !q.full()
 	switch {
@@ -147,10 +149,10 @@ func (q *queue) looking() bool {
 	return q.adopting() || !q.live && !q.full() && (q.claimsTo > q.matched || !q.more && len(q.ahead) == 0)
 }
 
-// handsOut reports whether the queue may hand anything out now.
+// handsOut reports whether the subscription may deliver events now.
 func (q *queue) handsOut() bool { return !q.Paused && !q.adopting() }
 
-// positions is a heap, the lowest first.
+// positions is a min-heap of journal positions.
 type positions []event.Position
 
 func (p positions) Len() int           { return len(p) }

@@ -75,7 +75,7 @@ func (d *dispatcher) give(v *core.View, q *queue, rec *log.Record, h *event.Head
 	return d.take(v, q, rec, h)
 }
 
-// setLive records whether a queue has caught up with the journal.
+// setLive records whether a subscription has caught up with the journal.
 func (d *dispatcher) setLive(q *queue, live bool) {
 	if q.live != live {
 		q.live = live
@@ -222,8 +222,9 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	return nil
 }
 
-// read fills q.ahead with the matching events after q.matched, as many as the members accept. If these events are few
-// and small, it reads some more; see readAheadEvents. If the members accept none, it only scans up to the next match.
+// read fills the subscription's read-ahead buffer (q.ahead) with its next matching events. It reads as many as the
+// members accept, or a few more if the events are small (see readAheadEvents). If the members accept none, it only
+// scans up to the next match.
 func (d *dispatcher) read(v *core.View, q *queue) error {
 	if q.more && q.free() == 0 && q.claimsTo <= q.matched {
 		return nil

@@ -12,7 +12,8 @@ import (
 type Stats struct {
 	// Deliveries counts all deliveries. Redeliveries counts the deliveries that were not a first attempt.
 	Deliveries, Redeliveries uint64
-	// Settled counts the ended attempts for each entry of Verbs. Attempts that made a dead letter also count in Dead.
+	// Settled counts the finished attempts by their result, in the order of Verbs. Attempts that made a dead letter
+	// also count in Dead.
 	Settled [len(Verbs)]uint64
 	Dead    uint64
 	// Ended counts the events that were skipped because retention or a purge had deleted them.
@@ -32,8 +33,9 @@ type Stats struct {
 	Oldest time.Duration
 }
 
-// Verbs lists the ways in which an attempt can end, in the order of Stats.Settled. "lost" means that the lease
-// expired, the member's connection broke, or the leader changed.
+// Verbs lists the ways in which an attempt can end, in the order of Stats.Settled. "ack" is a success, "nak" asks for a
+// retry, "park" makes a dead letter, and "skip" passes over the event. "lost" means that the delivery timed out, the
+// member's connection broke, or the leader changed.
 var Verbs = [...]string{"ack", "nak", "park", "skip", "lost"}
 
 // counts holds the counters behind Stats.
@@ -42,7 +44,7 @@ type counts struct {
 	verbs                    [len(Verbs)]atomic.Uint64
 	dead, ended, forgotten   atomic.Uint64
 	timers                   Timers
-	// These counters cover the whole cluster; see Finished.
+	// These count the attempts under all leaders, and not only under this node; see Router.Finished.
 	attempts, failed, givenUp atomic.Uint64
 }
 
@@ -50,15 +52,15 @@ type counts struct {
 type Timers struct {
 	// Waited receives the time from an event's commit to its first delivery.
 	Waited func(time.Duration)
-	// Attempt receives the time from a delivery until its result is applied. The argument verb is an index into Verbs.
-	// Deliveries of an earlier leader are not timed.
+	// Attempt receives the time from a delivery until its result is applied. It also receives the result, as an index
+	// into Verbs. Deliveries of an earlier leader are not timed.
 	Attempt func(verb int, took time.Duration)
 }
 
-// Time sets the timers. Call it before Lead.
+// Time sets the callbacks that receive the durations of deliveries. Call it before Lead.
 func (r *Router) Time(t Timers) { r.counts.timers = t }
 
-// began records the start of a delivery for the timing metrics. The argument stamp is the event's commit time.
+// began records the start of a delivery for the timing metrics. It takes the event's commit time and the current time.
 func (c *counts) began(it *item, stamp, now int64) {
 	it.delivered = now
 	if it.attempts == 0 && c.timers.Waited != nil {
@@ -112,7 +114,7 @@ func (c *counts) settled(verb int, dead bool) {
 	}
 }
 
-// Stats returns the deliveries and the backlog of this node.
+// Stats returns this node's delivery counters and, on the leader, the backlog of all subscriptions.
 func (r *Router) Stats() (Stats, error) {
 	s := Stats{
 		Deliveries: r.counts.deliveries.Load(), Redeliveries: r.counts.redeliveries.Load(), Dead: r.counts.dead.Load(), Ended: r.counts.ended.Load(),
@@ -128,7 +130,7 @@ func (r *Router) Stats() (Stats, error) {
 	return s, d.stats(&s)
 }
 
-// stats adds the leader's backlog.
+// stats adds the backlog of all subscriptions to s.
 func (d *dispatcher) stats(s *Stats) error {
 	oldest := event.Position(0)
 	d.mu.Lock()
@@ -164,8 +166,8 @@ func (d *dispatcher) stats(s *Stats) error {
 	return nil
 }
 
-// oldestOpen returns the position of the oldest open event, or 0. The result is cached, so a stuck event with a long
-// backlog does not cause repeated searches.
+// oldestOpen returns the position of the oldest unfinished event, or 0 if there is none. The result is cached, so a
+// stuck event with a long backlog does not cause repeated searches.
 func (q *queue) oldestOpen() event.Position {
 	if _, ok := q.open[q.oldest]; !ok {
 		q.oldest = 0

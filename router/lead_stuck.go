@@ -10,10 +10,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A subscription is stuck, and raises an alarm, if it has waiting events and finishes none for stuckAfter. The alarm
-// ends when no event waits. It also ends once the subscription has made progress for recoveredAfter, with no gap of
-// that length. A paused subscription is not stuck. A first attempt in progress delays the alarm by ack_wait. The delay
-// is no longer, because a hanging handler may extend its timeout forever.
+// A subscription is stuck if it has waiting events and finishes none for the duration stuckAfter. It then raises an
+// alarm, unless it is paused.
+//
+// If a member is still on an event's first attempt, the alarm comes later by ack_wait. It does not wait for the attempt
+// to end, because a hanging handler may extend its timeout forever.
+//
+// The alarm ends when no event waits, or after steady progress for the duration recoveredAfter. Progress is steady if
+// no pause lasts that long.
 const (
 	stuckAfter     = 5 * time.Minute
 	recoveredAfter = 1 * time.Minute
@@ -22,16 +26,16 @@ const (
 	stuckAlarm = "backlog of " // The subscription's name follows this prefix.
 )
 
-// pace tracks the progress of a queue between periodic checks. Times are in cluster time.
+// pace tracks a subscription's progress between periodic checks, to detect that it is stuck. Times are in cluster time.
 type pace struct {
 	finished uint64 // the number of finished events, which the queue increments
-	seen     uint64 // the value of the field finished at the last check
+	seen     uint64 // the number of finished events at the last check
 	last     int64  // when a check last found progress or no waiting events; 0 before the first check
 	steady   int64  // when the current period of uninterrupted progress began
 	since    int64  // when the queue got stuck, or 0 if it is not stuck
 }
 
-// look checks the progress of a queue, and updates whether it is stuck.
+// look checks a subscription's progress, and records whether the subscription is stuck.
 func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 	switch {
 	case !waits || p.last == 0:
@@ -50,7 +54,7 @@ func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 	p.seen = p.finished
 }
 
-// waits reports whether the queue has unfinished events that members could handle.
+// waits reports whether the subscription has unfinished events that members could handle.
 func (q *queue) waits() bool {
 	held, _ := q.held() // Events behind dead letters wait for an operator; see checkHeldBack.
 	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
@@ -70,7 +74,7 @@ func (q *queue) grace() time.Duration {
 	return 0
 }
 
-// checkStuck looks at the progress of all queues and raises an alarm for each that is stuck.
+// checkStuck raises an alarm for each subscription that has waiting events, but has finished none for a long time.
 func (d *dispatcher) checkStuck(now int64) error {
 	var stuck []*queue
 	for _, q := range d.queues {
@@ -99,7 +103,7 @@ func (d *dispatcher) checkStuck(now int64) error {
 		}
 	}
 	if others := len(stuck) - len(told); others > 0 {
-		told = append(told, stuckAlarm) // The bare prefix is unique, because no subscription has an empty name.
+		told = append(told, stuckAlarm) // The summary alarm's subject is the prefix without a name.
 		d.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription is", "more subscriptions are")+" stuck")
 	}
 	d.node.ClearAlarms(stuckAlarm, told)

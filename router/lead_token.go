@@ -64,5 +64,5 @@ func (q *queue) tokenOf(it *item) token {
 	return token{q.Generation, it.lease.attempt, it.position, it.lease.term, it.lease.number}
 }
 
-// is reports whether the token belongs to this lease.
+// This method reports whether the token identifies the same delivery as the lease.
 func (l *lease) is(t token) bool { return l.term == t.term && l.number == t.lease }

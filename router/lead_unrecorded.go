@@ -30,7 +30,7 @@ const (
 //
 // The dispatcher's mu guards the fields that change.
 type unrecordedRequest struct {
-	record   log.Record // Its position is synthetic, and at least event.FirstUnrecorded.
+	record   log.Record // Its position is not in the journal; it is at least event.FirstUnrecorded.
 	header   event.Header
 	typ      string
 	deadline int64
@@ -46,19 +46,19 @@ type unrecordedRequest struct {
 // Response is the result of a request that is not stored in the journal.
 type Response struct {
 	Event []byte // nil if no response arrived before the deadline
-	// Deadline is by the cluster's time, in nanoseconds since 1970.
+	// Deadline is when the request expires, in nanoseconds since 1970 on the cluster's clock.
 	Deadline int64
 
 	err error
 }
 
-// unrecordedRequests holds the unrecorded requests that have no response yet.
+// unrecordedRequests holds the unanswered requests that exist only in the leader's memory, and not in the journal.
 type unrecordedRequests struct {
 	last    event.Position // the last synthetic position that was assigned
 	open    map[event.Position]*unrecordedRequest
 	waiting map[string][]*unrecordedRequest // the requests without a member, by type, oldest first
-	// These fields say how long requests wait for a member to reconnect. The map until has a deadline for each request
-	// type whose member has left. The field all is a deadline for every type, which is set after a leader change.
+	// These fields say how long requests wait for a member to reconnect. The map has a deadline for each request type
+	// whose member has left. The second field is a deadline for all types, which is set after a leader change.
 	until map[string]int64
 	all   int64
 }
@@ -80,8 +80,8 @@ func (s *unrecordedRequests) close() {
 	s.open = nil
 }
 
-// Ask delivers a request to a member without storing it in the journal, and waits for the response. The argument
-// request is an encoded edri.v1.SendRequest, and principal is its sender. Errors are *event.Error.
+// Ask delivers a request to a member without storing it in the journal, and waits for the response. It takes the
+// sender's principal and an encoded edri.v1.SendRequest. Errors are *event.Error.
 func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Response, error) {
 	o, err := decodeSend(request)
 	if err != nil {
@@ -93,8 +93,8 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	if o.gather != 1 {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has one response, and %d are awaited", o.gather)
 	}
-	// Only a forwarded request may have an idempotency key, because the sending cluster may store requests of this type
-	// in its journal.
+	// A request that is not stored cannot have an idempotency key. Requests from linked clusters are exempt, because
+	// the sending cluster may store requests of this type.
 	if o.once != nil && !o.once.forwarded {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has no idempotency key: nothing says later that it was made")
 	}
@@ -123,7 +123,7 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	}
 }
 
-// ask hands a request to a member, or has it wait for one.
+// ask delivers an in-memory request to a member. If no member is free, it queues the request.
 func (d *dispatcher) ask(principal string, o *sendOp) (*unrecordedRequest, error) {
 	encoded := bytes.Clone(o.event)
 	h, err := event.ScanHeader(encoded)
@@ -225,8 +225,8 @@ func (d *dispatcher) heldOf(a *unrecordedRequest) Held {
 	return Held{a.record.Position, d.encodeToken(t)}
 }
 
-// heldBy returns the request that h names, if the member still holds it under h's delivery token. Otherwise it returns
-// nil.
+// heldBy looks up the request of a delivery. It returns nil unless the member still holds the request under the same
+// delivery token.
 func (s *unrecordedRequests) heldBy(m *Member, h Held) *unrecordedRequest {
 	a := s.open[h.Position]
 	if a == nil || a.member != m {

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Answer reports the member's result for a request that is not stored in the journal. The argument settle is an encoded
+// Answer reports the member's result for a request that is not stored in the journal. The result (settle) is an encoded
 // edri.v1.Settle. For an acknowledgement, response is the encoded response event, or nil if the handler gave none.
 func (m *Member) Answer(settle, response []byte) *event.Error {
 	s, err := decodeSettle(settle)

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// pinNameBytes is the length of the name under which a subscription protects events from retention (pin.go).
-// core.Loss.Key consists of that name, followed by the subscription's name.
+// pinNameBytes is the length of the first part of a core.Loss.Key. That part names the row with which a subscription
+// protects its events from retention (pin.go). The rest of the key is the subscription's name.
 const pinNameBytes = 9
 
 // losses implements core.StateMachine.Losses. It finds the subscriptions, dead letters and requests that still need
@@ -161,9 +161,9 @@ func lostRequests(s *core.Search) (list []core.Loss, _ error) {
 	return list, it.Err()
 }
 
-// tellLoss implements core.StateMachine.Lose. It appends an event which reports that a deletion has removed events that
-// a subscription still needed. It changes nothing else. The leader skips the deleted events when it finds them gone,
-// and a member that already has one may still acknowledge it.
+// tellLoss implements core.StateMachine.Lose. It runs when a deletion removes events that a subscription still needed,
+// and only appends a report of that loss. The leader skips the deleted events when it finds them gone, and a member
+// that already has one may still acknowledge it.
 func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	if len(l.Key) <= pinNameBytes {
 		return core.ErrUndecodable
@@ -204,5 +204,5 @@ func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	return announce(tx, &config, lostType, data.Done())
 }
 
-// Selection returns a query that selects at least the events of the subscription.
+// Selection returns a journal query that finds all events of the subscription. It may find other events too.
 func (s *Subscription) Selection() log.Query { return queryOf(&s.Config) }

@@ -23,8 +23,8 @@ func passesFilter(s *Subscription, h *event.Header, stream string) bool {
 	return s.Config.Selects(h, stream)
 }
 
-// parseWhere parses a subscription's `where` condition. It passes no current time by which to resolve relative times,
-// because each leader would use a different time.
+// parseWhere parses a subscription's `where` condition. It does not give the parser the current time, because a
+// relative time would then mean something else on each leader.
 func parseWhere(s *event.Subscription) (*filter.Where, error) {
 	return filter.ParseWhere(s.Where, time.Time{})
 }
@@ -41,8 +41,7 @@ func reserved(typ []byte) string {
 	return ""
 }
 
-// queryOf returns a query of the journal's indexes that selects at least the events of a
-// subscription.
+// queryOf returns an index query that finds all events of a subscription. It may find other events too.
 func queryOf(s *event.Subscription) log.Query {
 	q := log.Query{Stream: s.Stream, StreamPrefix: s.StreamPrefix}
 	narrow(&q, &s.Filter)

@@ -10,8 +10,10 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// needs implements core.StateMachine.Needs. It returns the first event of the query q that the owner of p still needs,
-// so that retention keeps it. A dead letter needs its event. A request needs its event and its responses. A
+// needs implements core.StateMachine.Needs. Retention calls it before deleting the events that a query selects. It
+// returns the first of these events that is still needed.
+//
+// The pin (p) says who may need them. A dead letter needs its event. A request needs its event and its responses. A
 // subscription needs the events that it has yet to deliver.
 func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	switch p.Name[0] {
@@ -71,7 +73,8 @@ func firstUnsettled(v *core.View, generation uint64, q log.Query) (event.Positio
 	return 0, it.Err()
 }
 
-// firstAhead returns the first event beyond the cursor that both the subscription and q select, else 0.
+// firstAhead returns the first event beyond the cursor that matches both the subscription and the query. It returns 0
+// if there is none.
 func firstAhead(v *core.View, s *Subscription, q log.Query) (event.Position, error) {
 	both, overlap := queryOf(&s.Config).Within(q)
 	if !overlap {

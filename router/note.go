@@ -42,19 +42,19 @@ type noteDone struct {
 	barrier    uint64 // the hash of the ordering key that the dead letter blocks, or 0
 }
 
-// noteSkipped says that a person has skipped an event. Its noteDone follows.
+// noteSkipped tells the leader that an operator has skipped an event. A noteDone for the same event follows.
 type noteSkipped struct {
 	generation uint64
 	position   event.Position
 }
 
-// noteWaiting says that an attempt has failed. due is the time of the retry, or 0 for an immediate retry.
+// noteWaiting tells the leader that an attempt has failed, and when the retry is due. The time 0 means at once.
 type noteWaiting struct {
 	generation uint64
 	position   event.Position
 	attempts   int // the number of failed attempts
 	due        int64
-	verb       int // verbNak, or verbLost
+	verb       int // verbNak if the member reported the failure, verbLost if it reported nothing
 }
 
 // noteReady tells the leader that an event can be delivered, because its retry delay is over or it was redriven.
@@ -64,8 +64,8 @@ type noteReady struct {
 	key        uint64 // the hash of the ordering key that the event blocked as a dead letter, or 0
 }
 
-// noteReturned tells the leader that an event is pending again, because another state machine has called HandBack. The
-// field attempts counts the failed attempts.
+// noteReturned tells the leader that an event is pending again, because another state machine has called HandBack. It
+// includes the number of failed attempts.
 type noteReturned struct {
 	generation uint64
 	position   event.Position
@@ -91,5 +91,5 @@ type noteSuperseded struct {
 // noteDeclined says that a cluster has declined a request, so that another may claim it.
 type noteDeclined struct{ position event.Position }
 
-// noteRequest says that a request has all its responses or expired.
+// noteRequest says that a request has ended: it has received all its responses, or it has expired.
 type noteRequest struct{ position event.Position }

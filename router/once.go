@@ -20,12 +20,13 @@ const (
 	defaultKeep    = time.Hour
 )
 
-// onceOp is an edri.v1.Once.
+// onceOp is a decoded edri.v1.Once, which gives a commit or a request an idempotency key.
 type onceOp struct {
 	key    []byte
 	digest []byte
 	keep   int64
-	// forwarded is true if the key belongs to a request from another cluster. Such a key has no digest.
+	// forwarded is true if the key belongs to a request from another cluster. Such a key is stored without a digest of
+	// the request's content.
 	forwarded bool
 }
 
@@ -98,7 +99,7 @@ func (o *onceOp) usedKey(principal string) []byte {
 }
 
 // firstUse parses the row of an idempotency key, and returns the position of the commit that first used the key. It
-// fails if that commit had a different digest.
+// fails if that commit had different content, judging by its digest.
 func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 	u, err := parseUsed(row)
 	if err != nil {
@@ -126,7 +127,7 @@ func (m *Machine) reserveKey(tx *core.Tx, o *onceOp) (first event.Position, used
 	return first, true, err
 }
 
-// storeKey stores a claimed idempotency key with the position of its commit, and sets the timer that deletes it.
+// storeKey stores a new idempotency key with the position of its commit, and sets the timer that deletes it.
 func (m *Machine) storeKey(tx *core.Tx, o *onceOp, first event.Position, until int64) {
 	key := o.usedKey(tx.Principal())
 	tx.Put(key, usedRow{first, o.digest}.append(nil))
@@ -139,7 +140,8 @@ func endUse(tx *core.Tx, sum []byte) error {
 	return countRows(tx, usedCountKey, "idempotency keys", -1, maxUsed)
 }
 
-// once fails if the idempotency key was used before, so that the commit's later operations are not repeated.
+// The operation "once" fails if the idempotency key was used before, so that the commit's later operations are not
+// repeated.
 func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
 	first, used, err := m.reserveKey(tx, &o)
 	if !used || err != nil {

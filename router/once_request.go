@@ -89,8 +89,8 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 	return sent(position, duplicate, false), nil
 }
 
-// SentBefore returns the position of the request that a principal has already sent with the same idempotency key, or 0.
-// The argument send is the new request, as an encoded edri.v1.SendRequest.
+// SentBefore checks whether a principal has already used the idempotency key of a request, which is given as an encoded
+// edri.v1.SendRequest. It returns the position of the earlier request, or 0 if there is none.
 func SentBefore(v *core.View, principal string, send []byte) (event.Position, error) {
 	o, err := decodeSend(send)
 	if err != nil || o.once == nil {

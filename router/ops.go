@@ -17,9 +17,9 @@ const (
 	startTime
 )
 
-// start is an edri.v1.Start.
+// start is a decoded edri.v1.Start, which says where in the journal a subscription begins.
 type start struct {
-	given    bool // Clients must give a start. Apply treats a missing start as "now".
+	given    bool // Clients must give a start. The state machine treats a missing start as "now".
 	kind     startKind
 	position event.Position
 }
@@ -34,26 +34,26 @@ type createOp struct {
 	linked bool
 }
 
-// updateOp is an edri.v1.UpdateSubscription.
+// updateOp is a decoded edri.v1.UpdateSubscription, which replaces a subscription's config.
 type updateOp struct {
 	name, config []byte
 	force        bool // force allows a config with a lower version.
 }
 
-// pauseOp is an edri.v1.PauseSubscription.
+// pauseOp is a decoded edri.v1.PauseSubscription, which pauses or resumes a subscription.
 type pauseOp struct {
 	name   []byte
 	paused bool
 	note   []byte
 }
 
-// seekOp is an edri.v1.SeekSubscription.
+// seekOp is a decoded edri.v1.SeekSubscription, which moves a subscription to another position.
 type seekOp struct {
 	name  []byte
 	start start
 }
 
-// redriveOp is an edri.v1.Redrive.
+// redriveOp is a decoded edri.v1.Redrive, which has dead letters delivered again.
 type redriveOp struct {
 	name      []byte
 	positions []event.Position // An empty list means all dead letters.

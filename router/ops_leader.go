@@ -60,7 +60,7 @@ type sweepOp struct {
 }
 
 type releaseOp struct {
-	generation uint64 // identifies the subscription; 0 if only the field pinned is used
+	generation uint64 // identifies the subscription; 0 if only dead letters and requests are released
 	before     event.Position
 	limit      int
 	pinned     []pinned
@@ -90,8 +90,8 @@ type move struct {
 	from, to   event.Position
 }
 
-// encodeAdvance encodes the operation that moves a subscription's cursor. The argument positions lists the new pending
-// events in (from, to], in ascending order. The argument keys has the hashes of their ordering keys, and may be empty.
+// encodeAdvance encodes the operation that moves a subscription's cursor. It takes the positions of the new pending
+// events in (from, to], in ascending order, and the hashes of their ordering keys. The list of hashes may be empty.
 func encodeAdvance(generation uint64, from, to event.Position, positions []event.Position, keys []uint64) []byte {
 	b := make([]byte, 0, 40+3*len(positions)+8*len(keys))
 	b = wire.AppendUint(b, 1, generation)
@@ -147,7 +147,8 @@ func encodeUnpin(list []pinned) []byte {
 	return wire.AppendBytes(nil, 4, packed)
 }
 
-// encodeAnswer encodes the operation by which the leader itself answers a request, as when it became a dead letter.
+// encodeAnswer encodes the operation by which the leader itself answers a request, for example a request that became a
+// dead letter.
 func encodeAnswer(request event.Position, id uint64, encoded []byte) []byte {
 	return wire.AppendBytes(wire.AppendUint(wire.AppendUint(nil, 1, uint64(request)), 2, id), 3, encoded)
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// These are the results that a member can report for a delivery. The numbers match edri.v1.Settle.Verb.
+// These are the results that a member can report for a delivery: success (ack), retry (nak), make it a dead letter
+// (park), or pass over the event (skip). The numbers match edri.v1.Settle.Verb.
 const (
 	verbAck  = 0
 	verbNak  = 1
@@ -27,7 +28,7 @@ const (
 	maxGather      = 1000
 )
 
-// settleOp is an edri.v1.Settle.
+// settleOp is a decoded edri.v1.Settle, with which a member reports the result of a delivery.
 type settleOp struct {
 	name     []byte
 	position event.Position
@@ -35,14 +36,14 @@ type settleOp struct {
 	verb     int
 	reason   []byte
 	delay    int64
-	delayed  bool // true if the member has set the field delay, even to 0
+	delayed  bool // true if the member has given a retry delay, even a delay of 0
 }
 
 // fails reports whether the member's result counts as a failed attempt.
 func (o *settleOp) fails() bool { return o.verb == verbNak || o.verb == verbPark }
 
-// sendOp is a decoded edri.v1.SendRequest. The field call is true if the sender waits for a response. Only the leader
-// uses that field, before it appends the operation to the Raft log.
+// sendOp is a decoded edri.v1.SendRequest. If the sender waits for a response, sendOp.call is true. Only the leader
+// reads that flag, before it appends the operation to the Raft log.
 type sendOp struct {
 	stream  []byte
 	event   []byte
@@ -50,12 +51,13 @@ type sendOp struct {
 	call    bool
 	gather  int
 	once    *onceOp // nil: no idempotency key
-	// A request from another cluster has an origin (package origin), and the name of the link that brings it.
+	// These fields are set for a request from another cluster. They name the clusters that it came through (see package
+	// origin), and the link over which it arrived.
 	origin string
 	link   []byte
 }
 
-// respondOp is an edri.v1.Respond.
+// respondOp is a decoded edri.v1.Respond, which answers a request.
 type respondOp struct {
 	request event.Position
 	stream  []byte

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxPinSteps limits how many finished events oldestNeeded passes in one search for the oldest pending event. The next
-// search continues from there.
+// maxPinSteps limits the search for a subscription's oldest pending event. The search stops after this many finished
+// events, and the next search continues from there.
 const maxPinSteps = 1000
 
 func generationPin(generation uint64) []byte {
@@ -31,10 +31,12 @@ func pin(tx *core.Tx, position event.Position, name []byte) (event.Position, err
 	return position, tx.Pin(position, name)
 }
 
-// holds returns the age and size limits of a subscription's pin. A pin is a row that keeps retention from deleting
-// events. Beyond these limits, the retention rules for single streams or types ignore the pin. The pin stays, because
-// it still protects events that no such rule covers. The leader itself removes the pins of dead letters and requests
-// (lead_pins.go).
+// holds returns the age and size up to which a subscription can keep retention from deleting its events.
+//
+// Beyond these limits, the retention rules for single streams or types ignore the row that protects the events (the
+// pin). The pin stays, because it still protects the events that no such rule covers.
+//
+// The pins of dead letters and requests are removed by the leader instead (lead_pins.go).
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	if len(p.Name) != 9 || p.Name[0] != kindProgress {
 		return 0, 0, nil
@@ -78,8 +80,8 @@ func lowerPin(tx *core.Tx, generation uint64, g *progress, position event.Positi
 // that retention has deleted do not count.
 func oldestNeeded(tx *core.Tx, generation uint64, g *progress) (event.Position, error) {
 	first := tx.First()
-	// Any event that still has a row below g.trimmed is pending. The events from g.trimmed up to g.pin are finished, so
-	// the search skips them.
+	// Skip the events that are known to be finished, which lie between g.trimmed and g.pin. Below g.trimmed, only
+	// pending events still have rows.
 	begin := max(g.trimmed, g.pin, first)
 	it := scanEvents(tx, generation, first, begin)
 	if it.Next() && it.position < g.trimmed {

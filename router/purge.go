@@ -55,15 +55,16 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 	return list, nil
 }
 
-// answerSearch finds the responses and dead-letter reports that belong to the requests of a purge.
+// answerSearch finds the responses and dead-letter reports that belong to the requests that are being purged.
 type answerSearch struct {
 	view    *core.View
 	journal *log.View // journal includes requests that a retention rule or an earlier purge has hidden.
 	first   event.Position
-	// requests has the position of each request found. The value is true if the request may still get a response.
+	// The keys are the positions of the requests found so far. The value is true if the request may still get a
+	// response.
 	requests      map[event.Position]bool
 	byCorrelation map[string]map[string]event.Position // the requests, by correlation and id
-	// unfound has the type of each request that has no row any more, and for which no response was found.
+	// This map has the event type of each request whose response is not found yet, and whose state is no longer stored.
 	unfound map[event.Position]string
 	found   []event.Position
 }
@@ -91,7 +92,7 @@ func searchAnswers(v *core.View, q log.Query) (*answerSearch, error) {
 	return s, nil
 }
 
-// add notes an event to purge, unless it is deleted already.
+// add puts an event on the list to purge, unless the event is already deleted.
 func (s *answerSearch) add(rec *log.Record) {
 	if s.view.Journal().CheckShown(rec) == nil {
 		s.found = append(s.found, rec.Position)
@@ -198,8 +199,10 @@ func decodePurgeAnswers(b []byte) (o purgeAnswersOp, _ error) {
 	return o, f.Err()
 }
 
-// purgeAnswers purges the events at the given positions. Some are requests that had no response when the list was made.
-// purgeAnswers also purges the responses that they have received since. purgeWith handles responses that arrive later.
+// purgeAnswers purges the events at the given positions.
+//
+// A listed request may have been answered after the list was made, so its responses are purged too. Responses that
+// arrive after this operation are left to purgeWith.
 func purgeAnswers(tx *core.Tx, o purgeAnswersOp) ([]byte, error) {
 	for _, p := range o.positions {
 		r, _, err := getRequest(tx, p)

@@ -13,9 +13,9 @@ import (
 // rows, and covers at most this many dead letters and requests.
 const maxRelease = 1000
 
-// release lets retention delete events that a subscription, dead letter or request has protected beyond its age or size
-// limit. If a subscription loses events, release appends an event that says so. The rows of dead letters and requests
-// are kept.
+// release ends the protection of old events from retention. It applies to a subscription, dead letter or request that
+// has exceeded its age or size limit. If a subscription loses events, release appends an event that says so. The rows
+// of dead letters and requests are kept.
 func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	for _, p := range o.pinned {
 		if p.id == 0 {
@@ -44,8 +44,8 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	return nil, err
 }
 
-// lose drops a subscription's pending events before a position, so that retention can delete them. The argument limit
-// caps the rows that it examines, so another call may be needed.
+// lose drops a subscription's pending events before a position, so that retention can delete them. It examines only a
+// limited number of rows, so another call may be needed.
 func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event.Position, limit int) error {
 	from := g.pin
 	list, end, err := pendingBetween(tx, generation, from, before, limit)
@@ -91,8 +91,8 @@ func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position,
 	return list, end, nil
 }
 
-// loseOne marks a pending event as finished, because the subscription gives it up to retention. The event that reports
-// this loss takes the place of the acknowledgement.
+// loseOne marks a pending event as finished, so that retention can delete it. The event that reports this loss takes
+// the place of the acknowledgement.
 func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position event.Position) error {
 	p, ok, err := getPending(tx, generation, position)
 	if !ok || err != nil {
@@ -102,8 +102,8 @@ func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position 
 	return c.end(g.trimmed)
 }
 
-// announceLost appends an event which reports that a subscription has given up events to retention. The range runs from
-// g.pin to the given position.
+// announceLost appends a report that a subscription has lost events to retention. The lost range runs from the oldest
+// protected position (g.pin) to the given position.
 func (m *Machine) announceLost(tx *core.Tx, generation uint64, g *progress, to event.Position, count int) error {
 	s, err := ownSubscription(tx, g.name)
 	if err != nil {

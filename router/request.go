@@ -17,7 +17,7 @@ import (
 // outcomeKept is how long the outcome of a request is kept after its deadline.
 const outcomeKept = time.Hour
 
-// send executes send_request.
+// send executes the operation send_request, which appends a request and stores its state.
 func (m *Machine) send(tx *core.Tx, o sendOp) ([]byte, error) {
 	if o.once != nil {
 		return m.sendOnce(tx, o)
@@ -118,8 +118,8 @@ func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, respon
 	return position, m.ended(tx, p, RequestEnd{Response: position, Event: response})
 }
 
-// expire runs at the deadline of a request, and marks it as expired if it is still open. The argument until is the
-// earliest time at which the request's outcome may be deleted.
+// expire runs at the deadline of a request, and marks it as expired if it is still open. The request's outcome is then
+// kept at least until the given time.
 func (m *Machine) expire(tx *core.Tx, t timers.Timer, position event.Position, until int64) error {
 	r, ok, err := getRequest(tx, position)
 	if err != nil {

@@ -17,17 +17,18 @@ type Ender interface {
 	RequestEnded(tx *core.Tx, request event.Position, end RequestEnd) error
 }
 
-// RequestEnd describes how a request ended: with its last response, or without a response. The response may report
-// that the request was given up. Event is the encoded response, and is valid until RequestEnded returns.
+// RequestEnd describes how a request ended: with its last response, or without a response. The response may be the
+// router's error that a subscription has stopped retrying the request. Event is the encoded response, and is valid
+// until RequestEnded returns.
 type RequestEnd struct {
 	Response event.Position // Response is 0 if the request's deadline has passed.
 	Event    []byte
 }
 
-// Tell registers an Ender. Call it before the node is opened.
+// Tell registers a state machine to be notified whenever a request ends. Call it before the node is opened.
 func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
 
-// ended records that a request has ended, and notifies the state machines that registered with Tell.
+// ended records that a request has ended, and notifies the state machines that were registered with Machine.Tell.
 func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) error {
 	noteRequestEnded(tx, request)
 	for _, e := range m.enders {
@@ -39,8 +40,8 @@ func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) err
 	return nil
 }
 
-// noteRequestEnded wakes the callers that wait for a request. It also deletes any reminder that the leader owes the
-// request an error response.
+// noteRequestEnded wakes the callers that wait for a request. If the request was marked as needing an error response
+// from the leader, it removes that marker.
 func noteRequestEnded(tx *core.Tx, request event.Position) {
 	tx.Delete(unansweredKey(request))
 	tx.Note(noteRequest{request})

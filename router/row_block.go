@@ -27,7 +27,7 @@ const (
 type block struct {
 	first     event.Position // a multiple of blockPositions
 	has, done uint32
-	// values stays encoded as in the row, because most operations change only one value.
+	// The values stay in their stored encoding, because most operations change only one of them.
 	values [8 * blockPositions]byte
 }
 
@@ -36,7 +36,7 @@ func blockOf(p event.Position) event.Position { return p - p%blockPositions }
 
 func bitOf(p event.Position) uint32 { return 1 << (p % blockPositions) }
 
-// from returns the part of b.values that starts at the value for position p, including the unused space at the end.
+// This method returns the tail of b.values, starting at the value for position p. The tail includes the unused space.
 func (b *block) from(p event.Position) []byte {
 	return b.values[8*bits.OnesCount32(b.has&(bitOf(p)-1)):]
 }
@@ -98,7 +98,7 @@ func (b *block) append(dst []byte) []byte {
 	return append(dst, b.values[:8*bits.OnesCount32(b.has)]...)
 }
 
-// parse decodes a block from its row. The argument first is the block's lowest position. A nil row is an empty block.
+// parse decodes a block from its row, given the block's lowest position. A nil row is an empty block.
 func (b *block) parse(first event.Position, row []byte) error {
 	b.first, b.has, b.done = first, 0, 0
 	if row == nil {

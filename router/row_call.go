@@ -22,16 +22,16 @@ import (
 //	version | uvarint first attempt | uvarint previous attempt
 type call struct {
 	first, last event.Position // the positions of the first and the last attempt
-	// These are the positions of the attempt that got the successful response, and of that response. Both are 0 until
-	// then.
+	// These are the positions of the attempt that got the successful response, and of that response. Both are 0 while
+	// no attempt has succeeded.
 	answered, response event.Position
 	hash               ids.Hash
 	owner              byte
 	keep               int64 // how long other clusters must remember the request after an attempt, in nanoseconds
 	until              int64 // the earliest time at which the rows may be deleted
 
-	holder    event.Epoch    // the cluster that may have begun an attempt; zero: none
-	claimedBy event.Position // the first attempt that the cluster in the field holder has claimed
+	holder    event.Epoch    // the linked cluster that may have begun an attempt, or zero
+	claimedBy event.Position // the first attempt that this linked cluster reserved
 	claimedAt int64          // when that cluster last claimed an attempt
 
 	// index is the key of the row by which a retry from a linked cluster finds this record. It is empty if the request
@@ -112,8 +112,8 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*ca
 // recentAttempts is how many of a request's newest retries the leader checks for deliveries in progress.
 const recentAttempts = 100
 
-// attempts returns the positions of the request's retries, newest first, followed by its first attempt. The argument
-// limit caps the number of retries.
+// attempts returns the positions of the request's retries, newest first, followed by its first attempt. The limit
+// applies only to the retries.
 func (c *call) attempts(get func(key []byte) ([]byte, error), limit int) (list []event.Position, _ error) {
 	for p := c.last; p != c.first && len(list) < limit; {
 		list = append(list, p)

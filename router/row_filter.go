@@ -26,19 +26,19 @@ type oldFilter struct {
 	config []byte // the edri.v1.SubscriptionConfig before the change
 }
 
-// skipTally is the leader's count of the events that an old filter selects, and that the subscription skips. The stored
-// layout is:
+// skipTally counts the events that a subscription skips because of a filter change: the old filter selects them, but
+// the new filter does not. The stored layout is:
 //
 //	uvarints: passed, counted, through, events, first, last, found, number of programs | BE8 for each program
 type skipTally struct {
-	// The field passed is the last position for which the old filter was in effect. The leader must count the skipped
-	// events in (passed, through]. The field counted is the position that this count has reached.
+	// These positions track the count of skipped events. The count starts after the last position to which the old
+	// filter applied (passed). The other two say how far it has come (counted), and where it ends (through).
 	passed, counted, through event.Position
 
 	events      uint64
 	first, last event.Position // the first and the last skipped event
 	found       int64          // the cluster time at which the last skipped event was counted
-	// programs identifies the programs that were members when the filter changed; see programOf.
+	// These are the ids of the programs that were members when the filter changed; see programOf.
 	programs []uint64
 }
 

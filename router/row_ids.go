@@ -70,7 +70,7 @@ type idForms struct {
 	spans []span // sorted by position; the first span starts at 0
 }
 
-// span sets the id format for the positions from its start up to the next span.
+// span is a range of positions whose events share one effect id format. It ends where the next span starts.
 type span struct {
 	from event.Position
 	form idForm

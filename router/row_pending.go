@@ -21,7 +21,7 @@ const (
 //	pending  statePending | BE8 key | uvarint due | uvarint timer | failures
 type pending struct {
 	done bool
-	// settled is the journal's last position at the moment when the event was finished, as by an acknowledgement.
+	// This was the journal's last position when the event was finished, for example by an acknowledgement.
 	settled event.Position
 	// key is the hash of the event's ordering key, or 0 if it has none.
 	key uint64

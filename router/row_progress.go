@@ -17,7 +17,7 @@ type progress struct {
 	name []byte
 	// cursor is the position up to which every matching event is finished, stored as pending, or a dead letter.
 	cursor event.Position
-	// trimmed is the position below which the rows of finished events have been deleted.
+	// Below this position, the rows of finished events have been deleted.
 	trimmed event.Position
 	// pin is the first position that the subscription protects from retention, or 0. An event below it can be pending
 	// only if retention has already deleted the event.

@@ -9,7 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// States of a request, with the numbers of edri.v1.RequestOutcome.State.
+// A request is open until it has all its responses (answered) or its deadline passes (expired). The numbers match
+// edri.v1.RequestOutcome.State.
 const (
 	requestOpen     = 0
 	requestAnswered = 1
@@ -25,7 +26,7 @@ const (
 // the request. An empty sender is then omitted too.
 type request struct {
 	state     byte
-	deadline  int64 // until when responses are taken, in nanoseconds since 1970
+	deadline  int64 // when the request expires, in nanoseconds since 1970
 	gather    int   // the number of expected responses
 	responses []event.Position
 	sender    string // the principal that sent the request

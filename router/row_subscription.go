@@ -9,7 +9,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The flags of a subscription's row.
+// These flags are stored in a subscription's row. The first two say that the subscription is paused, and that a link
+// created it. With flagPausedBy, the row names who paused it. With flagConverts, its `where` condition may convert
+// strings (see whereMeaning).
 const (
 	flagPaused = 1 << iota
 	flagLinked
@@ -28,7 +30,7 @@ const (
 type subscription struct {
 	actor      []byte // the principal that set the config; empty if anonymous
 	generation uint64
-	id         uint64 // the first value of the field generation; dead letters are stored under it
+	id         uint64 // the subscription's first generation number; dead letters are stored under it
 	paused     bool
 	pausedBy   string
 	linked     bool // true if a link created the subscription

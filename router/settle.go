@@ -88,8 +88,8 @@ func (c *pendingUpdate) done(trimmed event.Position) error {
 	return c.end(trimmed)
 }
 
-// end marks the event as finished. The argument trimmed is the position below which finished events have no rows. For
-// such an event, end deletes the row instead.
+// end marks the event as finished. Finished events below the given position are not stored, so for such an event it
+// deletes the row instead.
 func (c *pendingUpdate) end(trimmed event.Position) error {
 	c.cancel()
 	if c.position < trimmed {

@@ -14,7 +14,7 @@ import (
 // maxSubscriptions is how many subscriptions there may be.
 const maxSubscriptions = 100_000
 
-// create executes create_subscription.
+// create executes the operation create_subscription.
 func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	s, ok, err := getSubscription(tx, o.name)
 	switch {
@@ -70,7 +70,7 @@ func notOlder(code event.Code, name, was, is []byte) error {
 	return nil
 }
 
-// update executes update_subscription.
+// update executes the operation update_subscription, which replaces a subscription's config.
 func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
@@ -168,7 +168,7 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	return nil, count(tx, -1)
 }
 
-// pause executes pause_subscription.
+// pause executes the operation pause_subscription, which pauses or resumes deliveries.
 func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
@@ -268,13 +268,13 @@ func startCursor(tx *core.Tx, s start) (event.Position, error) {
 	return tx.Position(), nil
 }
 
-// count changes the number of subscriptions.
+// count adds to the stored number of subscriptions. The amount may be negative.
 func count(tx *core.Tx, by int) error {
 	return countRows(tx, countKey, "subscriptions", by, maxSubscriptions)
 }
 
-// countRows changes the counter that is stored under key. The argument by is the amount to add. countRows fails if the
-// counter would exceed the argument most.
+// countRows adds an amount (by) to the counter that is stored under the key. It fails if the counter would exceed the
+// maximum (most).
 func countRows(tx *core.Tx, key []byte, what string, by, most int) error {
 	row, err := tx.Get(key)
 	if err != nil {

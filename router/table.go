@@ -66,7 +66,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 	}}
 }
 
-// on returns the permission to perform an action (verb) on the named subscription.
+// This function returns the permission to perform an action on the named subscription.
 func on(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Subscriptions, Name: string(name)}}
 }

@@ -20,7 +20,7 @@ import (
 // does not block later events with its ordering key.
 type Taken []byte
 
-// Return says why a state machine gives a delivery that it had taken over back to the subscription.
+// Return is the reason why a state machine gives a delivery back to the subscription; see Machine.HandBack.
 type Return int
 
 // These are the reasons for handing a delivery back.
@@ -39,9 +39,9 @@ func (t Taken) parse() (generation uint64, position event.Position, f failures, 
 	return generation, position, f, r.Done(errRow, "delivery that was taken over")
 }
 
-// TakeOver lets another state machine take responsibility for a delivery. It executes the argument settle, which is an
-// encoded edri.v1.Settle with an acknowledgement. It returns the delivery and its attempt number. The caller must
-// protect the event from retention for as long as it may call HandBack.
+// TakeOver lets another state machine take responsibility for a delivery. It takes the delivery's acknowledgement as an
+// encoded edri.v1.Settle, and executes it. It returns the delivery and its attempt number. The caller must protect the
+// event from retention for as long as it may call HandBack.
 func (m *Machine) TakeOver(tx *core.Tx, settle []byte) (_ Taken, attempt int, _ error) {
 	tx = tx.In(machineName)
 	o, err := decodeSettle(settle)

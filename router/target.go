@@ -20,9 +20,10 @@ import (
 // pending events of a push (lead_load.go).
 //
 // A config without the field target keeps the stored target, so that older clients do not drop it. An empty target
-// removes the stored target. The caller that sends a target becomes its maker, the principal for which the nodes act.
-// The maker stays if the target equals the stored target in all fields, because clients send back the config that they
-// have read.
+// removes the stored target.
+//
+// The nodes act with the permissions of the principal that set the target, called its maker. Sending an identical
+// target does not change the maker, because clients send back the config that they have read.
 
 const (
 	// fieldTarget is the protobuf field number of the target in an edri.v1.SubscriptionConfig.
@@ -57,8 +58,8 @@ func decodeTarget(b []byte) (*event.Target, error) {
 		case 8:
 			f.SetString(&t.Headers)
 			if t.Headers == "" {
-				// Reject an explicit empty value. levelOfConfig would miss the field, and older nodes cannot decode
-				// it.
+				// Reject the field if it is present but empty. Older nodes cannot decode it, and the feature level
+				// check (levelOfConfig) would not notice it.
 				f.Unknown()
 			}
 		default:
@@ -89,7 +90,7 @@ func withTarget(config []byte, t *event.Target) []byte {
 	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(wire.AppendBytes(b, 7, t.Maker), 8, t.Headers))
 }
 
-// targetOf returns the target of a config, nil if it has none.
+// targetOf returns the push URL or workflow to which a config sends events, or nil if it has neither.
 func targetOf(name, config []byte) (*event.Target, error) {
 	s, _, err := decodeConfig(config)
 	if err != nil {
@@ -99,8 +100,8 @@ func targetOf(name, config []byte) (*event.Target, error) {
 }
 
 // retarget decides which target, such as a push URL, a subscription has after a client has sent a config. It returns
-// the config to store, and updates the list of subscriptions with targets. The argument stored is the previous config,
-// or nil for a new subscription.
+// the config to store, and updates the list of subscriptions with targets. The previous config (stored) is nil for a
+// new subscription.
 func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 	was, err := targetOf(name, stored)
 	if err != nil {
@@ -108,8 +109,8 @@ func retarget(tx *core.Tx, name, stored, config []byte) ([]byte, error) {
 	}
 	is, err := targetOf(name, config)
 	if hasHeadersWithoutPush(is) {
-		// An older client that does not know the field Headers sends its stored value back, even when it removes the
-		// push URL. Drop the headers in that case.
+		// An older client does not know about headers, and sends them back unchanged even when it removes the push URL.
+		// Drop the headers in that case.
 		if was == nil || was.Headers != is.Headers {
 			return nil, event.Errorf(event.CodeInvalid, "headers: needs push")
 		}
@@ -178,9 +179,10 @@ func checkSecret(t *event.Target) error {
 	return nil
 }
 
-// targetRights returns the permissions that a caller needs to send a subscription's events to a URL or a workflow. If
-// the target only signals runs and starts none, the workflow is not known yet. That permission is checked for each
-// signal instead.
+// targetRights returns the permissions that a caller needs to send a subscription's events to a URL or a workflow.
+//
+// If the events only signal existing runs, their workflow is not known in advance. The permission for the workflow is
+// then checked at each signal.
 func targetRights(t *event.Target) (rights []core.Right) {
 	need := func(verb core.Verb, object core.Object, name string) {
 		if name != "" {
@@ -214,7 +216,7 @@ func rightsToRedefine(v *core.View, name, config []byte) ([]core.Right, error) {
 	return rights, err
 }
 
-// restoredNote is why the pushes of a restored cluster are paused.
+// restoredNote tells operators why the pushes of a restored cluster are paused.
 const restoredNote = "the cluster was restored, and the original may still push"
 
 // PausedByRestore reports whether a restore has paused the subscription, and no operator has resumed or paused it
@@ -251,7 +253,8 @@ func pausePushes(tx *core.Tx) error {
 	return nil
 }
 
-// Targets yields the subscriptions that have a target. The sequence stops after the first error.
+// Targets yields the subscriptions that send their events to a URL or a workflow. The sequence stops after the first
+// error.
 func Targets(v *core.View) iter.Seq2[Subscription, error] {
 	return func(yield func(Subscription, error) bool) {
 		it := v.Scan(machineName, []byte{kindTarget}, []byte{kindTarget + 1}, false)

@@ -32,9 +32,11 @@ const (
 )
 
 // token identifies one delivery of an event to a member, which sends it back with its result. It is not signed, because
-// a caller that could use a forged token could also consume the event. The state machine always checks the generation,
-// which changes at each seek. For a failure it also checks the attempt, because a member may report the same failure
-// again to the next leader. The leader checks the other fields against its deliveries in flight.
+// a caller that could use a forged token could also consume the event.
+//
+// The state machine checks the generation, to reject deliveries from before a seek. For a failure it also checks the
+// attempt number, because a member may report the same failure again to the next leader. The leader checks the other
+// fields against its deliveries in flight.
 type token struct {
 	generation uint64
 	attempt    int            // counted from 1; 0 if unknown

@@ -30,9 +30,11 @@ func parseUnanswered(row []byte) (unanswered, error) {
 
 func unansweredKey(p event.Position) []byte { return numberKey(kindUnanswered, uint64(p)) }
 
-// markUnanswered records that the leader owes an error response, if a new dead letter is an open request. The argument
-// exhausted is true if a link has used up its attempts. In that case nothing is recorded if the other cluster has
-// claimed the request, because the request may have taken effect there.
+// markUnanswered runs when an event becomes a dead letter. If the event is an open request, it records that the leader
+// must send an error response.
+//
+// There is one exception: a link has used up its attempts (exhausted), and the other cluster has reserved the request.
+// Nothing is recorded then, because the request may have taken effect there.
 func markUnanswered(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
 	r, ok, err := getRequest(tx, p)
 	if !ok || err != nil || r.state != requestOpen || exhausted && !r.holder.IsZero() {
@@ -63,8 +65,8 @@ func clearUnanswered(tx *core.Tx, id uint64, p event.Position) error {
 	return err
 }
 
-// answer appends the leader's error response to a request that was given up. It has no effect if the request has
-// ended or the dead letter was redriven, so the leader can safely propose it again.
+// answer appends the leader's error response to a request that became a dead letter. It has no effect if the request
+// has ended or the dead letter was redriven, so the leader can safely propose it again.
 func (m *Machine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
 	if o.id == 0 {
 		return nil, m.answerUnclaimed(tx, o)

@@ -14,7 +14,7 @@ import (
 
 // Subscription is the stored state of a subscription.
 type Subscription struct {
-	// Config has defaults for missing fields.
+	// Config holds the subscription's settings, with defaults filled in.
 	Config     event.Subscription
 	Generation uint64 // a unique number under which the progress is stored; each seek assigns a new number
 	// ID is the first value of Generation, and never changes. Dead letters are stored under it.
@@ -36,7 +36,7 @@ type Subscription struct {
 	meaning whereMeaning
 }
 
-// SubscriptionOf returns the subscription of a name, false if there is none.
+// SubscriptionOf returns the subscription with the given name, or false if there is none.
 func SubscriptionOf(v *core.View, name string) (Subscription, bool, error) {
 	row, err := v.Get(machineName, subscriptionKey(name))
 	if row == nil || err != nil {
@@ -46,8 +46,8 @@ func SubscriptionOf(v *core.View, name string) (Subscription, bool, error) {
 	return s, err == nil, err
 }
 
-// Subscriptions yields the subscriptions whose names have the given prefix, in the byte order of their names. It skips
-// the names up to and including the argument after. The sequence stops after the first error.
+// Subscriptions yields the subscriptions whose names have the given prefix, in the byte order of their names. It starts
+// after the given name. The sequence stops after the first error.
 func Subscriptions(v *core.View, prefix, after string) iter.Seq2[Subscription, error] {
 	lo := subscriptionKey(prefix)
 	if after >= prefix && after != "" {
@@ -93,7 +93,7 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 	return out, nil
 }
 
-// configure reads a stored config.
+// configure decodes a stored config into s, and parses its `where` condition.
 func (s *Subscription) configure(name string, config []byte, meaning whereMeaning) (err error) {
 	s.Config, err = readConfig(name, config)
 	if err == nil {
@@ -114,7 +114,7 @@ type Pending struct {
 	Position event.Position
 	Attempts int    // the number of failed attempts
 	Due      int64  // the time of the next attempt, in nanoseconds since 1970; 0 means now
-	Key      uint64 // hash of its ordering key, 0: none
+	Key      uint64 // the hash of the event's ordering key, or 0 if it has none
 }
 
 // PendingOf yields the pending events of the subscription with this Subscription.Generation, oldest first. The sequence

@@ -42,7 +42,7 @@ func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []De
 	return list, false, it.Err()
 }
 
-// DeadCount returns the number of a subscription's dead letters. The argument most caps the count.
+// DeadCount returns the number of a subscription's dead letters. It stops counting at the given maximum.
 func DeadCount(v *core.View, id uint64, most int) (int, error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventsEnd(kindDead, id), false)
 	defer it.Close()
@@ -56,7 +56,8 @@ func DeadCount(v *core.View, id uint64, most int) (int, error) {
 // RequestState says whether a request is open, answered or expired.
 type RequestState byte
 
-// These values match edri.v1.RequestOutcome.State.
+// These are the states of a request. An open request still waits for responses. The values match
+// edri.v1.RequestOutcome.State.
 const (
 	RequestOpen     RequestState = requestOpen
 	RequestAnswered RequestState = requestAnswered // all responses are there
@@ -77,7 +78,7 @@ type Request struct {
 	Call ids.Hash
 
 	claims claims
-	call   *call // may be nil
+	call   *call // the request's attempts, or nil if its retries are not tracked
 }
 
 // RequestOf returns the request at a position. The second result is false if there is none, or if its outcome is no
@@ -99,8 +100,8 @@ func RequestOf(v *core.View, position event.Position) (q Request, known bool, er
 	return q, err == nil, err
 }
 
-// LastFailure returns the last attempt at an event that waits for a retry or is a dead letter. For any other
-// event it returns zeros.
+// LastFailure returns an event's last failed attempt, if the event waits for a retry or is a dead letter. Otherwise it
+// returns zero values.
 func LastFailure(v *core.View, s *Subscription, position event.Position) (last Attempt, isDead bool, _ error) {
 	p, ok, err := viewPending(v, s.Generation, position)
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// effectKeys works out effect keys: effect ids without the subscription's name. It needs
+// effectKeys computes the part of an effect id that follows the subscription's name. It needs the feature level
 // feature.DeliveryIDs, and is valid for one epoch.
 type effectKeys struct {
 	lineage    origin.Lineage
-	lastBefore event.Position // see core.View.LastBeforeIDs
+	lastBefore event.Position // events up to this position keep the old id format; see core.View.LastBeforeIDs
 	contents   core.Contents
 }
 
@@ -40,7 +40,7 @@ func (k *effectKeys) forms(v *core.View, generation uint64) (idForms, error) {
 }
 
 // keptRecipe returns the inputs for the effect id of the event at p. A dead letter that was redriven after a seek has
-// its original inputs stored. For any other event, keptRecipe returns the argument usual.
+// its original inputs stored. For any other event, keptRecipe returns the inputs that the caller passed.
 func keptRecipe(v *core.View, usual recipe, p event.Position) (recipe, error) {
 	row, err := v.Get(machineName, eventKey(kindRecipe, usual.generation, p))
 	if row == nil || err != nil {
@@ -57,8 +57,8 @@ func (k *effectKeys) number(r recipe, p event.Position) uint64 {
 	return ids.Counted(k.lineage.Cluster(), r.key, k.lineage.At(p))
 }
 
-// at returns an effect id, without the subscription's name, that depends on the event's position and not on its
-// content.
+// This method computes an effect id from an event's position, and not from its content. The result lacks the
+// subscription's name.
 func (k *effectKeys) at(r recipe, p event.Position) string {
 	if r.form == formHashed {
 		return ids.DeliveryAt(k.lineage.Cluster(), r.key, k.lineage.At(p), p).String()
@@ -70,7 +70,7 @@ func countedKey(number uint64, p event.Position) string {
 	return strconv.FormatUint(number, 10) + "/" + p.String()
 }
 
-// of returns the effect id of a journal event, without the subscription's name.
+// This method returns the effect id of a journal event, without the subscription's name.
 func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header) (string, error) {
 	if r.form != formHashed || strings.HasPrefix(string(h.Type), event.OwnTypePrefix) {
 		return k.at(r, rec.Position), nil
@@ -84,9 +84,9 @@ func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header
 	return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
 }
 
-// Maker finds the subscription whose handler appended the event with the given id. The argument cause is the position
-// of the event that the handler was processing. Maker recognizes only default ids, and returns nil if no subscription
-// in the list fits.
+// Maker finds the subscription whose handler appended the event with the given id. It needs the position of the event
+// that the handler was processing (cause). Maker recognizes only default ids, and returns nil if no subscription in the
+// list fits.
 func Maker(v *core.View, list []Subscription, cause event.Position, id string) (*Subscription, error) {
 	for i := range list {
 		if strings.HasPrefix(id, countedKey(list[i].Generation, cause)+"/") {

@@ -50,9 +50,10 @@ func beginsWithHash(id []byte, next byte) bool {
 	return ok
 }
 
-// ofWork returns an effect id, without the subscription's name, that stays the same in all retries of a request. The
-// event is either such a request, whose attempts c describes, or a later event that workID recognizes. For other events
-// ofWork returns "". c may be nil.
+// ofWork returns an effect id that stays the same in all retries of a request. The id lacks the subscription's name.
+//
+// The event may be the request itself, or an event that the request caused (see workID). For any other event the result
+// is "". The record of the request's attempts (c) may be nil.
 func (k *effectKeys) ofWork(r recipe, rec *log.Record, h *event.Header, c *call) (string, error) {
 	if c != nil {
 		return ids.DeliveryOfCall(k.lineage.Cluster(), r.key, c.hash).String(), nil

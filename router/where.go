@@ -8,9 +8,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// whereMeaning decides whether a subscription's `where` condition is evaluated in strict mode, which converts no
-// strings (filter.Where.Strict). A condition from before feature.WhereConverts stays strict, even if it is replaced and
-// a rollback later restores it.
+// whereMeaning keeps old `where` conditions working as before. Since the feature level feature.WhereConverts,
+// conditions convert strings when they compare values. An older condition does not (see filter.Where.Strict), even if
+// it is replaced and later restored.
 type whereMeaning struct {
 	converts bool
 	except   string

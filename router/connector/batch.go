@@ -36,7 +36,7 @@ type batch struct {
 	// The last three have a length prefix. The origin names the clusters that the event has come from, as the
 	// destination will store it.
 	rows []byte
-	// The field sent is the compressed size of batch.rows. It is set when the batch is sent or received.
+	// This is the size of the events after compression. It is set when the batch is sent or received.
 	sent int
 }
 
@@ -90,8 +90,7 @@ func (b *batch) split(n int) (head, rest *batch) {
 		&batch{from: at, to: b.to, end: b.end, stamp: b.stamp, count: b.count - n, rows: b.rows[size:], sent: b.sent - sent}
 }
 
-// message compresses the batch into a message. The argument narrow selects a slower but stronger compression, for slow
-// networks.
+// message compresses the batch into a message. For a slow network (narrow), it uses a slower but stronger compression.
 func (b *batch) message(narrow bool) *edriv1.LinkBatch {
 	m := &edriv1.LinkBatch{From: uint64(b.from), To: uint64(b.to), End: uint64(b.end), Stamp: b.stamp, Gap: uint64(b.gap), Skipped: b.skipped}
 	switch {
@@ -142,7 +141,7 @@ const (
 )
 
 // commit returns an encoded edri.v1.Commit for the destination cluster. The commit appends the batch's events, and
-// records how far the link has copied. The argument source is the epoch of the source cluster.
+// records how far the link has copied. The source cluster is identified by its epoch.
 func (b *batch) commit(link string, source event.Epoch, prefix string) []byte {
 	receive := links.Receive{Link: link, Epoch: source, From: b.from, To: b.to, Stamp: b.stamp, Gap: b.gap, Origins: make([]string, 0, b.count)}
 	if s := b.skipped; s != nil {

@@ -21,7 +21,7 @@ type batchSizer struct {
 	at   time.Time
 }
 
-// taken records that a batch of this size was sent.
+// This method records that a batch of this size was sent.
 func (f *batchSizer) taken(bytes int) {
 	f.rate = f.presentRate() + float64(bytes)/fitSeconds
 	f.at = time.Now()

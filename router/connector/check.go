@@ -21,8 +21,8 @@ import (
 const (
 	defaultPort  = "7420"
 	maxAddresses = 16
-	// maxPatterns limits each of a link's pattern lists. maxWants limits all patterns that the link receives,
-	// including the patterns that subscriptions ask for.
+	// maxPatterns limits each list of event type patterns in a link's settings. maxWants limits the total number of
+	// patterns by which a link selects incoming events, including the patterns that come from subscriptions.
 	maxPatterns  = 100
 	maxWants     = 10_000
 	maxNoteBytes = 1000
@@ -143,7 +143,7 @@ func baseURL(address string, c *links.Config) (*url.URL, error) {
 	return u, nil
 }
 
-// usesSecrets returns the permissions that are needed to use the secrets, such as a token, that a link's settings name.
+// usesSecrets returns the permissions to use the secrets in a link's settings, such as its token.
 func usesSecrets(c *links.Config) (rights []core.Right) {
 	for _, name := range []string{c.Token, c.CA, c.Cert, c.Key} {
 		if name != "" {

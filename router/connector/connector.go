@@ -39,11 +39,11 @@ type Node interface {
 // Config has what a connector needs. All fields are required.
 type Config struct {
 	Node Node // the node on which the connector runs
-	// NodeName is the node's name for people.
+	// NodeName is the node's human-readable name.
 	NodeName string
 	Links    *links.Machine // the state machine that stores the links
 	Router   *router.Router // the state machine that stores the subscriptions
-	// KindOf returns the kind of a registered event type, else "".
+	// KindOf returns the kind of an event type, such as request. It returns "" if the type is not registered.
 	KindOf func(typ string) string
 	// ClientAs returns a client of this cluster that acts with the current permissions of a principal.
 	ClientAs func(principal string) (*client.Client, error)
@@ -61,7 +61,7 @@ type Connector struct {
 	watcher      *wake.Watcher
 	gate         *gate
 	joining      sync.Map // has the id of each cluster to which a new link is connecting; see claim
-	subscribed   sync.Map // maps a link's name to a revision; see hasSubscribed
+	subscribed   sync.Map // by link name, the revision whose subscriptions were set up; see hasSubscribed
 	newTransport func(*line) transport
 
 	mu      sync.Mutex
@@ -70,7 +70,7 @@ type Connector struct {
 	demands map[string]*wanted
 }
 
-// New returns the connector of a node. It does nothing until it is called.
+// New returns the connector of a node. It starts no goroutines.
 func New(cfg Config) *Connector {
 	return &Connector{
 		cfg: cfg, watcher: wake.New(watchedNode{cfg.Node}), gate: newGate(cfg.Node.Waiting), newTransport: (*line).newTransport,
@@ -105,9 +105,9 @@ func (c *Connector) reset(leads bool) {
 	}
 }
 
-// each starts the run callback in a goroutine for every link that the wants callback selects. If a link changes (see
-// links.Link.Revision), its goroutine is canceled, awaited and started again. The method returns when ctx and all
-// goroutines have ended.
+// This method keeps one goroutine running for each selected link. The first callback selects the links, and the second
+// runs in the goroutine. If a link changes (see links.Link.Revision), its goroutine is canceled, awaited and started
+// again. The method returns when ctx and all goroutines have ended.
 func (c *Connector) each(ctx context.Context, wants func(*links.Link) bool, run func(context.Context, *links.Link)) error {
 	type task struct {
 		revision uint64

@@ -25,8 +25,8 @@ const (
 
 // source is the journal from which a link copies events. It may be in this cluster or in the other cluster.
 type source interface {
-	// read passes consecutive batches of events to the yield callback, starting after the given position. It returns
-	// when ctx ends or the callback fails.
+	// read passes consecutive batches of events to the callback, starting after the given position. It returns when ctx
+	// ends or the callback fails.
 	read(ctx context.Context, after event.Position, yield func(*batch) error) error
 }
 
@@ -49,7 +49,7 @@ type copier struct {
 	source      source
 	destination destination
 	flow        *flow
-	// The field most is the largest number of events that the destination accepts in one commit.
+	// This is the largest number of events that the destination accepts in one commit.
 	most int
 }
 

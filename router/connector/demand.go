@@ -18,15 +18,15 @@ import (
 // demandPause is the shortest time between two checks of which event types this cluster's subscriptions select.
 const demandPause = 100 * time.Millisecond
 
-// demand lists which of the event types in a link's Share setting this cluster's subscriptions select. Both lists are
-// sorted.
+// demand lists the event types that this cluster wants from a link. They are the types that local subscriptions select,
+// and that the link's Share setting allows. Both lists are sorted.
 type demand struct {
 	receive []string // the type patterns of the events to receive
 	answer  []string // the exact types of the requests to answer
 }
 
-// demandIn returns the event types that this cluster's subscriptions select, as far as they match the patterns in the
-// argument share. kindOf is Config.KindOf.
+// demandIn returns the event types that this cluster's subscriptions select, limited to a link's shared type patterns.
+// The callback returns the kind of a type; see Config.KindOf.
 func demandIn(v *core.View, share []string, kindOf func(string) string) (demand, error) {
 	var d demand
 	for s, err := range router.Subscriptions(v, "", "") {
@@ -53,9 +53,9 @@ func demandIn(v *core.View, share []string, kindOf func(string) string) (demand,
 	return demand{slices.Compact(d.receive), slices.Compact(d.answer)}, nil
 }
 
-// follow tells the take callback which of a link's shared event types this cluster's subscriptions select. It does so
-// again after each change of a subscription, until ctx ends. The callback's argument next is the first such change that
-// d may not include.
+// follow watches which of a link's shared event types the local subscriptions select. It passes these types to the
+// callback at the start and after each subscription change, until ctx ends. The callback also gets the first change
+// that the list may not reflect yet.
 func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d demand, next *forward.Change)) {
 	for ctx.Err() == nil {
 		next := c.cfg.Router.NextChange()
@@ -121,7 +121,7 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 }
 
 // renew builds the list of type patterns that a link receives, each with a start time. A pattern that the old list
-// covers keeps its start time. A new pattern starts at the argument since.
+// covers keeps its start time. A new pattern starts at the given time.
 func renew(old []want, patterns []string, since int64) (wants []want) {
 	for _, p := range patterns {
 		w, covered := want{p, since}, false
@@ -135,8 +135,8 @@ func renew(old []want, patterns []string, since int64) (wants []want) {
 	return wants
 }
 
-// adjustForClockSkew converts the start time of each wanted type pattern to the other cluster's clock, if that clock is
-// far behind. Otherwise the link would miss the first events of a newly wanted type.
+// adjustForClockSkew keeps a link from missing the first events of a newly subscribed type. Each type pattern has a
+// start time. If the other cluster's clock is far behind, these times are converted to that clock.
 func adjustForClockSkew(wants []want, behind time.Duration) []want {
 	wants = slices.Clone(wants)
 	for i, w := range wants {

@@ -25,7 +25,7 @@ const (
 	greetWithin   = 2 * time.Minute
 	// If one direction of a link breaks after it has run for steadyAfter, only that direction is restarted.
 	steadyAfter = 20 * time.Second
-	provenAfter = time.Second // how long a connection must last after a failed copy; see dialedLink.copied
+	provenAfter = time.Second // how long a connection must last, after a failure, to count as working
 	// The delay between two connection attempts doubles from firstRetry up to lastRetry.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
@@ -44,11 +44,10 @@ type dialedLink struct {
 	link  *links.Link // a copy of the stored link; its positions are not kept up to date
 	line  *line
 	state *state
-	// The field copied is true if the last connection failed after the handshake. The next connection then counts as
-	// connected only after provenAfter. Otherwise each retry would clear the alarm of a persistent fault.
+	// This flag is true if the last connection failed after the handshake. The next connection then counts as connected
+	// only after provenAfter. Otherwise each retry would clear the alarm of a persistent fault.
 	copied bool
-	// The field behind says how far the other cluster's clock was behind at the last handshake, including the network
-	// delay.
+	// This is how far the other cluster's clock was behind at the last handshake, including the network delay.
 	behind time.Duration
 }
 
@@ -197,8 +196,8 @@ func (s *dialedLink) join(ctx context.Context) error {
 	return errRevised
 }
 
-// prepareJoin decides whether a link may continue with the cluster that was found at its address. If so, it completes
-// the handshake message g, which says where copying starts.
+// prepareJoin decides whether a link may continue with the cluster that was found at its address. If so, it fills in
+// the handshake message with the position at which copying starts.
 func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage, found *edriv1.LinkWelcome) error {
 	epoch := peer.Current()
 	g.Epoch = epoch[:]

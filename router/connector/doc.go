@@ -1,11 +1,12 @@
-// Package connector is the part of the router that talks to other clusters. It runs the links that
-// package links keeps, and serves the links that other clusters dial.
+// Package connector is the part of the router that talks to other clusters. Package links stores the links. For each
+// link, one cluster (the dialling side) opens the connections, and the other cluster accepts them. This package
+// implements both sides.
 //
 // # The copy
 //
-// The leader of the dialling side runs one copier for each direction (copy.go). A copier knows only a
-// source and a destination. One of them is this node (journal.go, receiver.go), and the other is the
-// same code in the other cluster, called over a line (line.go, remote.go, serve.go).
+// The leader of the dialling side runs one copier for each direction (copy.go). A copier knows only a source and a
+// destination. One of them is this node (journal.go, receiver.go), and the other is the same code in the other cluster,
+// called over HTTP (line.go, remote.go, serve.go).
 //
 //	send     journal ─▶ copier ─▶ Push ═══▶ receiver ─▶ commit
 //	receive  commit ◀─ receiver ◀─ copier ◀═══ Pull ◀─ journal
@@ -16,9 +17,9 @@
 //
 // # Connecting
 //
-// The dialling side first asks who is at the address, and compares the answer with its stored link (dialed.go). If the
-// link is new or was resumed, both sides commit a join, the accepting side first. Then the copiers run, and a greeting
-// every 5 s exchanges cursors and status.
+// The dialling side first asks which cluster is at the link's address, and compares the answer with its stored link
+// (dialed.go). If the link is new or was resumed, both sides commit the handshake (links.Join), the accepting side
+// first. Then the copiers run. Every 5 s, the sides exchange their cursors and status in a message called a greeting.
 //
 // # Slow networks
 //
@@ -27,24 +28,24 @@
 //
 // # Requests
 //
-// Every node of the dialling side is a member of the link's subscriptions (requests.go, member.go): one at
-// home for the requests that it asks, and one at the other side for each pattern that it answers. Both
-// directions use the same forwarder (forward.go):
+// Every node of the dialling side is a member of the link's subscriptions (requests.go, member.go). One subscription in
+// its own cluster collects the outgoing requests. In the other cluster, there is one subscription for each pattern of
+// request types that the dialling side answers. Both directions use the same forwarder (forward.go):
 //
 //	probe ─▶ claim ─▶ send with a key ─┬─ response ─▶ commit it with the acknowledgement
 //	                                   ├─ given up ─▶ park
 //	                                   └─ refused ─▶ withdraw ─┬─ no_responder ─▶ decline
 //	                                                           └─ otherwise ────▶ park
 //
-// A member may die at any step. The next member for the same cluster repeats the steps, and the key finds
-// the first execution. Package router keeps the claims and keys, and chooses the members.
+// A member may die at any step. The next member for the same cluster repeats the steps, and the idempotency key keeps
+// the request from running twice. Package router keeps the claims and keys, and chooses the members.
 //
 // The leader of each side deletes the subscriptions that no link serves any more (unused.go).
 //
 // # Demand
 //
-// A link that shares types follows the subscriptions (demand.go). The leader gives the wanted patterns to the
-// receiving copier, and every node joins or leaves the other side's subscriptions.
+// A link with a Share setting receives only the event types that local subscriptions select (demand.go). The leader
+// gives the wanted patterns to the receiving copier, and every node joins or leaves the other side's subscriptions.
 //
 // # Costs
 //

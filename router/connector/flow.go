@@ -12,8 +12,8 @@ import (
 const (
 	// The event rate is measured over a window of between rateSpan and twice rateSpan.
 	rateSpan = 2 * time.Second
-	// A link advances its position once per moveEvery, even if it has no events to copy. So if the position stays
-	// behind for overdueAfter, events must be waiting.
+	// Even without events to copy, a link updates its position at the interval moveEvery. So if the position lags for
+	// longer than overdueAfter, events must be waiting.
 	overdueAfter = moveEvery + 3*time.Second
 	// byteTime is the extra time per byte that a batch gets before it counts as stalled. It corresponds to 24 kbit/s.
 	byteTime = time.Second / 3000
@@ -29,11 +29,11 @@ type flow struct {
 	waiting     entry     // position and stamp of the oldest event that is not committed; zero: none
 	moved       time.Time // when the link last made progress, or an event began to wait
 	offers      []offer   // the batches with events that wait for their results, oldest first
-	// The field unreached holds an end of the source's journal, as reported by the other cluster before the link had
-	// copied that far. Its stamp is the time of the report.
+	// The other cluster regularly reports the last position of its journal. This field holds one such position that the
+	// link had not copied yet, with the time of the report. It serves to estimate the lag.
 	unreached entry
-	// The field arriving counts the bytes of the next batch that were received so far. The field furthest is the
-	// highest such count over all attempts.
+	// These count the received bytes of the incoming batch: in the current attempt, and in the attempt that got
+	// furthest.
 	arriving, furthest int
 	events, bytes      uint64
 	older, newer       count
@@ -68,7 +68,7 @@ func (f *flow) begin(cursor event.Position) {
 	}
 }
 
-// reaches records the last position of the other cluster's journal. The argument now is this cluster's time.
+// reaches records the last position of the other cluster's journal, and this cluster's time when it learned of it.
 func (f *flow) reaches(end event.Position, now int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -207,7 +207,7 @@ func (f *flow) stalled(now int64) time.Duration {
 	return 0
 }
 
-// message returns the status of this direction of the link at the given cluster time. The result begun is false if
+// message returns the status of this direction of the link at the given cluster time. The second result is false if
 // copying has never started.
 func (f *flow) message(now int64) (m *edriv1.LinkFlow, begun bool) {
 	f.mu.Lock()

@@ -22,8 +22,8 @@ import (
 const (
 	// forwardPause is the wait before a request is sent again after a temporary error.
 	forwardPause = 500 * time.Millisecond
-	// slowClaim is how long it may take to reserve (claim) a request for one cluster. The claim returns the time left
-	// until the request's deadline. After a slower claim that value is outdated, so the claim is repeated.
+	// Reserving (claiming) a request for one cluster also returns the time left until its deadline. If the claim takes
+	// longer than slowClaim, that time is outdated, and the claim is repeated.
 	slowClaim = time.Second
 
 	givenUpType = "edri.request.given_up"
@@ -48,8 +48,8 @@ type requestSide struct {
 // tries until the deadline.
 type forwarder struct {
 	from, to requestSide
-	// streamPrefix selects the streams whose requests are forwarded. The field prefix is put before their names in the
-	// other cluster.
+	// Only requests from streams that start with streamPrefix are forwarded. In the other cluster, the second prefix is
+	// added to their stream names.
 	streamPrefix, prefix string
 	older                *olderSide
 	// reach returns an error if the link cannot take requests now.
@@ -119,8 +119,7 @@ func (f *forwarder) lookLate(ctx context.Context, d *managers.Delivery, r *forwa
 	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
 }
 
-// goneResponse builds the error response that tells a request's sender thin the other cluster has deleted the outcome
-// of its request.
+// goneResponse builds the error response for a request whose outcome the other cluster has already deleted.
 func goneResponse(d *managers.Delivery, detail string) event.Event {
 	correlation, ok := d.Extensions[event.AttrCorrelation]
 	if !ok {
@@ -188,8 +187,10 @@ func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.
 	return giveBack
 }
 
-// send forwards a request, and returns its response. If it returns an error other than event.CodeCompacted before ctx
-// ends, the request has no effect in the other cluster and never will.
+// send forwards a request, and returns its response.
+//
+// An error means that the request has no effect in the other cluster, and never will. This does not hold if ctx has
+// ended, or if the error's code is event.CodeCompacted.
 func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
 	f.older.notice(ctx, r.Key)
 	for renamed := false; ; {

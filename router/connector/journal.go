@@ -70,9 +70,9 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 	}
 }
 
-// scan returns the next batch of events to send after a position. The range (after, looked] is known to have no such
-// event. The argument size is the batch's expected size in bytes. The argument full is the size at which the batch
-// takes no more events.
+// scan returns the next batch of events to send after a position. It skips the range (after, looked], which is known to
+// have nothing to send. The last two arguments are the batch's expected size in bytes, and the size at which it is
+// full.
 func (j *journal) scan(after, looked event.Position, size, full int) (*batch, error) {
 	v := j.node.View()
 	defer v.Close()
@@ -149,9 +149,9 @@ func (j *journal) allowed(v *core.View) (*links.Link, error) {
 	return l, needs(j.caller, rights...)
 }
 
-// wasRolledBack reports whether the journal was rolled back without a new epoch, so that it lacks events that the other
-// cluster has received. The argument cursor is the position up to which that cluster has received events. The argument
-// stamp was sent with it; see links.Link.Stamp.
+// wasRolledBack reports whether this journal has lost events that the other cluster already received, although the
+// epoch is unchanged. It takes the position up to which that cluster has received events, and the time that was sent
+// with that position (see links.Link.Stamp).
 func wasRolledBack(v *core.View, cursor event.Position, stamp int64) (bool, error) {
 	if beyond := cursor > v.Journal().Last(); beyond || stamp == 0 {
 		return beyond, nil
@@ -160,8 +160,8 @@ func wasRolledBack(v *core.View, cursor event.Position, stamp int64) (bool, erro
 	return newer <= cursor && err == nil, err
 }
 
-// lostAfter returns the position up to which retention has deleted events that the link may send. It returns 0 if that
-// position is not greater than the argument after.
+// lostAfter returns the position up to which retention has deleted events that the link may send. It returns 0 if no
+// such events were deleted after the given position.
 func lostAfter(v *core.View, l *links.Link, after event.Position) (event.Position, error) {
 	lost := v.Journal().First() - 1
 	if v.Journal().Ruled() > max(after, l.Ruled) {

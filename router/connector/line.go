@@ -34,13 +34,15 @@ const (
 
 	// epochHeader must match the header in package api. It makes a node of another cluster or epoch reject the call.
 	epochHeader = "Edri-Link-Epoch"
-	// anyServer stands in for the link's addresses. No real host has such a name (RFC 6761).
+	// anyServer is the placeholder URL that a link's HTTP clients call. The transport (line.RoundTrip) replaces it with
+	// one of the link's addresses. No real host has this name (RFC 6761).
 	anyServer = "http://link.invalid"
 )
 
-// line is the HTTP transport of a link, until the link's definition changes. It sends each call to one of the link's
-// configured addresses, and ignores the URL's host. The addresses thin the other cluster advertises may be unreachable,
-// or may belong to another host here.
+// line is the HTTP transport of a link. It is replaced when the link's definition changes.
+//
+// It ignores the host in a request's URL, and always calls one of the link's configured addresses. An address that the
+// other cluster advertises may be unreachable from this network, or may lead to a different host.
 type line struct {
 	link    *links.Link
 	maker   consensus.Caller
@@ -50,8 +52,8 @@ type line struct {
 	calls, pulls, pushes transport
 	dialer               func(ctx context.Context, network, address string) (net.Conn, error)
 	conns                *silence.Group
-	// The field copies is true if these connections copy events. The other cluster then tolerates a longer silence than
-	// for members of subscriptions, whose loss it must detect sooner.
+	// This flag is true if the connections copy events, and false if they forward requests. The other cluster tolerates
+	// a longer silence on connections that copy. It must notice sooner if a member that forwards requests is lost.
 	copies bool
 	http   *http.Client
 	at     atomic.Uint32 // the index of the current address, modulo the number of addresses
@@ -81,7 +83,8 @@ func (n *line) newTransport() transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
-	// With an IdleConnTimeout, net/http dials again beside a busy connection. A failed dial would end the copy.
+	// Set no IdleConnTimeout. With it, net/http opens a second connection while the first is busy, and a failure to
+	// connect would stop the copying.
 	return &http.Transport{
 		Protocols: protocols, DialContext: n.connect, DialTLSContext: n.connectTLS, DisableCompression: true,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: silence.PingTimeout, MaxReadFrameSize: frameBytes, MaxReceiveBufferPerStream: 1 << 20},
@@ -110,7 +113,7 @@ func (n *line) connectTLS(ctx context.Context, network, address string) (net.Con
 	}
 	conn := tls.Client(raw, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
-		_ = raw.Close() // the handshake's error says more
+		_ = raw.Close() // The handshake's error is more useful than an error from Close.
 		return nil, err
 	}
 	return conn, nil
@@ -132,7 +135,7 @@ func (n *line) client() (*client.Client, error) {
 	return client.New(client.Config{Servers: []string{anyServer}, HTTPClient: n.http, Logger: n.cfg.Logger})
 }
 
-// close ends all connections, also those that still carry the batches of a canceled call.
+// close closes all connections, even if they are still sending the batches of a canceled call.
 func (n *line) close() {
 	for _, t := range []transport{n.calls, n.pulls, n.pushes} {
 		t.CloseIdleConnections()

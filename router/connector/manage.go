@@ -96,8 +96,8 @@ func (c *Connector) begin(set *links.Set, from *edriv1.Start) error {
 	return err
 }
 
-// positionBefore returns the position after which a new link starts to copy. If the argument start is empty, the link
-// copies only future events.
+// positionBefore returns the position after which a new link starts to copy. If no start is given, the link copies only
+// future events.
 func positionBefore(v *core.View, start *edriv1.Start) (event.Position, error) {
 	journal := v.Journal()
 	switch position := event.Position(start.GetPosition()); {
@@ -143,7 +143,7 @@ func (c *Connector) Update(ctx context.Context, caller consensus.Caller, r *edri
 	return c.change(ctx, r.Name, set)
 }
 
-// merge copies the named fields from the argument changes into config.
+// merge applies a partial update to a link's config. It copies only the listed fields.
 func merge(config, changes *edriv1.LinkConfig, fields []string) (*edriv1.LinkConfig, error) {
 	to, from := config.ProtoReflect(), changes.ProtoReflect()
 	for _, name := range fields {
@@ -159,7 +159,7 @@ func merge(config, changes *edriv1.LinkConfig, fields []string) (*edriv1.LinkCon
 	return config, nil
 }
 
-// Get returns a link.
+// Get returns the settings and the status of the named link.
 func (c *Connector) Get(ctx context.Context, name string) (*edriv1.Link, error) {
 	if err := c.fresh(ctx); err != nil {
 		return nil, err
@@ -183,7 +183,7 @@ func (c *Connector) Pause(ctx context.Context, name, note string) (*edriv1.Link,
 	return c.change(ctx, name, &links.Control{Name: name, Pause: true, Note: note})
 }
 
-// Resume ends a pause, and lets the link go on after a restore.
+// Resume restarts a link that an operator or a restore has paused.
 func (c *Connector) Resume(ctx context.Context, name string) (*edriv1.Link, error) {
 	return c.change(ctx, name, &links.Control{Name: name, Resume: true})
 }
@@ -306,8 +306,8 @@ func (c *Connector) changed(name string) (*edriv1.Link, error) {
 	return m, nil
 }
 
-// settle waits a few seconds after a change, until the link is connected, is paused or has failed. It returns the link
-// and why it has failed, or nil and nil if no result is available in time.
+// settle waits a few seconds after a change, until the link is connected, is paused or has failed. It returns the link,
+// with an error if the link has failed. Both results are nil if the wait times out.
 func (c *Connector) settle(ctx context.Context, name string) (*links.Link, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleWithin)
 	defer cancel()

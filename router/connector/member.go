@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// These limit how many requests of one link's subscription a node forwards concurrently.
+	// These limit how many requests a node forwards at once for each subscription of a link. The first limit is for
+	// outgoing requests, and the second for requests that this cluster answers.
 	askConcurrency    = 1024
 	answerConcurrency = 256
 	// memberGrace is how long a node waits for the responses to forwarded requests when it leaves a link's
 	// subscription.
 	memberGrace = 300 * time.Millisecond
-	// longestRequest is more than the longest timeout of a request.
+	// longestRequest is a duration that exceeds the timeout of any request.
 	longestRequest = 31 * 24 * time.Hour
 	// A probe checks that a link works before requests are forwarded. probeEvery is how long a successful probe stays
 	// valid. probeWithin is the timeout of a probe.

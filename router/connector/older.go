@@ -11,8 +11,9 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// olderSide raises an alarm while requests of runs, or with idempotency keys, are forwarded to a cluster whose feature
-// level is below feature.Calls. Such a cluster treats each retry as new work.
+// olderSide raises an alarm if the other cluster is too old to recognize retries, and so may do work twice. That is the
+// case below the feature level feature.Calls. The alarm applies only while the link forwards requests from runs, or
+// requests with idempotency keys.
 type olderSide struct {
 	link   string
 	status func(context.Context) (client.Status, error)
@@ -49,7 +50,7 @@ func (o *olderSide) notice(ctx context.Context, key string) {
 	o.next = time.Now().Add(probeEvery)
 	switch {
 	case err != nil:
-		// A later request checks again.
+		// The feature level is unknown for now. The check is repeated for a later request.
 	case status.FeatureLevel >= feature.Calls:
 		o.knowsCalls = true
 		o.clear()

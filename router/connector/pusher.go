@@ -49,7 +49,7 @@ func (p *pusher) run() {
 	stream := connect.NewClient[wire.Frame[edriv1.LinkPush], wire.Frame[edriv1.LinkPushed]](
 		abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions).CallBidiStream(p.ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
-	// pusher.result reports any error.
+	// Ignore the error here, because pusher.result reports it.
 	_ = duplex.Run(p.ctx, p.end, stream, duplex.User{Take: p.take, Wake: p.wake, Accept: p.accept})
 }
 

@@ -97,17 +97,17 @@ const (
 	roundTime = time.Millisecond
 )
 
-// gate throttles links that copy a backlog, so that the cluster's other commits are not delayed. After a batch, it
-// pauses for the batch's duration times the number of waiting commits, counting at most maxYield. All links of a node
-// share the gate.
+// gate throttles links that copy a backlog, so that the cluster's other commits are not delayed. After each batch it
+// pauses. The pause is the batch's duration multiplied by the number of waiting commits, but at most by maxYield. All
+// links of a node share the gate.
 type gate struct {
 	waiting func() int // returns the number of commits that the leader has not answered
 	turns   chan struct{}
 
 	mu     sync.Mutex
 	inside int // the number of batches in flight
-	// The field answered counts the batches that got their results since the time in gate.round. The result of
-	// gate.waiting still includes these batches for a moment.
+	// This is the number of batches that have just finished, since the time gate.round. For a moment, gate.waiting
+	// still counts them as waiting commits.
 	answered int
 	round    time.Time
 	left     time.Time // when the last backlog batch finished

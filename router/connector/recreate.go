@@ -24,9 +24,9 @@ func (s *dialedLink) checkCluster(l *links.Link, found event.Epoch) error {
 		found, l.Peer.Cluster(), backlogStart(v, l, l.Held))
 }
 
-// backlogStart returns the --from value with which a new link copies all events that l has not copied yet. The argument
-// sent is the position up to which the other cluster has this cluster's events. If in doubt, it returns an earlier
-// start, because destinations drop duplicates.
+// backlogStart returns the --from value with which a new link copies all events that l has not copied yet. It takes the
+// position up to which the other cluster has received this cluster's events. If in doubt, it returns an earlier start,
+// because destinations drop duplicates.
 func backlogStart(v *core.View, l *links.Link, sent event.Position) string {
 	if len(l.Config.Receive)+len(l.Config.Share) == 0 {
 		return fmt.Sprint(min(sent, v.Journal().Last()) + 1)

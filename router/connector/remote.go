@@ -163,7 +163,7 @@ func lacksHTTP2(err error) bool {
 	return strings.Contains(err.Error(), "looked like an HTTP/1.1 header") || strings.Contains(err.Error(), "no application protocol")
 }
 
-// withoutURL returns the message of an error without the URL of the call, which is not the link's address.
+// withoutURL returns an error's message without the URL. That URL is only a placeholder, and not the link's address.
 func withoutURL(call *connect.Error) string {
 	if inner, ok := errors.AsType[*url.Error](call); ok {
 		return inner.Err.Error()

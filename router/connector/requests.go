@@ -41,8 +41,8 @@ type requests struct {
 	open        bool
 	here, there requestSide
 	prober      *prober
-	// The field starting counts the members that have not yet tried to create their subscriptions, plus 1 while more
-	// members may be added.
+	// This counts the members that have not yet tried to create their subscriptions. It is one higher while members are
+	// still being added.
 	starting atomic.Int32
 }
 
@@ -61,9 +61,8 @@ func (c *Connector) hasSubscribed(l *links.Link) bool {
 	return !forwards(l) || l.Paused || revision == l.Revision
 }
 
-// forward forwards a link's requests until the context named revision ends, as it does when the link changes. It then
-// deletes the subscriptions in the other cluster that are no longer needed. The context named life lasts as long as the
-// node.
+// This method forwards a link's requests until the link changes, which ends the second context. It then deletes the
+// subscriptions in the other cluster that are no longer needed. The first context lasts as long as the node runs.
 func (c *Connector) forward(life, revision context.Context, l *links.Link) error {
 	if c.awaitFresh(revision) != nil {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// A want is one filter of a link. It selects the events whose type matches want.pattern, and whose stamp is at least
-// want.since.
+// A want is one filter of a link. It selects the events that match a type pattern, and that were committed at or after
+// a start time.
 type want struct {
 	pattern string
 	since   int64

@@ -19,8 +19,8 @@ import (
 // The methods of this file answer the calls that another cluster makes over a link. They check the caller's
 // permissions.
 
-// Greet makes, confirms or removes the link with the caller's cluster. It runs on the leader, and ctx names
-// the caller (consensus.AskedBy).
+// Greet handles a handshake or status message from another cluster. It creates, confirms or removes the link with that
+// cluster. It runs on the leader, and ctx names the caller (consensus.AskedBy).
 func (c *Connector) Greet(ctx context.Context, caller consensus.Caller, g *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error) {
 	peer, err := parseLineage(g.Lineage)
 	if err != nil {
@@ -223,7 +223,7 @@ func (c *Connector) Pull(ctx context.Context, caller consensus.Caller, r *edriv1
 	return context.Cause(ctx)
 }
 
-// whileFresh returns when this node is cut off from its cluster, or ctx ends. Such a node gets no new events. Behind a
+// whileFresh blocks until this node is cut off from its cluster, or ctx ends. Such a node gets no new events. Behind a
 // load balancer the other cluster would not notice, since other nodes answer its status messages.
 func (c *Connector) whileFresh(ctx context.Context) error {
 	for timing.Sleep(ctx, contactWithin) == nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// The states of edri.v1.Link.
+// These are the states in a link's status. A link that is down keeps trying to connect. A stopped link needs an
+// operator.
 const (
 	stateConnecting = "connecting"
 	stateConnected  = "connected"
@@ -31,8 +32,9 @@ const (
 	// silentAfter is how long a cluster waits for a status message from the cluster that dials a link. It then
 	// considers the link down.
 	silentAfter = 3 * greetEvery
-	// A link that is down raises an alarm after alarmDown at the dialling side, and after alarmSilent at the
-	// accepting side. A link whose events do not move raises an alarm after alarmStalled.
+	// These are the delays before a link raises an alarm. If the link is down, the cluster that opens the connections
+	// waits for alarmDown, and the other cluster for alarmSilent. alarmStalled applies if events wait but none is
+	// copied.
 	alarmDown    = 15 * time.Second
 	alarmSilent  = time.Minute
 	alarmStalled = time.Minute
@@ -53,7 +55,7 @@ type state struct {
 	err     error
 	stalls  bool   // true if the link was stalled when it was last connected
 	settled uint64 // the links.Link.Revision to which this status applies
-	// The remaining fields are used only for a link thin the other cluster dials.
+	// The remaining fields are used only if the other cluster opens the link's connections.
 	heard        time.Time
 	report       *edriv1.Link
 	lastHealthy  time.Time // when the other side last reported no problem, or reconnected
@@ -135,7 +137,8 @@ func (s *state) hear(report *edriv1.Link) {
 	s.report.Reason = printable(report.GetReason())
 }
 
-// heardFlow copies a status thin the other cluster reported, and truncates and sanitizes its strings.
+// heardFlow copies the other cluster's status report for one direction of a link. It truncates and sanitizes the
+// strings.
 func heardFlow(reported *edriv1.LinkFlow) *edriv1.LinkFlow {
 	f := copyOf(reported)
 	if r := f.Refused; r != nil {
@@ -150,7 +153,8 @@ type condition struct {
 	since  time.Time
 	reason string
 	alarms bool
-	// report is the status thin the other cluster sent, if that cluster dials and has called recently.
+	// This is the status that the other cluster last sent. It is set only if that cluster opens the link's connections,
+	// and has called recently.
 	report *edriv1.Link
 }
 
@@ -204,8 +208,8 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	return k
 }
 
-// datePauseLocked records when a pause began or ended, for a link thin the other cluster dials. Such a link has no
-// goroutine here that could record the change.
+// datePauseLocked records when a link was paused or resumed. It is needed if the other cluster opens the link's
+// connections, because no goroutine in this cluster then watches the link.
 func (s *state) datePauseLocked(k *condition) {
 	if paused := k.state == statePaused; paused != s.paused {
 		s.paused, s.pauseChanged = paused, time.Now()
@@ -251,7 +255,8 @@ func (c *Connector) alarm(list []*links.Link) {
 	c.cfg.Node.ClearAlarms(alarmKind, subjects)
 }
 
-// Waiting names the links that a restore has paused, and that no person has resumed or paused since.
+// Waiting returns the names of the links that wait for an operator after a restore. The restore paused them, and no
+// operator has resumed or paused them since.
 func Waiting(v *core.View) (names []string, err error) {
 	all, err := links.All(v)
 	for _, l := range all {
@@ -306,8 +311,7 @@ func (c *Connector) describe(v *core.View, l *links.Link) (*edriv1.Link, error) 
 
 func copyOf(f *edriv1.LinkFlow) *edriv1.LinkFlow { return proto.CloneOf(cmp.Or(f, &edriv1.LinkFlow{})) }
 
-// list returns the status of all links, except the links for which the hides callback returns true. The callback may be
-// nil.
+// list returns the status of all links. If the optional callback returns true for a name, that link is left out.
 func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksResponse, error) {
 	v := c.cfg.Node.View()
 	defer v.Close()
@@ -330,7 +334,7 @@ func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksRespons
 	return response, nil
 }
 
-// Stats returns the status of the links, for metrics. It omits a link if the hides callback returns true for it. It
+// Stats returns the status of the links, for metrics. It omits a link if the callback returns true for its name. It
 // returns nothing unless the node leads.
 func (c *Connector) Stats(hides func(name string) bool) ([]*edriv1.Link, error) {
 	c.mu.Lock()

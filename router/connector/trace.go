@@ -9,7 +9,7 @@ import (
 )
 
 // inSpans starts a tracing span for each traced event of a batch. The span begins at the event's commit in the other
-// cluster. The returned function ends the spans, and then runs the done callback.
+// cluster. The returned function ends the spans, and then calls the given callback.
 func (r *receiver) inSpans(ctx context.Context, b *batch, done func(error)) func(error) {
 	var open []spans.Span
 	for entry := range b.entries() {

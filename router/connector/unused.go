@@ -86,8 +86,8 @@ func (c *Connector) linkedSubscriptions() (all []*links.Link, made []router.Subs
 	return all, made, err
 }
 
-// isServed reports whether a link forwards a subscription's requests, or may do so again. It records the current
-// members in the argument a.
+// isServed reports whether a link forwards a subscription's requests, or may do so again. It also records which
+// clusters are members now.
 func (c *Connector) isServed(s *event.Subscription, a *answerers, all []*links.Link) bool {
 	if name, ok := strings.CutPrefix(s.Name, forward.Ask("")); ok {
 		return slices.ContainsFunc(all, func(l *links.Link) bool { return l.Name == name && !l.Accepted && len(asks(l)) > 0 })

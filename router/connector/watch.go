@@ -25,7 +25,7 @@ func (n watchedNode) WaitBeyond(ctx context.Context, position event.Position) er
 }
 
 // wait blocks until there may be an event to send after the given position. It also returns when the journal reaches
-// the argument until, or after the timeout. The result is the position up to which there is nothing to send.
+// the second position (until), or after the timeout. The result is the position up to which there is nothing to send.
 func (j *journal) wait(ctx context.Context, after, until event.Position, patience time.Duration) (event.Position, error) {
 	woken := make(chan struct{})
 	s := &wake.Sleeper{Filter: wake.OfPatterns(j.streamPrefix, j.patterns()), Until: until, Wake: func() { close(woken) }}

@@ -16,14 +16,14 @@ func MatchesType[T string | []byte](pattern string, typ T) bool {
 	return string(typ) == pattern
 }
 
-// IsCopied reports whether an event was appended by a user, and is a notification (a plain event, unlike a request or a
-// response). Links copy no other events.
+// IsCopied reports whether links may copy an event. They copy only plain events that users have appended, and no
+// requests or responses.
 func IsCopied(stream string, h *event.Header) bool {
 	return (h.Kind == nil || string(h.Kind) == event.KindNotification) && !MatchesType(event.OwnTypePrefix+"*", h.Type) && !IsReserved(stream)
 }
 
-// MayReach reports whether an event may be copied to a cluster. The argument from is the event's origin, which lists
-// the clusters that it has passed. The check prevents loops and overly long routes.
+// MayReach reports whether an event may be copied to a cluster. It takes the event's origin, which lists the clusters
+// that the event has come through. The check prevents loops and overly long routes.
 func MayReach(from string, cluster event.Epoch) bool {
 	return from == "" || origin.Links(from) < origin.MaxLinks && !origin.Passed(from, cluster)
 }

@@ -17,7 +17,7 @@ type Config struct {
 	StreamPrefix, Prefix, As          string        // the streams to copy, the prefix for their copies, and the remote name of the link
 	Rate                              int64         // compressed bytes a second in each direction; 0: no limit
 	MaxHoldAge                        time.Duration // how long retention keeps events that the link has not sent
-	MaxHoldBytes                      int64         // the same limit as MaxHoldAge, in bytes of history
+	MaxHoldBytes                      int64         // how many bytes of the journal retention keeps for unsent events
 }
 
 // fields returns pointers to the settings, in the order of their protobuf field numbers, which begin at 1.

@@ -15,7 +15,8 @@ type Set struct {
 	Config Config
 	// Create allows creating a missing link. Update allows changing an existing link.
 	Create, Update bool
-	// These fields apply only to a new link; see Link.
+	// These fields say where a new link starts to copy. They set the fields of the same names in Link, and are ignored
+	// for an existing link.
 	From         string
 	Start, Ruled event.Position
 }
@@ -72,8 +73,8 @@ func newLink(tx *core.Tx, name string) (*Link, error) {
 	return &Link{Name: name, Epoch: own.Current()}, err
 }
 
-// revise stores a changed link with a new Revision, and notifies the connector. The argument keep is the first position
-// that the link protects from retention.
+// revise stores a changed link with a new Revision, and notifies the connector. The link then makes retention keep the
+// events from the given position on.
 func revise(tx *core.Tx, l *Link, keep event.Position) error {
 	if err := movePin(tx, l, keep); err != nil {
 		return err
@@ -132,8 +133,9 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Resuming a link that is not paused clears its owner, so that another principal can take it over. Ending a
-		// pause must not do that, or any cluster could take over another cluster's link.
+		// An operator can let another principal take a link over, by resuming the link while it is not paused. That
+		// clears the link's owner. An ordinary resume after a pause keeps the owner, or any cluster could take the link
+		// over.
 		if l.Accepted && l.Open(own.Current()) {
 			l.Actor = ""
 		}

@@ -1,8 +1,8 @@
 // Package links is the state machine of a cluster's links: their definitions, their cursors, and the
 // events that they keep from retention. Package connector does the copying.
 //
-// Both sides of a link have a row for it. The dialling side's row is made by a person. The accepting
-// side's row is made by the first contact, with the directions swapped.
+// Both clusters of a link store a row for it. An operator creates the row in the cluster that opens the connections
+// (the dialling side). The other cluster creates its row at the first handshake, with sending and receiving swapped.
 //
 // # Invariants
 //
@@ -16,9 +16,9 @@
 //  5. A mark is the highest original position that has arrived by one path of links (a "way" in package origin).
 //     A copy at or below its mark is a duplicate, and is dropped. Only a restore of a cluster on that path
 //     causes such copies.
-//  6. The retention pin is just after the last known cursor of the other side, or later if the hold limits were
-//     exceeded. Only a join moves it back. The pin only protects events from retention: neither the order of
-//     copies nor their deduplication depends on it.
+//  6. The pin is the first position that the link protects from retention. It is just after the last known cursor
+//     of the other side, or later if MaxHoldAge or MaxHoldBytes was exceeded. Only a handshake (Join) moves it back.
+//     Neither the order of copies nor their deduplication depends on the pin.
 //
 // # Rows
 //

@@ -16,8 +16,8 @@ type Hold struct {
 	// Revision must match the link's revision, or the operation has no effect.
 	Revision uint64
 	Held     event.Position
-	// Release is the first position that the link still protects from retention. If it is 0, the position after Held is
-	// used.
+	// Release is the first position that the link still protects from retention. If it is 0, protection starts just
+	// after Hold.Held, the last position that the other cluster has received.
 	Release event.Position
 }
 
@@ -41,8 +41,8 @@ func hold(tx *core.Tx, o *Hold) ([]byte, error) {
 	return nil, nil
 }
 
-// movePin sets the first position that the link protects from retention (its pin). That is the argument keep, or the
-// oldest existing event if that is later. A link that sends nothing protects no events.
+// movePin makes retention keep a link's events from the given position on. If that event is already deleted, protection
+// starts at the oldest existing event. A link that sends nothing protects no events.
 func movePin(tx *core.Tx, l *Link, keep event.Position) error {
 	if l.Pin != 0 {
 		tx.Unpin(l.Pin, []byte(l.Name))
@@ -66,8 +66,11 @@ func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error
 }
 
 // needs implements core.StateMachine.Needs. It returns the first position that a retention rule must keep for the link,
-// or 0. It compares only stream and type prefixes, and reads no events. So a rule that overlaps the link waits until
-// MaxHoldAge or MaxHoldBytes is exceeded, and the connector can detect lost events from the rule alone.
+// or 0 if the link needs none of the rule's events.
+//
+// It compares only stream and type prefixes, and reads no events. So any rule that may cover the link's unsent events
+// waits until MaxHoldAge or MaxHoldBytes is exceeded. In return, the connector can tell from the rule alone that events
+// were lost.
 func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	l, err := Get(v, string(p.Name))
 	if err != nil || !l.Config.Overlaps(q.StreamPrefix, q.TypePrefix) {
@@ -76,7 +79,7 @@ func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	return max(p.Position, q.From), nil
 }
 
-// owner implements core.StateMachine.Owner. It names the link that protects events from retention with p.
+// owner implements core.StateMachine.Owner. It tells operators which link is keeping retention from deleting events.
 func owner(_ *core.View, p core.Pin) (core.Owner, error) {
 	return ownerOf(string(p.Name)), nil
 }

@@ -24,7 +24,8 @@ type Join struct {
 	// new link, Held is the position after which it starts to send.
 	Held event.Position
 
-	// Revision is set only at the dialling side. It is the link's revision when the handshake began.
+	// Revision is the link's revision when the handshake began. It is set only in the cluster that opens the
+	// connection.
 	Revision uint64
 
 	// These fields are set only in the cluster that accepts the connection. Fresh is true if the other cluster has

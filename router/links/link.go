@@ -52,23 +52,24 @@ type Link struct {
 	// From is an encoded edri.v1.Start. It says where in the other cluster's journal the link starts to copy.
 	From string
 	// Cursor and Gap are positions in the other cluster's journal. This cluster has received the events up to Cursor.
-	// Up to Gap, edri.link.gap events have reported the events that were deleted before the link could copy them.
+	// Some events may have been deleted before the link could copy them. Such losses up to Gap have already been
+	// reported, in edri.link.gap events.
 	Cursor, Gap event.Position
 	// Start and Held are positions in this cluster's journal. The link began to send after Start. The other cluster
 	// last reported that it has received the events up to Held.
 	Start, Held event.Position
 	// Pin is the first position that the link protects from retention, or 0 if it protects no events.
 	Pin event.Position
-	// Ruled is the position up to which retention rules (age limits for some streams or types) had deleted events
-	// before the link was created.
+	// Ruled says how far the retention rules for single streams or types had deleted events when the link was created.
+	// Their deletions up to this position do not count as losses of the link.
 	Ruled event.Position
 	// Stamp is an upper bound for the commit time of the other cluster's event at Cursor, or 0 if unknown. It helps to
 	// detect that the other journal was rolled back.
 	Stamp int64
-	// Marks counts the positions that the link stores to detect duplicate events, one for each path between clusters.
-	// See marks.go.
+	// Marks is the number of routes by which events have arrived over the link. For each route, the link stores one
+	// position to detect duplicates; see marks.go.
 	Marks uint64
-	// Purged is the position of the last event that the link may send and that a purge has deleted.
+	// Purged is the position of the newest purged event among the events that the link may send.
 	Purged event.Position
 	// Conflicts counts the incoming events that were skipped because another event here has their source and id.
 	// Resuming the link resets the count.
@@ -77,7 +78,8 @@ type Link struct {
 	PausedBy string
 }
 
-// Number distinguishes the link from earlier links between the two clusters, whichever side dialled them.
+// Number returns a value that distinguishes the link from earlier links between the same two clusters, no matter which
+// cluster created them.
 func (l *Link) Number() uint64 {
 	if l.Accepted {
 		return ^l.ID
@@ -88,8 +90,8 @@ func (l *Link) Number() uint64 {
 // Open reports whether events and requests may cross the link. The argument is this cluster's current epoch.
 func (l *Link) Open(epoch event.Epoch) bool { return len(l.Peer) > 0 && !l.Paused && l.Epoch == epoch }
 
-// Admits returns an error unless the principal may copy over the link. The arguments own and peer are the current
-// epochs of the two sides.
+// Admits returns an error unless the principal may copy over the link. It takes the current epochs of this cluster and
+// of the other cluster.
 func (l *Link) Admits(principal string, own, peer event.Epoch) error {
 	switch {
 	case l.Actor != principal && (l.Actor != "" || !l.Accepted):
@@ -180,7 +182,7 @@ func (get getter) link(name string) (*Link, error) {
 	return l, err
 }
 
-// with returns the link to the given cluster, or nil if there is none.
+// This method returns the link to the given cluster, or nil if there is none.
 func (get getter) with(cluster event.Epoch) (*Link, error) {
 	name, err := get(peerKey(cluster))
 	if name == nil || err != nil {
@@ -192,7 +194,7 @@ func (get getter) with(cluster event.Epoch) (*Link, error) {
 // Get returns the named link, or an *event.Error with the code not_found.
 func Get(v *core.View, name string) (*Link, error) { return in(v).link(name) }
 
-// With returns the link with another cluster, nil if there is none.
+// With returns the link to the given cluster, or nil if there is none.
 func With(v *core.View, cluster event.Epoch) (*Link, error) { return in(v).with(cluster) }
 
 // All returns the links in the order of their names.

@@ -20,9 +20,9 @@ func markKey(link, way string) []byte {
 	return append(append(append([]byte{kindMark}, link...), 0), way...)
 }
 
-// mark detects duplicates in a batch. For each path between clusters, it stores the highest position that has arrived,
-// as counted in the event's first cluster. The argument origins has the path and position of each event. The result is
-// a copy of that list, with "" for each duplicate.
+// mark detects duplicate events in a batch. It takes the origin of each event, which is its route through the clusters
+// and its position in the first cluster. It returns a copy of that list, with "" for each duplicate. For later batches,
+// it stores the highest position that has arrived by each route.
 func mark(tx *core.Tx, l *Link, origins []string) ([]string, error) {
 	origins = slices.Clone(origins)
 	for i := 0; i < len(origins); {

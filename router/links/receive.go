@@ -107,8 +107,8 @@ func receive(tx *core.Tx, o *Receive) ([]byte, error) {
 	return nil, nil
 }
 
-// countConflict records in the state that a link has skipped an incoming event because its source and id are taken, so
-// that every leader raises the alarm.
+// countConflict counts an incoming event that a link has skipped because another event has the same source and id. The
+// count is stored, so that later leaders raise the alarm too.
 func countConflict(tx *core.Tx, name string) error {
 	if tx.Feature() < feature.CountedCopies {
 		return nil

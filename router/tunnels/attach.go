@@ -90,9 +90,9 @@ func (s *side) attach(tx *core.Tx, ticket []byte) {
 	s.principal, s.epoch = tx.Principal(), string(epoch[:])
 }
 
-// checkTicket returns a stale_token error unless the ticket, a random secret, belongs to the tunnel's current caller or
-// handler. Tickets from before a restore are refused too, because the restore may have lost messages that were already
-// sent or received.
+// checkTicket verifies that a client is the tunnel's current caller or handler. The client proves this with its ticket,
+// a random secret. A wrong ticket gets a stale_token error. Tickets from before a restore are refused too, because the
+// restore may have lost messages that were already sent or received.
 func (t *Tunnel) checkTicket(side int, ticket []byte, epoch event.Epoch) *event.Error {
 	switch s := &t.sides[side]; {
 	case len(ticket) == 0 || s.ticket != string(ticket):

@@ -8,9 +8,10 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The caller of a kept (stored) tunnel may stay disconnected for days, and its principal may have several tokens or
-// keys. So the node to which the caller connects stores the caller's credential with the tunnel. The leader then checks
-// whether that credential is revoked.
+// The caller of a tunnel with stored messages may stay disconnected for days. If its token or key is revoked meanwhile,
+// checking its principal is not enough, because the principal may have other credentials. So the node to which the
+// caller connects stores the caller's credential with the tunnel. The leader then checks whether that credential is
+// revoked.
 
 // callerJoin identifies one connection of a caller to its tunnel.
 type callerJoin struct {

@@ -14,7 +14,7 @@
 //	  └─ no handler in time; given up; 7 days ──────────────────┘
 //
 // If a tunnel finds no worker with a free slot, the leader suspends idle kept tunnels (lead_slots.go). A suspended
-// tunnel is waiting, but hands its delivery back only when the leader resumes it.
+// tunnel has the state "waiting", but the router offers it to a new handler only after the leader resumes it.
 //
 // Each end attaches with a random ticket. Only the newest ticket of a side may write and join, so a handler or a
 // caller that was replaced gets stale_token. The commits of an attachment have rising batch numbers, so a repeated
@@ -29,31 +29,31 @@
 // Invariants after every operation:
 //
 //   - A tunnel has one timer: the wait for its first handler, its greatest age, or the hour after its end.
-//   - A tunnel pins its opening event while it is open. A kept tunnel does so until it is forgotten.
+//   - An open tunnel protects its opening event from retention. A kept tunnel does so until it is deleted.
 //   - The revision of a kept frame's event is the frame's number.
-//   - The mark never goes back, and is never beyond the frames that exist.
+//   - The mark is the point in a kept tunnel's frames at which the next handler starts. It never goes back, and is
+//     never beyond the frames that exist.
 //
 // # The relay
 //
 // Each client has one Session, at any node. That node reads a kept tunnel's frames from its own journal.
 // It copies a live tunnel's packets into the queue of the session that has the other end.
 //
-// A node with clients has a PeerStream to every other node, and announces its ends there. So every node knows
-// where each end is, and an end of another node is joined in a session like any other. Frames need
-// neither a commit nor the leader.
+// A node with clients has a PeerStream to every other node, and announces its ends there. So every node knows where
+// each end is, and treats an end on another node like a local client. Frames need neither a commit nor the leader.
 //
 //	caller ──▶ node A ── announces the caller ──▶ node B ◀── handler
 //	           node A ◀── the handler's packets ── node B        and a second peer stream from B to A
 //
-// The relay never waits for a session: if a queue is full, it drops the packet and later asks both ends
-// to resume. Whenever a node learns of an end or of a new round, it asks both ends to resume. So a packet
-// that a node has dropped because it was behind is sent again.
+// The relay never waits for a session: if a queue is full, it drops the packet and later asks both ends to resume.
+// Whenever a node learns that an end has connected or was replaced, it asks both ends to resume. So a packet that a
+// node has dropped because it was behind is sent again.
 //
 // After a state packet, an end sends no frames until the other end resumes. So a node forwards a state packet only if
 // it comes from the node that has the other end. A node that the other end has left cannot make it resume.
 //
-// The leader also proposes the loss of an end that stays disconnected. The relay keeps all of this in memory only. A
-// new leader reads the rows, and restarts the reconnect timeout of every end.
+// If an end stays disconnected, the leader commits that it is lost. The relay keeps all of this in memory only. A new
+// leader reads the rows, and restarts the reconnect timeout of every end.
 //
 // An end whose permissions are revoked is lost after 0.3 s. Its node checks the credential of its session, and tells
 // all nodes. That news can be lost, so the leader also checks the principal that has attached. If a kept tunnel's

@@ -14,7 +14,7 @@ const (
 	// These limit how long a handler or a caller may stay disconnected.
 	handlerTime = 10 * time.Second
 	callerTime  = 60 * time.Second
-	// revokedTime is how long a tunnel's caller or handler whose credential was revoked has to reconnect with a newer
+	// If the credential of a tunnel's caller or handler is revoked, that client has revokedTime to reconnect with a new
 	// credential.
 	revokedTime = 300 * time.Millisecond
 	// lookTime is how often the leader checks whether a tunnel that has lost its handler will get another attempt. It
@@ -153,7 +153,7 @@ func (t *tunnel) absenceTimeout(side int) time.Duration {
 	return 0
 }
 
-// tick proposes a commit for each caller or handler whose time to reconnect is over, which declares it gone. It reports
+// tick finds the callers and handlers that have not reconnected in time, and proposes to declare them gone. It reports
 // whether any timeouts are still running.
 func (r *relay) tick(node Leader, now time.Time) (again bool) {
 	var losses []loseOp
@@ -195,8 +195,8 @@ func (t *tunnel) absence(side int) string {
 	return "the tunnel's " + who + " was gone for " + t.absenceTimeout(side).String()
 }
 
-// awaitsAttempt reports whether the subscription will still offer a tunnel to another handler. It returns true if the
-// state cannot be read, because the router then gets the same error and stops the node.
+// awaitsAttempt reports whether the subscription will still offer a tunnel to another handler. If the state cannot be
+// read, it returns true. The router will hit the same error and stop the node.
 func awaitsAttempt(node Node, id event.Position) bool {
 	v := node.View()
 	defer v.Close()

@@ -41,16 +41,16 @@ type alarmer interface {
 	ClearAlarms(kind string, keep []string)
 }
 
-// slots makes room for new tunnels at workers that serve their maximum number of tunnels. It suspends idle tunnels
-// whose messages are stored, because another handler can continue them later. Only the leader's loop uses it.
+// The type slots makes room for new tunnels when workers are full. It suspends idle tunnels whose messages are stored,
+// because another handler can continue them later. Only the leader's loop uses it.
 type slots struct {
 	relay *relay
 	node  Leader
-	// The map relieved keeps the leader from making room twice for the same refusal. For each waiting tunnel, it has
-	// the time of the last refusal for which room was made.
+	// This map keeps the leader from making room twice after a full worker has refused a tunnel. For each waiting
+	// tunnel, it has the time of the last refusal that the leader acted on.
 	relieved map[event.Position]int64
-	// retries lists the tunnels that a full worker has refused, to be retried at the next check. By then the handlers
-	// of the suspended tunnels have stopped, so there is room.
+	// A full worker has refused these tunnels, and the next check retries them. By then the handlers of the suspended
+	// tunnels have stopped, so there is room.
 	retries []refusal
 	alarms  map[string]time.Time // the end time of each alarm, by subject
 }
@@ -66,7 +66,8 @@ func (t *tunnel) snapshotAt(now time.Time) tunnelSnapshot {
 	return tunnelSnapshot{t.Tunnel, now.Sub(t.touched), t.ends[caller] == nil}
 }
 
-// awaitsCaller reports whether the handler has committed all input, and more can only come from an absent caller.
+// awaitsCaller reports whether the tunnel is only waiting for its disconnected caller. That is the case if the handler
+// has processed all stored messages, and the caller may still send more.
 func (t tunnelSnapshot) awaitsCaller() bool {
 	in, _ := t.Written()
 	return t.Kept && t.callerAway && !in.Closed && t.Mark.Read == in.Frames
@@ -239,8 +240,8 @@ func (s *slots) makeRoom(subscription string, list []refusal, before map[event.P
 	}
 }
 
-// retry makes the subscription deliver a refused tunnel again at once. Redrive and ChangePending have the same fields:
-// a subscription and a position.
+// retry makes the subscription deliver a refused tunnel again at once. One encoding serves both possible operations,
+// Redrive and ChangePending, because each takes a subscription and a position.
 func (s *slots) retry(r refusal) {
 	body := wire.AppendUint(wire.AppendBytes(nil, 1, r.by), 2, uint64(r.ID))
 	if r.isDead {

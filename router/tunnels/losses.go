@@ -13,7 +13,8 @@ import (
 // tunnel).
 
 // losses implements core.StateMachine.Losses. It lists the tunnels that need events that are about to be deleted. A
-// purge may affect any number of tunnels, so purgeAll gets a single item with the range of their ids.
+// purge may affect any number of tunnels, so the list has a single entry with the range of their ids. purgeAll later
+// processes that entry.
 func losses(s *core.Search) (list []core.Loss, _ error) {
 	if s.Only != nil {
 		return nil, nil // no tunnel needs requests or their outcomes
@@ -66,8 +67,9 @@ func (t *Tunnel) loss(s *core.Search, hasFrames bool) (l core.Loss, err error) {
 	return l, err
 }
 
-// writtenStreams returns the streams that store the tunnel's messages. It leaves out a caller or handler that wrote
-// nothing, because a user may have created a stream with that name before the name was reserved.
+// writtenStreams returns the streams that store the tunnel's messages. Each side has one stream, which is left out if
+// that side wrote nothing. A stream of that name could then belong to a user, who created it before edri reserved the
+// name.
 func (t *Tunnel) writtenStreams() (streams []string) {
 	for side := range t.sides {
 		if t.sides[side].written.Frames > 0 {

@@ -118,7 +118,7 @@ func forget(tx *core.Tx, t *Tunnel) error {
 	unneeded := tx.Position()
 	it := tx.Scan([]byte{kindTunnel}, []byte{kindTunnel + 1}, false)
 	if it.Next() {
-		// The remaining tunnels have no messages before the opening event of the oldest of them.
+		// Find where the oldest remaining tunnel was opened. No tunnel needs messages from before that position.
 		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:]))
 	}
 	err := it.Err()
@@ -132,11 +132,11 @@ func forget(tx *core.Tx, t *Tunnel) error {
 	return tx.EndStreams(event.TunnelStreamPrefix, unneeded, t.stream(caller), t.stream(handler))
 }
 
-// forgotten tells relay.observe that the tunnel with this id was deleted. For any other change, relay.observe gets the
-// *Tunnel.
+// The type forgotten notifies the node's in-memory state (relay.observe) that the tunnel with this id was deleted. For
+// any other change, the notification is the *Tunnel itself.
 type forgotten event.Position
 
-// countOpen changes the number of open tunnels, and returns it.
+// countOpen adds to the stored number of open tunnels, and returns the new number.
 func countOpen(tx *core.Tx, change int) (int, error) {
 	key := []byte{kindCount}
 	row, err := tx.Get(key)

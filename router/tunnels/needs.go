@@ -9,8 +9,9 @@ import (
 // pinName is the name of the record (pin) that keeps retention from deleting a tunnel's opening event and later events.
 var pinName = []byte{kindTunnel}
 
-// needs implements core.StateMachine.Needs. It returns the position of the first event that matches q and that
-// retention must keep for the tunnel, or 0. A tunnel needs its opening event and its stored messages.
+// needs implements core.StateMachine.Needs. Retention calls it before deleting the events that a query selects. It
+// returns the first of these events that the tunnel still needs, or 0 if there is none. A tunnel needs its opening
+// event and its stored messages.
 func needs(v *core.View, p core.Pin, q log.Query) (first event.Position, _ error) {
 	t, err := Get(v, p.Position)
 	if err != nil {

@@ -187,9 +187,12 @@ func decodeClose(b []byte) (closeOp, error) {
 	return o, f.Err()
 }
 
-// loseOp is the leader's report that a tunnel's caller or handler stayed disconnected for too long. If the tunnel is
-// waiting for a handler, a report about the handler means that no further attempt will come. It has no effect if that
-// caller or handler has been replaced meanwhile. The protobuf fields are:
+// loseOp is the leader's report that a tunnel's caller or handler stayed disconnected for too long. It has no effect if
+// that client has been replaced meanwhile.
+//
+// The leader also reports the handler as gone if a tunnel waits for a new handler, but will get no further attempt.
+//
+// The protobuf fields are:
 //
 //	1 id, 2 is handler, 3 attachment, 4 reason
 type loseOp struct {

@@ -24,8 +24,8 @@ type Node interface {
 
 // Tunnels stores the state of all tunnels, and passes messages between their callers and handlers on this node.
 type Tunnels struct {
-	// IsKept reports whether an event type is registered, and whether its tunnels are kept, which means that their
-	// messages are stored. If IsKept is nil, no type is registered. Set it before the first commit.
+	// IsKept looks up an event type. It reports whether tunnels of that type store their messages (kept), and whether
+	// the type is registered. If IsKept is nil, no type counts as registered. Set it before the first commit.
 	IsKept func(typ string) (kept, registered bool)
 
 	machine *machine
@@ -41,20 +41,19 @@ type relay struct {
 	// mu guards the fields below, and all values of the types Session, PeerStream, tunnel and end. Applying a commit
 	// may have to wait for this lock.
 	mu sync.Mutex
-	// tunnels has the tunnels whose caller or handler is connected, on any node. The leader also has all open tunnels.
+	// This map has each tunnel whose caller or handler is connected to any node. On the leader, it also has all other
+	// open tunnels.
 	tunnels map[event.Position]*tunnel
-	// The set watched has the tunnels with a running timeout for an absent caller or handler. It is nil unless this
-	// node leads.
+	// These tunnels wait for a caller or handler to reconnect before a timeout. The set is nil on a follower.
 	watched map[*tunnel]struct{}
-	// The map freed counts, per subscription, the tunnels that have ended and so made room at a worker since the
-	// leader's last check.
+	// This map counts the tunnels that have ended since the leader's last check, by subscription. Each has made room at
+	// a worker.
 	freed map[string]int
-	// The map local has the callers and handlers that are connected to this node. The key is the number by which the
-	// other nodes know them.
+	// These callers and handlers are connected to this node. The key is the number by which the other nodes know them.
 	local   map[uint64]*end
 	numbers uint64
-	// The map early has callers and handlers that other nodes have announced. They wait here until this node has
-	// applied the commit that attached them to their tunnel.
+	// These callers and handlers have connected to other nodes. They wait here until this node has applied the commit
+	// that attached them to their tunnel.
 	early       map[event.Position][]*end
 	peerStreams map[*PeerStream]struct{}
 	queued      int // the total bytes in the queues of all sessions
@@ -62,8 +61,8 @@ type relay struct {
 	relayed, dropped uint64
 }
 
-// New returns the Tunnels of a node. They store their timers in t. The router r delivers each tunnel's opening event to
-// a handler.
+// New returns the Tunnels of a node. The table stores their timers, and the router delivers each tunnel's opening event
+// to a handler.
 func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
 	m := &machine{timers: t, router: r, routing: r.StateMachine(), maxOpen: maxOpen}
 	t.Register(m)
@@ -146,9 +145,9 @@ type Stats struct {
 	// Live counts the open tunnels that pass messages in memory, and Kept the open tunnels that store them. Both are 0
 	// on a follower. QueuedBytes is the data that waits to be sent to clients and other nodes.
 	Live, Kept, QueuedBytes int
-	// These counters start with the node. RelayedBytes counts the message data passed on in memory. DroppedPackets
-	// counts the packets that found a queue full. LostEnds counts the callers and handlers that stayed disconnected too
-	// long.
+	// These counters start at 0 when the node starts. RelayedBytes counts the message data passed on in memory.
+	// DroppedPackets counts the packets that found a queue full. LostEnds counts the callers and handlers that stayed
+	// disconnected too long.
 	RelayedBytes, DroppedPackets, LostEnds uint64
 }
 

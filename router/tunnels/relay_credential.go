@@ -38,9 +38,10 @@ type recorder struct {
 	running bool
 }
 
-// RecordCallers makes the session store its credential with each kept (stored) tunnel to which it connects as the
-// caller. The leader can then end the tunnel if the credential is revoked. An empty credential cannot be revoked. A
-// failed commit is retried until the given context ends, also after Close. Call RecordCallers before Handle.
+// RecordCallers lets the leader end a client's tunnels if the client's credential is revoked. Call it before Handle.
+//
+// The session then saves the credential whenever the client connects as the caller of a tunnel with stored messages. A
+// failed commit is retried until the given context ends, even after Close. An empty credential cannot be revoked.
 func (s *Session) RecordCallers(lifetime context.Context, credential string, proposer Proposer) {
 	s.recorder = &recorder{lifetime: lifetime, credential: credential, proposer: proposer, waiting: map[event.Position]callerJoin{}}
 }

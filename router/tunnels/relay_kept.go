@@ -10,11 +10,11 @@ import (
 
 // reading tracks how far a tunnel's caller or handler has read the other side's stored messages (frames).
 type reading struct {
-	// The field sent is the number of the last message that the client has or was sent. The field position is that
-	// message's position in the journal, or 0 if unknown.
+	// These fields identify the last message that the client already has, or that was sent to it. They hold its number
+	// in the tunnel, and its position in the journal (0 if unknown).
 	sent     uint64
 	position event.Position
-	// The field room is how much data the client has requested, in units of Frame.Cost. It is 0 if no request is open.
+	// This is how much data the client has requested, in units of Frame.Cost. It is 0 if no request is open.
 	room   int
 	listed bool // true if this caller or handler is in Session.readable
 }
@@ -51,7 +51,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 	m := spareMessages.Get().(*message)
 	defer m.release()
 	for e != nil {
-		v := s.node.View() // This view has at least the messages that the variable row counts.
+		v := s.node.View() // This view is at least as new as the tunnel's state above, so it has all its messages.
 		var err error
 		m.bytes, err = at.read(m.bytes, v, row.stream(1-e.side), e.channel)
 		v.Close()

@@ -10,13 +10,16 @@ import (
 
 // PeerStream is this node's connection to another node for tunnels. It announces the callers and handlers that are
 // connected to this node, and receives the other node's packets for them. The other node serves the connection as a
-// Session. An announcement is a join packet without a Ticket, whose Round field holds side.attachment.
+// Session.
+//
+// An announcement is encoded as a join packet without a Ticket. Its Round field holds the counter that tells the client
+// from earlier callers or handlers (side.attachment).
 type PeerStream struct {
 	relay  *relay
-	member string // the other node's id; empty: not known
+	member string // the other node's id, or empty if it is unknown
 	ready  chan struct{}
-	// The map changed has this node's callers and handlers that have connected or left since the last call of Take. The
-	// value is true if the client's permissions were revoked. relay.mu guards the map.
+	// This map has this node's callers and handlers that have connected or left since the last call of Take. The value
+	// is true if the client's permissions were revoked. relay.mu guards the map.
 	changed map[uint64]bool
 }
 
@@ -83,8 +86,8 @@ func (k *PeerStream) Accept(message []byte) error {
 	})
 }
 
-// leadsToLocked reports whether the caller or handler e is connected to the node that k leads to, as far as this node
-// knows.
+// leadsToLocked reports whether a caller or handler is connected to the node at the far end of this stream, as far as
+// this node knows.
 func (k *PeerStream) leadsToLocked(e *end) bool {
 	return e != nil && !e.isLocal() && (k.member == "" || k.member == e.session.member)
 }
@@ -114,8 +117,8 @@ func (s *Session) announcedLocked(p *frames.Packet) error {
 	return nil
 }
 
-// connectEarlyLocked adds callers and handlers that other nodes have announced to their tunnel, once this node has
-// applied the commits that attached them.
+// connectEarlyLocked connects a tunnel to callers and handlers on other nodes that were announced too early. Each had
+// to wait until this node applied the commit that attached it to the tunnel.
 func (r *relay) connectEarlyLocked(t *tunnel) {
 	if len(r.early[t.ID]) == 0 {
 		return
@@ -136,9 +139,10 @@ func (r *relay) connectEarlyLocked(t *tunnel) {
 	}
 }
 
-// PeerStream is like PeerStreamTo, but without the other node's id. Prefer PeerStreamTo: with more than two nodes, this
-// stream can mistake an outdated state packet for a current one, which stops a live (in-memory) tunnel until its caller
-// or handler reconnects.
+// PeerStream is like PeerStreamTo, but without the other node's id.
+//
+// Prefer PeerStreamTo. With more than two nodes, a stream without the id can mistake an outdated tunnel status for the
+// current status. A tunnel that passes its messages in memory then stalls until its caller or handler reconnects.
 func (ts *Tunnels) PeerStream() *PeerStream { return ts.PeerStreamTo("") }
 
 // Trunk is another name of PeerStream.

@@ -97,8 +97,8 @@ func (s *Session) awaitReader(ctx context.Context) error {
 	}
 }
 
-// pushLocked queues a packet for a tunnel's caller or handler. It drops the packet if the queue is full. Session.resume
-// later has the data sent again.
+// pushLocked queues a packet for a tunnel's caller or handler. It drops the packet if the queue is full. In that case,
+// Session.resume later asks the sender to repeat the data.
 func (e *end) pushLocked(p *frames.Packet) {
 	s := e.session
 	if !e.stalled && s.roomLocked() <= 0 {

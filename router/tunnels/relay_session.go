@@ -15,22 +15,22 @@ import (
 type Session struct {
 	relay *relay
 	node  Node
-	// The callbacks needs and revoked check a client's permissions. The field member is set only for another node's
-	// session, and is that node's id.
+	// The two callbacks check a client's permissions and credential; see Tunnels.Connect. If the connection comes from
+	// another node, Session.member is that node's id.
 	needs   func(core.Right) error
 	revoked func() bool
 	member  string
-	// recorder is nil unless RecordCallers was called.
+	// The recorder stores the client's credential with its tunnels. It is nil unless RecordCallers was called.
 	recorder *recorder
-	// The channel ready is signaled when something was queued. The channel taken is signaled when packets with a
-	// tunnel's status have left the queue.
+	// The first channel signals that there is something to send. The second signals that status packets have left the
+	// queue, so that there is room for more.
 	ready, taken chan struct{}
 
 	// relay.mu guards the fields below.
 	ends map[uint64]*end // the session's callers and handlers, by the channel number in their packets
 	queue
-	// The list stalled has the callers and handlers for which a packet was dropped. The list readable has the callers
-	// and handlers for which stored messages are ready to be sent.
+	// These lists have the callers and handlers that have missed a dropped packet (stalled), and that have stored
+	// messages waiting for them (readable).
 	stalled, readable []*end
 	err               error
 }
@@ -42,7 +42,7 @@ type end struct {
 	id      event.Position
 	tunnel  *tunnel // nil while the end waits in relay.early
 	side    int
-	// If two connections claim the same side of a tunnel, the numbers attachment and serial show which is newer.
+	// If two connections claim the same side of a tunnel, these two numbers show which is newer.
 	attachment, serial uint64
 	number             uint64 // the key in relay.local, or 0 if the end is on another node
 	stalled            bool
@@ -51,14 +51,14 @@ type end struct {
 
 func (e *end) isLocal() bool { return e != nil && e.number != 0 }
 
-// Connect begins a client's session. The needs callback returns an error if the client lacks a permission. The revoked
-// callback reports whether the client's credential was revoked. If so, a caller or handler that disconnects has only a
-// short time to return with a new credential.
+// Connect begins a client's session. The first callback returns an error if the client lacks a permission. The second
+// reports whether the client's credential was revoked. If so, a caller or handler that disconnects has only a short
+// time to return with a new credential.
 func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func() bool) *Session {
 	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), taken: make(chan struct{}, 1), ends: map[uint64]*end{}}
 }
 
-// ConnectMember begins the session of another node's PeerStream.
+// ConnectMember begins a session for a connection from another node of the cluster; see PeerStream.
 func (ts *Tunnels) ConnectMember(node Node, serverID string) *Session {
 	s := ts.Connect(node, nil, func() bool { return false })
 	s.member = serverID

@@ -12,25 +12,26 @@ import (
 type tunnel struct {
 	*Tunnel
 	ends [2]*end // the caller and the handler; nil while not connected
-	// The field due has the times at which the leader declares an absent caller or handler gone. A time is zero if no
-	// timeout is running.
+	// These are the times at which the leader declares an absent caller or handler gone. A time is zero if no timeout
+	// is running.
 	due [2]time.Time
-	// The field touched is the time at which the stored tunnel or its connections last changed.
+	// This is the time at which the stored tunnel or its connections last changed.
 	touched time.Time
-	// The field revoked is true for a caller or handler whose own node found that its permissions were revoked. Every
-	// node records this, because it may become the leader.
+	// These flags, for the caller and the handler, are set when the client's node reports that its permissions were
+	// revoked. Every node records this, because any node may become the leader.
 	revoked [2]bool
-	// The field denied is true for a caller or handler whose principal lacks the required permission. The field checked
-	// is Rights.Edition at the last check, plus 1. Only the leader sets these fields.
+	// These fields hold the leader's last permission check. They say whether the caller and the handler lack their
+	// permissions (denied), and which version of the permissions was checked (Rights.Edition plus 1).
 	denied  [2]bool
 	checked uint64
 	// credentialRevoked is true if the caller's recorded credential was revoked. Only the leader sets it.
 	credentialRevoked bool
 
-	// The field taken is the handler's last acknowledgement of messages that were passed in memory. Tunnels.Write waits
-	// for it. It is nil if none has arrived since the handler connected or either side was replaced.
+	// This is the handler's last acknowledgement of messages that were passed in memory. Tunnels.Write waits for it. It
+	// is nil if none has arrived since the handler connected or either side was replaced.
 	taken *frames.Ack
-	// The channel moved is closed when the field taken or the stored tunnel changes. It is nil if no goroutine waits.
+	// This channel is closed when the handler's last acknowledgement or the stored tunnel changes. It is nil if no
+	// goroutine waits for such a change.
 	moved chan struct{}
 }
 

@@ -69,7 +69,7 @@ func (t *Tunnel) closeRight() core.Right {
 	return core.Right{Verb: core.Control, Object: core.Subscriptions, Name: cmp.Or(t.Subscription, "*"), Of: "tunnel " + t.ID.String()}
 }
 
-// owner implements core.StateMachine.Owner. It names the tunnel that protects events from retention with p.
+// owner implements core.StateMachine.Owner. It tells operators which tunnel is keeping retention from deleting events.
 func owner(_ *core.View, p core.Pin) (core.Owner, error) {
 	// The name reveals only a position, which any caller with the permission to read the retention status may see.
 	return core.Owner{Kind: event.KindTunnel, Name: p.Position.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}, nil

@@ -27,7 +27,7 @@ const (
 
 var errRow = fmt.Errorf("%w: row of a tunnel", store.ErrCorrupt)
 
-// These are the states of a tunnel. The strings are stored on disk.
+// A tunnel is waiting for a handler, has a handler attached, or has ended. These strings are stored on disk.
 const (
 	stateWaiting  = "waiting"
 	stateAttached = "attached"
@@ -54,7 +54,7 @@ type Tunnel struct {
 	ID           event.Position
 	Type, Stream string // the type and the stream of the opening event
 	Kept         bool
-	// State is waiting, attached or ended.
+	// State is "waiting" while the tunnel has no handler, "attached" while it has one, and finally "ended".
 	State string
 	// Opened and Ended are in nanoseconds since 1970. Ended is 0 while the tunnel is open.
 	Opened, Ended uint64
@@ -80,18 +80,17 @@ type Tunnel struct {
 
 // side is the stored state of a tunnel's caller or handler.
 type side struct {
-	// The counter attachment rises when a new caller or handler takes this side, and when a handler is detached.
+	// This counter rises when a new caller or handler takes this side, and when a handler is detached.
 	attachment uint64
-	// The ticket is a random secret that identifies the attached client. The field former is the previous ticket. It is
-	// stored so that a delayed retry of the previous client's attach operation is rejected.
+	// The ticket is a random secret that identifies the attached client. The previous client's ticket (former) is
+	// stored too, so that a delayed retry of the previous client's attach operation is rejected.
 	ticket, former string
-	// The field principal is the identity of the attached client. The field epoch is the cluster's epoch when that
-	// client attached.
+	// These are the identity of the attached client, and the cluster's epoch when that client attached.
 	principal, epoch string
 	batch            uint64
 	written          frames.Direction
-	// The field credential identifies the token or key with which the caller of a kept (stored) tunnel has connected.
-	// The field serial is the number of that connection.
+	// These fields identify the token or key with which the caller has connected, and the number of that connection.
+	// They are set only if the tunnel stores its messages.
 	credential string
 	serial     uint64
 }
@@ -236,8 +235,8 @@ func (get rows) withKey(hash []byte) (*Tunnel, error) {
 	return get.tunnel(id)
 }
 
-// delivery returns a copy of the router's record of delivering a tunnel's opening event to its last handler. The router
-// needs that record to offer the tunnel to another handler.
+// delivery returns a copy of the record that the router gave to the tunnel when its last handler attached
+// (router.Taken). The router needs that record to offer the tunnel to another handler.
 func (get rows) delivery(id event.Position) ([]byte, error) {
 	row, err := get(idKey(kindDelivery, id))
 	return bytes.Clone(row), err

@@ -9,8 +9,8 @@ import (
 
 const reasonSuspended = "suspended: its caller was away, and another tunnel needed its slot"
 
-// suspendOp detaches the handler from a kept (stored) tunnel, to make room at the worker. It has no effect if the
-// tunnel has changed since the leader saw it. If the field resume is true, the operation asks for a new handler
+// suspendOp detaches the handler from a tunnel with stored messages, to make room at the worker. It has no effect if
+// the tunnel has changed since the leader saw it. With suspendOp.resume set, the operation asks for a new handler
 // instead.
 type suspendOp struct {
 	id      event.Position
