@@ -36,6 +36,7 @@ func (r *live) advance() *Advance {
 	if r.callsAgain() {
 		return nil
 	}
+	r.pinBeforeStart()
 	var more bool
 	a.Records, more = m.take(r.recordable(), &a.Effects)
 	if m.end != nil && m.end.Status != Continued && r.run.Rules >= replayrules.AllInputs {

@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/internal/base/timing"
@@ -23,4 +24,16 @@ func (t *task) passGate(gate *foreign.Gate) (leave func()) {
 		_ = timing.Sleep(t.ctx, withdrawTime) // acquire notices the withdrawal
 	}
 	return func() {}
+}
+
+// pinBeforeStart keeps the worker at its host before the start of an at-most-once step is recorded, because the
+// step must then run here. If the worker is already moving, the run drains and leaves the step to the next host.
+func (r *live) pinBeforeStart() {
+	if r.h.gate == nil || !slices.ContainsFunc(r.m.out, isStart) {
+		return
+	}
+	r.h.gate.Pin()
+	if r.h.gate.IsClosed() {
+		r.drain()
+	}
 }

@@ -55,7 +55,14 @@ func (g *Gate) Enter() bool {
 	return !g.closed
 }
 
-// Leave ends the work that Enter has admitted.
+// Join counts work that has already begun, and never waits. The caller must call Leave when the work has ended.
+func (g *Gate) Join() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.running++
+}
+
+// Leave ends the work that Enter or Join has counted.
 func (g *Gate) Leave() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

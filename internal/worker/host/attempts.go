@@ -183,6 +183,7 @@ func (r *run) keepLocked(a *foreign.Attempt, key string) *call {
 	k := &call{key: key, attempt: a, result: make(chan *foreign.Result, 1)}
 	r.kept[a] = k
 	r.c.attempts++
+	r.c.gate.Join() // A move waits for the result's commit, because a stopping runner does not follow a new leader.
 	return k
 }
 
@@ -315,6 +316,7 @@ func (r *run) forgetLocked(a *foreign.Attempt) {
 	if k := r.kept[a]; k != nil {
 		delete(r.kept, a)
 		r.c.attempts--
+		r.c.gate.Leave()
 		k.forgotten = true
 		r.c.keep(-k.resultSize)
 		r.c.forget(k.key, !k.done)

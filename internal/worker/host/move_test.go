@@ -1,13 +1,17 @@
 package host_test
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/workflows"
 )
 
 func twoInARow(f *flow) {
@@ -69,6 +73,69 @@ func TestAStepWithOneAttemptPostponesAMove(t *testing.T) {
 		}
 		s.say(`{"move":{}}`)
 		contains(t, s.next("bye").line, `"moved":true`)
+	})
+}
+
+// slowCommits is a cluster that holds back the advances with one kind of record, until release is closed.
+type slowCommits struct {
+	workflows.Cluster
+	kind    string
+	release chan struct{}
+}
+
+func (c slowCommits) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+	s, err := c.Cluster.Work(ctx, w)
+	return slowSession{s, c}, err
+}
+
+type slowSession struct {
+	workflows.Session
+	cluster slowCommits
+}
+
+func (s slowSession) Send(r workflows.Reply) {
+	isSlow := func(record workflows.Record) bool { return record.Kind == s.cluster.kind }
+	if r.Advance != nil && slices.ContainsFunc(r.Advance.Records, isSlow) {
+		<-s.cluster.release
+	}
+	s.Session.Send(r)
+}
+
+func (h *harness) connectWithSlowCommits(kind string, sc script) (s *sdk, release chan struct{}) {
+	cluster := slowCommits{h.Cluster, kind, make(chan struct{})}
+	near, far := net.Pipe()
+	h.conns.Go(func() { _ = h.host.Serve(h.t.Context(), far, cluster) })
+	s = newSDK(h.t, near, sc).greet()
+	synctest.Wait()
+	return s, cluster.release
+}
+
+func TestAnElectionDuringAMoveRepeatsNoStep(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		s, release := h.connectWithSlowCommits(workflows.KindStepCompleted, script{code: twoInARow})
+		h.start("r", "")
+		s.say(`{"result":{"id":%d,"value":"old host"}}`, s.next("step").ID)
+		s.say(`{"move":{}}`)
+		synctest.Wait()
+		h.CutSessions()
+		close(release)
+		contains(t, s.next("bye").line, `"moved":true`)
+		h.connect(script{code: twoInARow, step: func(body) string { return `"value":"new host"` }})
+		h.returns("r", `["old host","new host"]`)
+	})
+}
+
+func TestAWorkerStaysWhileTheStartOfAStepWithOneAttemptIsCommitted(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		s, release := h.connectWithSlowCommits(workflows.KindStepStarted, script{code: onceThenAgain})
+		h.start("long", "")
+		synctest.Wait()
+		s.say(`{"move":{}}`)
+		synctest.Wait()
+		close(release)
+		twoSteps(s)
+		h.start("next", "")
+		equal(t, s.next("step").Run, "next")
 	})
 }
 
