@@ -128,6 +128,7 @@ func (ch *chooser) review(ctx context.Context) {
 	}
 	found := make([]*candidate, len(others))
 	var measuring sync.WaitGroup
+	measuring.Go(func() { own.sample(ctx, nearRoundTrip) }) // again, so that all nodes are measured under the same load
 	for i, n := range others {
 		measuring.Go(func() {
 			found[i] = n.probe(ctx)
@@ -137,7 +138,7 @@ func (ch *chooser) review(ctx context.Context) {
 		})
 	}
 	measuring.Wait()
-	if best := own.better(found); best != nil {
+	if best := own.better(found); best != nil && own.roundTrip > nearRoundTrip {
 		ch.servers.cfg.Logger.Debug("moving to a better node", "from", current.url, "to", best.url)
 		ch.servers.chosen.Store(best)
 		return

@@ -119,6 +119,27 @@ func TestAClientFollowsElectionsButNotLoad(t *testing.T) {
 	})
 }
 
+func TestABurstOfLoadDoesNotMoveAClient(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		z := &zones{ms: [3]float64{20, 0.2, 0.2}}
+		z.changeC = func(*edriv1.StatusResponse) { z.ms[0] = 0.2 } // the burst ends when the survey begins
+		wantNodes(t, z.client(t), time.Minute, "a")
+	})
+}
+
+func TestAnIdleClientMeasuresNothing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := (&zones{ms: [3]float64{20, 20, 20}}).client(t)
+		c.launch(c.keepLearning)
+		time.Sleep(3 * time.Minute)
+		if n := c.servers.chosen.Load(); n != nil {
+			t.Errorf("the client has moved to %s", n.url)
+		}
+	})
+}
+
 func TestALoadBalancerDoesNotCountAsTheLeader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -105,7 +105,7 @@ func (c *Client) learnMembers() {
 func (c *Client) keepLearning() {
 	for {
 		wait := c.watchEvery
-		n := c.servers.any()
+		n, _ := c.servers.alternatives() // any would mark an idle client as in use
 		if status, err := n.askStatus(c.ctx); err == nil && c.servers.heed(n, status) == nil {
 			wait = maxWatch
 		}

@@ -110,8 +110,10 @@ class Chooser:
         if own.status.get("leaderId", "") != self._leader_id:
             self._pause = _FIRST_SURVEY_SECONDS
         self._leader_id = own.status.get("leaderId", "")
+        found = [] if own.round_trip <= NEAR_SECONDS else self._measure_all()
+        own = next((candidate for candidate in found if candidate.server is current), own)
         is_near = own.round_trip <= NEAR_SECONDS
-        better = None if is_near else own.better(self._measure_others(current))
+        better = None if is_near else own.better(found)
         self._next_survey = time.monotonic() + (_SURVEY_SECONDS if is_near or better else self._pause)
         self._pause = min(2 * self._pause, _SURVEY_SECONDS)
         self.better = better
@@ -119,14 +121,15 @@ class Chooser:
     def _is_due(self, status: Message) -> bool:
         return status.get("leaderId", "") != self._leader_id or time.monotonic() >= self._next_survey
 
-    def _measure_others(self, current: Server) -> list[Candidate]:
+    def _measure_all(self) -> list[Candidate]:
+        """Includes the current node, so that all nodes are measured under the same load."""
         found: list[Candidate] = []
 
         def measure(server: Server) -> None:
             if candidate := self._measure(server, 0, lambda _: True):
                 found.append(candidate)
 
-        threads = [_start(partial(measure, server)) for server in self._distances if server is not current]
+        threads = [_start(partial(measure, server)) for server in self._distances]
         deadline = time.monotonic() + 2 * _ANSWER_SECONDS  # the lookup of a name has no timeout
         for thread in filter(None, threads):
             thread.join(max(0, deadline - time.monotonic()))

@@ -68,6 +68,16 @@ class Distance(unittest.TestCase):
         self.ms["b"] = 300
         self.assertEqual(self.nodes(130), "b")
 
+    def test_a_burst_of_load_does_not_move_a_client(self):
+        def start(work):
+            if self.requests:  # the burst ends when the survey begins
+                self.ms["a"] = 0.2
+            work()
+
+        self.begin((20, 0.2, 0.2), {})
+        with patch.object(_distance, "_start", start):
+            self.assertEqual(self.nodes(10), "a")
+
     def test_a_load_balancer_does_not_count_as_the_leader(self):
         for node in "abac":
             self.status_of_c = {"nodeId": node}

@@ -102,9 +102,11 @@ export class Chooser {
     if (!own) return;
     if (own.status.leaderId !== this.#leaderId) this.#pauseMs = firstSurveyMs;
     this.#leaderId = own.status.leaderId;
+    // The survey includes the current node, so that all nodes are measured under the same load.
+    const surveyed = current.roundTripMs <= nearMs ? [] : this.servers;
+    const found = await Promise.all(surveyed.map((server) => this.#measure(server, 0, () => true)));
     const isNear = current.roundTripMs <= nearMs;
-    const others = isNear ? [] : this.servers.filter((server) => server !== current);
-    this.better = betterThan(own, await Promise.all(others.map((server) => this.#measure(server, 0, () => true))));
+    this.better = isNear ? undefined : betterThan(found[surveyed.indexOf(current)] ?? own, found);
     this.#nextSurvey = this.now() + (isNear || this.better ? surveyMs : this.#pauseMs);
     this.#pauseMs = Math.min(2 * this.#pauseMs, surveyMs);
   }

@@ -10,6 +10,7 @@ class Zones {
   current = this.servers[0];
   leader = "c";
   requests = 0;
+  onAskC = () => {};
   #now = 0;
   readonly #chooser = new Chooser(this.servers, async (server) => this.#answer(server), () => this.#now);
 
@@ -33,6 +34,7 @@ class Zones {
   #answer(server: Server) {
     this.requests++;
     const i = this.servers.indexOf(server);
+    if (i === 2) this.onAskC();
     const answer = { nodeId: "abc"[i], leaderId: this.leader, ready: true, ...(i === 2 ? this.statusOfC : {}) };
     return this.ms[i] ? { answer, ms: this.ms[i] } : undefined;
   }
@@ -63,6 +65,12 @@ test("a client follows elections but not load", async () => {
   deepEqual(await zones.nodes(6), "ab");
   zones.ms[1] = 300;
   deepEqual(await zones.nodes(130), "b");
+});
+
+test("a burst of load does not move a client", async () => {
+  const zones = new Zones([20, 0.2, 0.2]);
+  zones.onAskC = () => zones.ms.fill(0.2); // the burst ends when the survey begins
+  deepEqual(await zones.nodes(10), "a");
 });
 
 test("a load balancer does not count as the leader", async () => {
