@@ -31,7 +31,7 @@ type Refusals struct {
 	Lacked func(principal string, right, settles core.Right, granted func() bool)
 	// ShutOut, if set before the first request, is called when a worker or a consumer is refused before it has named
 	// its workflows or subscriptions: it has no role, or no valid credential.
-	ShutOut func(principal string, serves core.Object)
+	ShutOut func(serves core.Object)
 
 	total  *prometheus.CounterVec
 	logger *slog.Logger
@@ -105,6 +105,7 @@ var servedBy = map[string][]core.Object{
 	edriv1connect.ClusterStatusProcedure:        {core.Workflows, core.Subscriptions}, // a Go program first asks for the epoch
 	edriv1connect.WorkflowsDefineProcedure:      {core.Workflows},
 	edriv1connect.WorkflowsWorkProcedure:        {core.Workflows},
+	edriv1connect.SubscriptionsGetProcedure:     {core.Subscriptions},
 	edriv1connect.SubscriptionsCreateProcedure:  {core.Subscriptions},
 	edriv1connect.SubscriptionsDeliverProcedure: {core.Subscriptions},
 	edriv1connect.SubscriptionsFetchProcedure:   {core.Subscriptions},
@@ -116,6 +117,6 @@ func (c caller) shutOut(err *event.Error) {
 		return
 	}
 	for _, object := range servedBy[c.path] {
-		c.refusals.ShutOut(c.principal, object)
+		c.refusals.ShutOut(object)
 	}
 }

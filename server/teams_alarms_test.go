@@ -83,7 +83,7 @@ func TestWorkThatAMissingPermissionBlocksSaysSo(t *testing.T) {
 	}
 	g.bind(access.Operator, access.Operator)
 	if alarms := g.alarmsFor(g.as(access.Operator)); strings.Contains(alarms, "token/") || strings.Contains(alarms, "idle") ||
-		strings.Count(alarms, "missing permission") != len(causes) {
+		strings.Count(alarms, "missing permission")-strings.Count(alarms, "may be blocked") != len(causes) {
 		t.Errorf("an operator sees:\n%s", alarms)
 	}
 	g.fine(g.admin.BindRole(g.ctx, access.Anonymous, access.Reader)) // so that the console needs no login
@@ -100,7 +100,9 @@ func TestWorkThatAMissingPermissionBlocksSaysSo(t *testing.T) {
 		g.admin.ResumeRun(g.ctx, client.RunID{ID: "parent"}, ""), g.admin.RetryStep(g.ctx, client.RunID{ID: "writer"}, 0))
 	g.workAs("team", workflows.Define("undefined", 1, speak.Do))
 	g.workAs("team", revoked) // another principal takes the place of the refused worker
-	g.shows("", func() (string, error) { return g.alarmsFor(g.admin), nil })
+	// The former worker still has no role, so any unserved work may be its work.
+	guesses := regexp.MustCompile(`.* may be blocked .*\n?`)
+	g.shows("", func() (string, error) { return guesses.ReplaceAllString(g.alarmsFor(g.admin), ""), nil })
 }
 
 func TestWorkOfAProgramWithoutARoleOrValidTokenSaysSo(t *testing.T) {
@@ -143,6 +145,18 @@ func TestWorkOfAProgramWithoutARoleOrValidTokenSaysSo(t *testing.T) {
 			g.shows("", func() (string, error) { return g.alarmsFor(g.admin), nil })
 		})
 	}
+}
+
+// The SDKs for Python and TypeScript read a subscription before they consume it.
+func TestAConsumerThatMayNotEvenReadItsSubscriptionCausesAnAlarm(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	g.subscribe(access.Admin, event.Subscription{Name: "mail", Stream: "letters"})
+	g.put("letters", "mail.wanted", "1")
+	g.tokens["expired"] = "expired"
+	g.ask("expired", "Subscriptions/Get", `{"name":"mail"}`)
+	g.awaitAlarm(`subscription "mail" may be blocked`)
 }
 
 func TestRefusedEffectsOfAFetchedEventAreAnAlarmUntilItIsSettled(t *testing.T) {

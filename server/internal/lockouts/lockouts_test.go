@@ -72,12 +72,12 @@ func TestAGuessEndsAfterAnHourAndNeverReplacesANamedRefusal(t *testing.T) {
 				t.Errorf("the alarms are %s, want %q", got, want)
 			}
 		}
-		w.ShutOut("", core.Workflows)
+		w.ShutOut(core.Workflows)
 		expect("order may be blocked")
 		time.Sleep(forgetAfter + time.Second)
 		expect("map[]")
 		w.Refused("token/team", core.Right{Verb: core.Work, Object: core.Workflows, Name: "order"}, core.Right{}, func() bool { return false })
-		w.ShutOut("", core.Workflows)
+		w.ShutOut(core.Workflows)
 		expect("token/team lacks")
 	})
 }

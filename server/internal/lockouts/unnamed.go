@@ -14,16 +14,10 @@ import (
 const guessFor = 10 * time.Minute
 
 // ShutOut notes that a program was refused before it named its workflows or subscriptions. Any work of that kind
-// that waits without a worker or consumer may belong to the program. The principal is empty if the credential
-// is not valid. Any goroutine may call ShutOut.
-func (w *Watcher) ShutOut(principal string, serves core.Object) {
+// that waits without a worker or consumer may belong to the program. Any goroutine may call ShutOut.
+func (w *Watcher) ShutOut(serves core.Object) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, r := range w.refusals {
-		if principal != "" && r.principal == principal {
-			return // the program lost its last role while it was connected, so its work is known
-		}
-	}
 	if w.shutOut == nil {
 		w.shutOut = map[core.Object]time.Time{}
 	}
