@@ -10,7 +10,7 @@ import (
 // CommitInfo is the result of CheckCommit.
 type CommitInfo struct {
 	Epoch         event.Epoch // zero means the commit is valid in any epoch
-	Session       uint64      // 0 if the commit has no session
+	Session       uint64      // the client session that makes retries safe; 0 if there is none
 	FirstSequence uint64
 	Sequence      uint64
 	Each          bool
@@ -25,7 +25,8 @@ type CommitInfo struct {
 // State.Apply can execute every commit that passes. This function refuses the operations of state machines; use
 // Mux.CheckCommit for them.
 //
-// Errors are *event.Error with code invalid or too_large. If a commit's only operation is invalid, the error is that
+// Errors are *event.Error. A single violation has the code invalid or too_large.
+// If a commit's only operation is invalid, the error is that
 // operation's error. With several operations, the error is check_failed and lists all violations. A refused commit is
 // not executed and uses up no sequence number of its client session.
 func CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {

@@ -17,7 +17,8 @@ import (
 // binaries wrote the Raft term and the lease number as 8 bytes each, and no position. In their tokens the bit is 0,
 // because terms are below 2^32. The leader rejects such tokens, but existing log entries still contain them.
 //
-// From feature.DeliveryIDs on, the last tokenEpochBytes of the epoch follow. Only the leader checks them.
+// From the feature level DeliveryIDs on, the token ends with the last bytes of the cluster's epoch.
+// Only the leader checks them.
 const (
 	tokenBytes      = 24
 	tokenEpochBytes = 8
