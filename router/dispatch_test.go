@@ -300,6 +300,14 @@ func TestNothingIsMissingBeforeTheLeaderHasHeardOfIt(t *testing.T) {
 	if join, request := ask(); join != "" || request != "" {
 		t.Errorf("after that: %s, %s", join, request)
 	}
+	s.Must(create("other", of("other"), atFirst()))
+	if _, request := ask(); request != "" {
+		t.Errorf("while another subscription changes: %s", request)
+	}
+	s.Must(remove("s"))
+	if _, request := ask(); request != "unavailable" {
+		t.Errorf("before the deletion is heard of: %s", request)
+	}
 }
 
 func asError(err *event.Error) error {

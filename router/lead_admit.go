@@ -115,13 +115,26 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 	if len(stream) == 0 {
 		stream = h.DefaultStream()
 	}
-	for range d.matcher.matching(&h, string(stream), d.node.Now()) {
-		return nil
+	for q := range d.matcher.matching(&h, string(stream), d.node.Now()) {
+		if !d.justDeleted(q) {
+			return nil
+		}
 	}
 	if d.inbox.behind() {
 		return errBehind()
 	}
 	return event.Errorf(event.CodeNoResponder, "no subscription receives a request of type %s", h.Type)
+}
+
+// justDeleted reports whether q's subscription has been deleted, although the dispatcher has not loaded that change yet.
+func (d *dispatcher) justDeleted(q *queue) bool {
+	if !d.inbox.behind() {
+		return false
+	}
+	v := d.node.View()
+	defer v.Close()
+	_, found, err := SubscriptionOf(v, q.Config.Name)
+	return err == nil && !found
 }
 
 // notFound returns the error for an unknown subscription. If the dispatcher has not loaded all subscription changes
