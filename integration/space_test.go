@@ -177,10 +177,13 @@ func TestNodesWithoutAnySpaceStopAndComeBack(t *testing.T) {
 		return probe.append(ctx, fmt.Sprint("while two are full ", n)) != nil
 	})
 	for i, f := range followers {
-		free[i]()
-		if !f.Running() {
-			must(t, f.Start())
+		// The node may have exited, may be about to exit, or may not have hit the full disk at all.
+		if f.Kill() != nil {
+			_, err := f.WaitExit(ctx)
+			must(t, err)
 		}
+		free[i]()
+		must(t, f.Start())
 	}
 	must(t, c.WaitReady(ctx))
 	probe.awaitAppend(t, ctx, "after the space came back")

@@ -71,7 +71,7 @@ class Writes(AsyncCase):
 
     async def test_slow_calls_delay_no_other_and_need_no_thread(self):
         run = await self.aio.start("divide", 8)
-        with patch.object(threading.Thread, "start", side_effect=AssertionError("a thread")):
+        with patch.object(threading.Thread, "start", side_effect=RuntimeError("no threads")):
             waits = [self.background(self.aio.wait(run)) for _ in range(70)]
             self.assertIsNone(await self.aio.get(self.name))
             await self.aio.signal(run, "by", 2)
