@@ -26,8 +26,8 @@ type (
 // request for each run.
 type RunWaiter struct {
 	client *Client
-	ctx    context.Context // ends when the waiter or its client is closed
-	cancel context.CancelCauseFunc
+	ctx    context.Context          // ends when the waiter or its client is closed
+	cancel *context.CancelCauseFunc // a pointer keeps RunWaiter comparable
 
 	mu     sync.Mutex
 	stream *waitStream // nil until the first wait
@@ -52,7 +52,7 @@ type waited struct {
 // RunWaiter returns a new waiter. Close it after use.
 func (c *Client) RunWaiter() *RunWaiter {
 	ctx, cancel := context.WithCancelCause(c.ctx)
-	return &RunWaiter{client: c, ctx: ctx, cancel: cancel}
+	return &RunWaiter{client: c, ctx: ctx, cancel: &cancel}
 }
 
 // Wait works like Client.WaitRun.
@@ -82,7 +82,7 @@ func (w *RunWaiter) Wait(ctx context.Context, run RunID) (RunOutcome, error) {
 }
 
 // Close ends the waits that are under way. These waits and all later waits return an error that wraps ErrClosed.
-func (w *RunWaiter) Close() { w.cancel(ErrClosed) }
+func (w *RunWaiter) Close() { (*w.cancel)(ErrClosed) }
 
 // open returns the current stream. If no stream is open, it opens a stream to n.
 func (w *RunWaiter) open(n *server) (*waitStream, error) {
