@@ -235,7 +235,8 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	}
 	// In-memory (unrecorded) requests and journal events compete for the members' capacity. They take turns at going
 	// first, so that neither kind starves.
-	if d.unrecordedFirst = !d.unrecordedFirst; d.unrecordedFirst {
+	d.unrecordedFirst = !d.unrecordedFirst
+	if d.unrecordedFirst {
 		d.askMembers()
 	}
 	fed, err := d.feed()

@@ -150,7 +150,8 @@ func (h *pinScan) release(at event.Position, q *queue) error {
 		return nil
 	default:
 		until, err := h.passed(holdOf(q))
-		if until = min(until, h.wanted); err != nil || at >= until {
+		until = min(until, h.wanted)
+		if err != nil || at >= until {
 			return err
 		}
 		q.releaseBefore, q.nextRelease = until, h.now+int64(q.Config.MaxHoldAge/holdStep)

@@ -63,7 +63,8 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 		}
 		tx.Note(noteLost{generation, from, end - 1})
 	}
-	if g.cursor = max(g.cursor, end-1); g.cursor >= g.lastOldDead {
+	g.cursor = max(g.cursor, end-1)
+	if g.cursor >= g.lastOldDead {
 		g.lastOldDead = 0
 	}
 	// The subscription no longer needs the events before the position `end`, so let retention delete them.

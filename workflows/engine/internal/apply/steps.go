@@ -70,7 +70,8 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 			return nil
 		}
 		n.Seq = jsonread.NumberOf(o.Data, "seq")
-		if n.Again = o.Do == runop.DoSetTimer; n.Again || blocks {
+		n.Again = o.Do == runop.DoSetTimer
+		if n.Again || blocks {
 			n.Attempt = attempt
 			n.Name, n.Error = history.CutText(jsonread.Member(o.Data, "name").Text()), history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
 		}

@@ -258,7 +258,8 @@ func changeEvent(a *app.App, cmd *cobra.Command, f payload.EventFlags, e *event.
 	if err := f.AddExtensions(e); err != nil {
 		return err
 	}
-	if f.HasData = changed("data"); !f.HasData && !changed("data-file") {
+	f.HasData = changed("data")
+	if !f.HasData && !changed("data-file") {
 		return nil
 	}
 	data, err := payload.ReadData(a, f)
