@@ -23,10 +23,10 @@ import (
 //     tunnel is broken, unless h has sent nothing and the caller can send its input again.
 //
 // The next attempt of a kept tunnel begins at the last mark. Commit sets a mark, and so does a Receive loop
-// each time that it has handled a message. The attempt receives the input after the mark again. Its first
-// messages are not sent, as far as the earlier attempt had sent messages after the mark. So a handler that
-// repeats itself sends everything once. A handler that does not repeat itself calls Continue. A handler
-// that greets its caller asks Resumed first.
+// each time that it has handled a message, unless EffectsFrom(ctx) holds effects. The attempt receives the input
+// after the mark again. Its first messages are not sent, as far as the earlier attempt had sent messages after
+// the mark. So a handler that repeats itself sends everything once. A handler that does not repeat itself calls
+// Continue. A handler that greets its caller asks Resumed first.
 func HandleTunnel[In, Out any](m *Manager, typ schema.Tunnel[In, Out], h func(context.Context, *Tunnel[In, Out]) error) {
 	switch {
 	case h == nil:
@@ -69,13 +69,24 @@ func (t *Tunnel[In, Out]) Kept() bool { return t.end.Kept() }
 
 // Receive yields the caller's messages, until the caller closes its direction. After a message that cannot
 // be decoded (invalid) the loop may go on. Any other error is the last.
-func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] { return frames.Receive[In](t.end) }
+//
+// In a kept tunnel, a retry does not receive the messages that the loop has handled. To collect messages in a
+// variable, use Next. Only the loop's goroutine may add to EffectsFrom(ctx) while the loop runs.
+func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
+	return func(yield func(In, error) bool) {
+		frames.ReceiveThen[In](t.end, t.markHandled)(yield)
+		t.received.Store(true)
+	}
+}
 
 // Next returns the caller's next message, or io.EOF after the last. It sets no mark.
 func (t *Tunnel[In, Out]) Next() (In, error) { return frames.Next[In](t.end) }
 
 // Send sends a message of up to 1 MiB. It waits only while earlier messages fill the window.
-func (t *Tunnel[In, Out]) Send(message Out) error { return frames.Send(t.end, 0, message) }
+func (t *Tunnel[In, Out]) Send(message Out) error {
+	t.checkSummary()
+	return frames.Send(t.end, 0, message)
+}
 
 // CloseSend ends the handler's direction. The caller may go on sending.
 func (t *Tunnel[In, Out]) CloseSend() error { return t.end.CloseSend() }
@@ -92,6 +103,8 @@ func (t *Tunnel[In, Out]) Flush() error {
 //
 // If the effects are refused, there is no mark and out is not sent. The tunnel goes on.
 func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) error {
+	t.checkSummary()
+	t.informed.Store(true)
 	return t.commitThrough(frames.All, effects, out...)
 }
 
@@ -113,7 +126,10 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 
 // Resumed reports whether this attempt begins after a mark. Do not send again what came before the mark,
 // such as a greeting: it would be taken for the output after the mark.
-func (t *Tunnel[In, Out]) Resumed() bool { return t.end.Resumed() }
+func (t *Tunnel[In, Out]) Resumed() bool {
+	t.informed.Store(true)
+	return t.end.Resumed()
+}
 
 // Continue makes Send skip no messages. It returns how many messages the caller has got from earlier
 // attempts since the last mark. Call it before the first Send.

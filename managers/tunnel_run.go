@@ -25,12 +25,36 @@ type served struct {
 	delivery *Delivery
 	source   string
 	encode   func(*Effects) ([][]byte, error)
+	warn     func(message string)
+	last     Effects     // what EffectsFrom returns; committed when the handler returns
+	received atomic.Bool // a Receive loop has ended
+	informed atomic.Bool // the handler has called Commit or Resumed, or a warning was logged
+}
+
+func (e *Effects) hasOperations() bool {
+	return len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) > 0
+}
+
+// markHandled marks the received messages as handled, unless the handler has uncommitted effects. A retry must receive
+// the messages again to produce these effects.
+func (s *served) markHandled() {
+	if s.end.Kept() && !s.last.hasOperations() {
+		s.end.Mark()
+	}
+}
+
+// checkSummary warns about a handler that answers after its Receive loop, but saw only a part of the messages.
+func (s *served) checkSummary() {
+	if s.received.Load() && s.end.Resumed() && !s.informed.Swap(true) {
+		s.warn("the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts " +
+			"had handled; to collect all messages, read them with Next")
+	}
 }
 
 // complete returns effects for frames.End, or nil if there are none.
 func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
-	if err != nil || len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
+	if err != nil || !e.hasOperations() {
 		return nil, err
 	}
 	return func() ([][]byte, error) { return s.encode(&e) }, nil
@@ -128,12 +152,16 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 // serve calls a tunnel's handler, and commits how it has ended.
 func (r *run) serve(s *served, h tunnelHandler) {
 	defer s.end.Stop(errStopping)
-	var last Effects
-	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &last)
+	s.warn = func(message string) { r.cfg.Logger.Warn(message, r.fields(s.delivery)...) }
+	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
 	err := r.callTunnel(ctx, s, h)
 	if err == nil || errors.Is(err, ErrSkip) {
+		last := s.last
 		if err != nil {
 			last = Effects{}
+		}
+		if last.hasOperations() {
+			s.checkSummary()
 		}
 		var effects frames.Effects
 		if effects, err = s.complete(endPlace, last); err == nil {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -32,7 +33,7 @@ var tunnelTypes atomic.Int64
 // serveTunnels runs a manager until stop is called or the test ends. It returns once the subscription exists.
 func serveTunnels[In, Out any](t tunneler, typ schema.Tunnel[In, Out], cfg managers.Config, h func(context.Context, *managers.Tunnel[In, Out]) error) (stop func()) {
 	t.Helper()
-	cfg.Existing, cfg.Logger = true, slog.New(slog.DiscardHandler)
+	cfg.Existing, cfg.Logger = true, cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.Grace = time.Millisecond
 	s := cfg.Subscription
 	s.Name, s.Filter = string(typ), event.Filter{Exact: map[string]string{"type": string(typ)}}

@@ -264,3 +264,38 @@ func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
 	u.echoes(back, "two")
 	u.ok(back.Close())
 }
+
+func TestARetriedReceiveLoopLosesNoMessageSilently(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	u := tunneler{t, g.ctx, g.admin, g.admin}
+	for emits, want := range map[bool]string{true: "abc", false: "c"} {
+		var logged bytes.Buffer
+		var failed atomic.Bool
+		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
+		stop := serveTunnels(u, typ, cfg, func(ctx context.Context, h *textHandler) error {
+			all := ""
+			for m := range h.Receive() {
+				if m == "c" && !failed.Swap(true) {
+					return errors.Join(h.Flush(), errors.New("the first attempt fails"))
+				}
+				all += m
+				if emits {
+					managers.EffectsFrom(ctx).Emit("lines", "line.read", m)
+				}
+			}
+			return h.Send(all)
+		})
+		c := u.open(typ, keptTunnel)
+		u.ok(errors.Join(c.Send("a"), c.Send("b"), c.Send("c"), c.CloseSend()))
+		u.receives(c, want)
+		stop()
+		if warned := strings.Contains(logged.String(), "read them with Next"); warned == emits {
+			t.Errorf("the answer is %q, and the log has: %s", want, &logged)
+		}
+	}
+	if got := len(u.events("lines")); got != 3 {
+		t.Errorf("%d events are stored, want 3", got)
+	}
+}

@@ -110,7 +110,10 @@ func Next[T any](e *End) (value T, err error) {
 
 // Receive yields the messages as values, and marks each one when the loop asks for the next. A message
 // that cannot be decoded yields an error, and the loop may go on. Any other error is the last.
-func Receive[T any](e *End) iter.Seq2[T, error] {
+func Receive[T any](e *End) iter.Seq2[T, error] { return ReceiveThen[T](e, e.Mark) }
+
+// ReceiveThen is like Receive, but calls handled after each message instead of setting a mark.
+func ReceiveThen[T any](e *End, handled func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for {
 			f, err := nextFor[T](e)
@@ -123,7 +126,7 @@ func Receive[T any](e *End) iter.Seq2[T, error] {
 			if !yield(Decode[T](f)) {
 				return
 			}
-			e.Mark()
+			handled()
 		}
 	}
 }
