@@ -120,14 +120,16 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 	})
 }
 
-// renew builds the list of type patterns that a link receives, each with a start time. A pattern that the old list
-// covers keeps its start time. A new pattern starts at the given time.
+// renew builds the list of type patterns that a link receives, each with a start time. A pattern that shares a type
+// with the old list keeps the earliest such start time, because the link may still have a backlog of that type. Any
+// other pattern starts at the given time.
 func renew(old []want, patterns []string, since int64) (wants []want) {
 	for _, p := range patterns {
-		w, covered := want{p, since}, false
+		w, known := want{p, since}, false
 		for _, o := range old {
-			if forward.Covers(o.pattern, p) && (!covered || o.since < w.since) {
-				w.since, covered = o.since, true
+			overlaps := forward.Covers(o.pattern, p) || forward.Covers(p, o.pattern)
+			if overlaps && (!known || o.since < w.since) {
+				w.since, known = o.since, true
 			}
 		}
 		wants = append(wants, w)

@@ -141,3 +141,10 @@ func TestADemandKeepsItsTimeAndFollowsTheOtherClock(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestAWiderDemandKeepsTheBacklogOfItsOldTypes(t *testing.T) {
+	t.Parallel()
+	if got, want := renew([]want{{"a.b", 1}, {"c", 0}}, []string{"a.*"}, 2), []want{{"a.*", 1}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
