@@ -73,6 +73,9 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	switch it.state {
 	case stateLeased:
 		it.settling = true
+		if s.verb == verbAck && it.lease.member != nil {
+			it.lease.member.answered()
+		}
 	case stateFailing, stateWaiting:
 	default:
 		// No member holds the event any more. Reserve it briefly, so that it is not delivered again while this result

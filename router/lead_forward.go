@@ -52,7 +52,9 @@ func mayGo(rec *log.Record, c *claims, m *Member) bool {
 
 // nextCarrier returns the next member of a link's subscription that may forward the request and has capacity, or nil.
 // The second result is true if some member may forward the request, even if that member is busy now.
-func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) {
+// A cluster that has stopped answering is the last choice.
+func (q *queue) nextCarrier(rec *log.Record, c *claims, now int64) (m *Member, there bool) {
+	var avoided *Member
 	for range q.members {
 		q.turn++
 		m := q.members[q.turn%len(q.members)]
@@ -60,11 +62,19 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) 
 			continue
 		}
 		there = true
-		if m.credits > 0 {
+		switch {
+		case m.credits <= 0:
+		case q.silence.avoids(m.cluster, now):
+			avoided = m
+		default:
+			if c.holder.IsZero() {
+				q.asked(m.cluster, now)
+			}
 			return m, true
 		}
 	}
-	return nil, there
+	q.turn++ // If all clusters are slow, they take turns.
+	return avoided, there
 }
 
 // hasCarrier reports whether any member of a link's subscription may forward the request to its cluster.
@@ -102,7 +112,7 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 		d.setAside(q, it, asideTime)
 		return nil
 	}
-	m, there := q.nextCarrier(rec, &r.claims)
+	m, there := q.nextCarrier(rec, &r.claims, d.node.Now())
 	switch {
 	case m != nil:
 	case there:
@@ -246,7 +256,7 @@ func (d *dispatcher) carrierOf(a *unrecordedRequest) (m *Member, there bool) {
 		if !q.Linked || q.Paused {
 			continue
 		}
-		m, later := q.nextCarrier(&a.record, &a.claims)
+		m, later := q.nextCarrier(&a.record, &a.claims, d.node.Now())
 		if m != nil {
 			return m, true
 		}

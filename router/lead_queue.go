@@ -29,6 +29,7 @@ type queue struct {
 	// A link's subscription expects a member to connect until this time. The time is set when the leader loads the
 	// subscription, and when a member leaves.
 	expectedUntil int64
+	silence       silence // only a link's subscription has entries
 	// These times help to guess whether a program with an old filter has yet to join (see mayLackPrograms). Members of
 	// the previous leader may reconnect until rejoinUntil. lastJoin is the time of the last join that did not overlap
 	// with a filter change.

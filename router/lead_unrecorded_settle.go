@@ -32,6 +32,7 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 	case response == nil:
 		d.refuse(a, "the handler gave no response")
 	default:
+		m.answered()
 		d.unrecorded.end(a, response)
 	}
 	return nil
