@@ -68,6 +68,7 @@ func updateCommand(a *app.App) *cobra.Command {
 		Long: `Change the given settings and keep the others. A flag that takes a list, such as --send,
 replaces the whole old list, and an empty value unsets a setting. If you add an event
 type, the link does not go back to copy the older events that it has already passed over.
+If you remove a type, the link skips the events of that type that it has not copied yet.
 Run this command on the cluster on which you created the link.`,
 		Example: `  edri links update hub --share 'order.*,stock.*,price.*'
   edri links update hq --rate 64KiB --receive ''`,

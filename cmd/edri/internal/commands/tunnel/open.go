@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -46,7 +47,9 @@ message, with its number.
 Interrupting the command closes the tunnel, unless you opened the tunnel with --key. To
 reconnect to a tunnel with a key, run the same command again. If the tunnel stores its
 messages (--kept), the command prints them from the beginning, or after the message number
-in --after.`,
+in --after. A file that you redirect to standard input continues where it stopped. Input
+from a pipe, or with --lines, is sent from its beginning after the earlier input, and the
+command warns about that.`,
 		Example: `  edri tunnel open --type file.store --subject report.pdf <report.pdf
   edri tunnel open --type chat.session --kept --lines --key "$(cat chat.key)"`,
 		Args: cobra.NoArgs,
@@ -109,7 +112,7 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 	failed, printed := make(chan error, 1), make(chan error, 1)
 	if f.options.Input == nil {
 		go func() {
-			if err := sendInput(t, a.Stdin, f.lines); err != nil {
+			if err := sendInput(a, t, f.lines); err != nil {
 				failed <- err
 			}
 		}()
@@ -149,18 +152,20 @@ func restOfFile(in io.Reader) io.ReaderAt {
 
 // sendInput sends the input and ends its direction. It returns only errors of the input: the
 // output tells how the tunnel ended.
-func sendInput(t *callerTunnel, in io.Reader, lines bool) error {
+func sendInput(a *app.App, t *callerTunnel, lines bool) error {
 	var refused error
+	warn := sync.OnceFunc(func() { warnOfEarlierInput(a, t) })
 	send := func(m schema.Message) error {
+		warn()
 		refused = t.Send(m)
 		return refused
 	}
 	var rest []byte
 	var err error
 	if lines {
-		rest, err = sendLines(in, send)
+		rest, err = sendLines(a.Stdin, send)
 	} else {
-		err = sendBytes(in, send)
+		err = sendBytes(a.Stdin, send)
 	}
 	if len(rest) > 0 {
 		err = send(lineMessage(rest))
@@ -172,6 +177,18 @@ func sendInput(t *callerTunnel, in io.Reader, lines bool) error {
 		return err
 	}
 	return nil
+}
+
+// warnOfEarlierInput warns if an earlier caller has sent input. The command cannot tell whether its own input
+// continues a conversation, or repeats an interrupted transfer.
+func warnOfEarlierInput(a *app.App, t *callerTunnel) {
+	if !t.Existed() {
+		return
+	}
+	if sent, err := t.Flush(); err == nil && sent > 0 {
+		a.Warn([]string{"the tunnel already has input from an earlier command, and this input does not replace it; " +
+			"if you are repeating a transfer, close the tunnel and use a new --key"})
+	}
 }
 
 func sendBytes(in io.Reader, send func(schema.Message) error) error {
