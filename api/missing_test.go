@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 )
@@ -31,6 +32,36 @@ func TestAReadIsWarnedOnceOfEachPurgeAheadOfIt(t *testing.T) {
 		warning := wire.ResponseWarning(s.appendProgress(nil))
 		if err != nil || (warning != "") != step.warned {
 			t.Errorf("batch %d: got the warning %q and %v", i, warning, err)
+		}
+	}
+}
+
+// revokedRights give no permission to anybody.
+type revokedRights struct{ Rights }
+
+func (revokedRights) GrantsOf(string) (consensus.Grants, uint64) { return noGrants{}, 0 }
+
+func TestAReadIsWarnedOfEventsThatARevocationHides(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(100)
+	allowed, revoked := caller{}, caller{rights: revokedRights{}}
+	for name, test := range map[string]struct {
+		first        caller
+		tail, warned bool
+	}{"revoked": {allowed, false, true}, "never allowed": {revoked, false, false}, "tail": {allowed, true, false}} {
+		s, err := newScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, test.tail)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.most = 10
+		for i, reader := range []caller{test.first, revoked, allowed} {
+			s.reader = reader
+			_, _, err := s.batch(func(*log.Record) (int, error) { return 0, nil })
+			warning := wire.ResponseWarning(s.appendProgress(nil))
+			if err != nil || (warning != "") != (test.warned && i == 1) {
+				t.Errorf("%s, batch %d: got the warning %q and %v", name, i, warning, err)
+			}
 		}
 	}
 }

@@ -42,6 +42,8 @@ type scan struct {
 	whole []string
 	// reader may not see all events; the zero caller may.
 	reader caller
+	// firstRights are the reader's permissions during the first batch.
+	firstRights *eventRights
 	// search is the read's where; nil: it has none.
 	search *search
 	// wakes selects the events that end a tail's sleep.
@@ -194,6 +196,9 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	r := v.Journal().Read(narrowed)
 	defer r.Close()
 	rights := s.reader.eventRights()
+	if s.firstRights == nil {
+		s.firstRights = new(rights)
+	}
 	hidden := 0
 	searched := s.search.newBatch()
 	for bytes := 0; events < batchEvents && bytes < batchBytes && hidden < batchHidden && s.left > 0 && !searched.spent(); {
@@ -210,6 +215,7 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 			return events, false, err
 		}
 		if hides {
+			s.warnOfRevoked(&record)
 			hidden++
 			s.move(record.Position, record.Position)
 			continue
