@@ -140,6 +140,10 @@ func (r *run) follow(ctx context.Context) error {
 			return err
 		}
 		_ = timing.Sleep(ctx, min(r.Every, pollInterval)) // the next call reports an ended context
+		// The node warns only of a permission that is revoked after a read has begun.
+		if err := r.checkRights(ctx); err != nil {
+			return err
+		}
 	}
 }
 

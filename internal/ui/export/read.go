@@ -55,6 +55,7 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 			r.search.cursor = reader.Cursor()
 		}
 	})
+	var added event.Position
 	for reader.Next() && gap == nil {
 		e := reader.Event()
 		if !until.IsZero() && e.Stamp.After(until) {
@@ -68,6 +69,7 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 			return err
 		}
 		r.looked = e.Position
+		added++
 	}
 	if gap != nil {
 		return gap
@@ -75,7 +77,36 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 	if err := reader.Err(); err != nil {
 		return err
 	}
+	if q.From+added <= r.looked { // the read has skipped positions
+		if err := r.warnOfOwnStreams(ctx, q.From); err != nil {
+			return err
+		}
+	}
 	return r.begin(ctx)
+}
+
+// warnOfOwnStreams warns if edri's own streams have lost events since a position. A node reports such a loss only to
+// a read that names the streams. The export continues, because edri purges some of its streams routinely.
+func (r *run) warnOfOwnStreams(ctx context.Context, from event.Position) error {
+	q := r.Query
+	if q.HideOwn || q.Stream+q.StreamPrefix+q.Type+q.TypePrefix != "" || q.Types != (client.Types{}) || q.StreamPrefixes != (client.Prefixes{}) {
+		return nil
+	}
+	for _, prefix := range []string{event.KeyStreamPrefix, event.RunStreamPrefix, "edri/"} {
+		reader := r.client.OpenRead(ctx, client.Query{StreamPrefix: prefix, From: from, To: from, MinPosition: r.looked, Epoch: r.epoch})
+		warned := false
+		reader.OnWarning(func(string) { warned = true })
+		for reader.Next() {
+		}
+		err := reader.Err()
+		reader.Close()
+		if warned || event.CodeOf(err) == event.CodeCompacted {
+			r.Warn(fmt.Sprintf("the export may lack events of the streams %s* since position %d: retention or a purge has deleted them", prefix, from))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // begin records where a new export has found its first event, or the history's end.
