@@ -63,3 +63,13 @@ func TestAReadModelThatCanNeverBeginGetsAWarning(t *testing.T) {
 	f := setup(t, Config{})
 	f.wantWarning("create table t(p); insert into t select position from events where position > (select max(p) from t)", "coalesce")
 }
+
+func TestRoundingIsReportedThroughAliasesAndViews(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("a", "t", `{"price":1.1,"ids":[123456789012345678901]}`)
+	const totals = "select (data->>'price') * 3 total from events"
+	f.wantWarning("select sum(total) from ("+totals+")", "decimal_mul")
+	f.wantWarning("select sum(total + 0) over () from ("+totals+")", "decimal_mul")
+	f.wantWarning("create view totals as "+totals+"; select sum(total) from totals", "decimal_mul")
+	f.wantWarning("create view ids as select value from events, json_each(data, '$.ids'); select * from ids", "123456789012345678901")
+}

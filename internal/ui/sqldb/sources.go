@@ -46,6 +46,7 @@ func (s *statement) analyze(sql string) (string, error) {
 	}
 	s.sources = sources{live: map[string]*source{}, stored: map[[3]int]*storedColumn{}, computed: map[*flow.Origin]*source{}}
 	s.withViews = s.wordsWithViews()
+	s.walksJSON = s.withViews.has("json_each", "json_tree")
 	s.uses = flow.Analyze(code, s.withViews.count("order"))
 	if collated := s.collateTimes(sql); collated != sql {
 		if code, err := s.db.bytecode(collated); err == nil {

@@ -40,7 +40,7 @@ type statement struct {
 	warned map[string]bool // by format
 	reads  int             // of the cluster's tables
 	paths  map[string]*jsonPath
-	// walksJSON is true if the statement has json_each or json_tree.
+	// walksJSON is true if the statement or one of its views has json_each or json_tree.
 	walksJSON bool
 	// withViews has the tokens of the statement and of its views.
 	withViews tokens
@@ -66,7 +66,6 @@ type statement struct {
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
 	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}}
 	s.selected = map[streams]bool{}
-	s.walksJSON = words.has("json_each", "json_tree")
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	defer s.fail(nil)
 	db.current = s

@@ -4,10 +4,13 @@ import (
 	"errors"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/ncruces/go-sqlite3"
+
+	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
 // registerSum replaces sum, with which 0.1 and 0.2 give 0.30000000000000004, and avg.
@@ -105,7 +108,7 @@ func (s *sum) Value(ctx sqlite3.Context) {
 			return
 		}
 		shown, digits := decimalOf(f)
-		if s.longFloats > 0 && digits > floatDigits && s.statement.words.multiplies() {
+		if s.longFloats > 0 && digits > floatDigits && s.statement.sumsProducts() {
 			s.statement.warn("* rounds fractions, so the last digits of the sum %v may be wrong; decimal_sum(decimal_mul(a, b)) is exact", f)
 		}
 		if s.longFloats == 0 && shown.Cmp(exact) != 0 {
@@ -113,6 +116,22 @@ func (s *sum) Value(ctx sqlite3.Context) {
 		}
 		ctx.ResultFloat(f)
 	}
+}
+
+// sumsProducts reports whether a product reaches a sum, also through an alias or a view.
+func (s *statement) sumsProducts() bool {
+	seen := map[*flow.Origin]bool{} // ends the cycle of a recursive query
+	var hasProduct func(flow.Input) bool
+	hasProduct = func(in flow.Input) bool {
+		if in.Kind != flow.Call || seen[in.Origin] {
+			return false
+		}
+		seen[in.Origin] = true
+		return in.Name == "*" || slices.ContainsFunc(slices.Concat(in.Args...), hasProduct)
+	}
+	return slices.ContainsFunc(s.uses.Calls, func(call *flow.Origin) bool {
+		return call.Name == "sum" && hasProduct(flow.Input{Origin: call})
+	})
 }
 
 func (s *sum) exact() *big.Rat {

@@ -95,16 +95,6 @@ func (ts tokens) readsTable(name string) bool {
 	return false
 }
 
-// multiplies reports whether the argument of a sum has a product.
-func (ts tokens) multiplies() bool {
-	for i, t := range ts {
-		if t.is("sum") && ts[i:ts.closing(i+1)].has("*") {
-			return true
-		}
-	}
-	return false
-}
-
 // inTrigger reports whether a semicolon after the tokens belongs to the body of a trigger.
 func (ts tokens) inTrigger() bool {
 	isTrigger := ts.get(0).is("create") && (ts.get(1).is("trigger") || ts.get(1).is("temp", "temporary") && ts.get(2).is("trigger"))
