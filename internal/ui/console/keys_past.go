@@ -11,12 +11,13 @@ import (
 
 // pastValue is a key at the time that the reader has asked for. It has Entry, Verdict or Err.
 type pastValue struct {
-	Time    time.Time
-	Entry   *client.KeyEntry
-	Verdict status
-	Note    string
-	Err     error
-	Command string
+	Time     time.Time
+	Entry    *client.KeyEntry
+	Verdict  status
+	Note     string
+	Warnings []string
+	Err      error
+	Command  string
 }
 
 // loadPastValue takes the key's last changes, oldest first.
@@ -27,6 +28,7 @@ func loadPastValue(v *visit, bucket, key string, history []client.KeyEntry) *pas
 	}
 	p := &pastValue{Time: at, Command: shell.Edri("kv get", key).Flag("bucket", bucket).Flag("at", at.UTC().Format(time.RFC3339Nano)).String()}
 	past := explain.PastKey{Bucket: bucket, Key: key, Time: at}
+	p.Warnings = past.RestoreWarnings(v.ctx, v.client)
 	e, err := past.GetWith(v.ctx, v.client, history, client.KeyReadOptions{})
 	if err == nil {
 		p.Entry = &e

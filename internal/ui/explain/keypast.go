@@ -97,6 +97,38 @@ func (k PastKey) Overdue(e client.KeyEntry) string {
 	return fmt.Sprintf("the key was due to expire at %s, but the cluster had not removed it yet", Time(e.Expires))
 }
 
+// RestoreWarnings warns if the time may lie between a backup and its restore. The cluster records only the position
+// of a restore, so that position is compared with the events before and after the time.
+func (k PastKey) RestoreWarnings(ctx context.Context, c *client.Client) []string {
+	status, err := c.Status(ctx)
+	if err != nil {
+		return []string{"could not check whether a restore has lost changes: " + err.Error()}
+	}
+	if len(status.Lineage) < 2 || k.Time.Unix() <= 0 {
+		return nil
+	}
+	before := firstPosition(ctx, c, client.Query{Until: k.Time, Reverse: true})
+	after := firstPosition(ctx, c, client.Query{Since: k.Time})
+	for _, restore := range status.Lineage[1:] {
+		if before <= restore.After && (after == 0 || after > restore.After) {
+			return []string{"the cluster was restored from a backup that may be older than this time, so the key may have had another value"}
+		}
+	}
+	return nil
+}
+
+// firstPosition returns the position of a query's first event, or 0 if no event can be read.
+func firstPosition(ctx context.Context, c *client.Client, q client.Query) event.Position {
+	q.Limit = 1
+	r := c.OpenRead(ctx, q)
+	defer r.Close()
+	r.OnWarning(func(string) {})
+	if !r.Next() {
+		return 0
+	}
+	return r.Event().Position
+}
+
 func (k PastKey) moment() string {
 	if k.position > 0 {
 		return fmt.Sprintf("position %d", k.position)

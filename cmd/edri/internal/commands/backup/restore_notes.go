@@ -17,6 +17,7 @@ runs, also if the original still does. To look at a copy beside it, restore with
 	restoreValidAgain = `
 Valid again, if they changed after the backup. Make these changes again:
   deleted tokens, removed roles and bindings, revoked certificates
+  people whom you locked out
   old passwords, ended logins and deleted accounts of sites
   purged and erased events, deleted keys, canceled runs and delayed events
 `

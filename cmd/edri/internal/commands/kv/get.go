@@ -63,6 +63,9 @@ were made between its backup and the restore.`,
 			var e client.KeyEntry
 			if byTime {
 				e, err = past.Get(ctx, c, o)
+				if err == nil || event.CodeOf(err) == event.CodeNotFound {
+					a.Warn(past.RestoreWarnings(ctx, c))
+				}
 			} else {
 				e, err = past.GetAt(ctx, c, event.Position(position), o)
 			}
