@@ -137,6 +137,9 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 			c.cfg.Logger.Warn("a subscription may select nothing", "subscription", s.Name, "reason", warning)
 		}
 	}
+	if where := was.GetConfig().GetWhere(); err == nil && where != "" && made.Where == "" {
+		c.urgent.Warn("the program's definition removed the where condition of its subscription", "subscription", s.Name, "was", where)
+	}
 	if err != nil || was == nil || was.Config.GetVersion() != s.Version {
 		return err
 	}
