@@ -117,6 +117,20 @@ func TestAStepThatKillsItsWorkerIsAnAlarmAtOnce(t *testing.T) {
 	o.expectAlarm()
 }
 
+func TestARunIsNotBlamedForALaterRunWithItsID(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	first := o.begin(&edriv1.StartRun{Id: "o", Type: "order"})
+	o.mustStep("o", failedRecord(workflows.ErrorWorkerLost, "gone"))
+	o.begin(&edriv1.StartRun{Id: "o", Type: "order"})
+	o.mustStep("o", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
+	v := o.View()
+	defer v.Close()
+	if u, err := failures.UnresolvedOf(v, first); err != nil || u.Number != first || u.Blamed {
+		t.Errorf("got %+v and %v, want a failure without blame", u, err)
+	}
+}
+
 func TestALossBeforeTheLastOneIsReadIsNotNoted(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/core"
@@ -140,6 +141,10 @@ func hasBlame(v *core.View, r *rows.Run) bool {
 	})
 	defer records.Close()
 	for n := 0; n < maxRead && records.Next(); n++ {
+		revision := records.Record().Revision
+		if !slices.ContainsFunc(r.History, func(h workflows.Range) bool { return h.From <= revision && revision <= h.To }) {
+			continue // the event belongs to another run with the same id
+		}
 		if e, err := event.DecodeEvent(records.Record().Event); err == nil && jsonread.TextIn(e.Data, "suspect") == "blamed" {
 			return true
 		}
