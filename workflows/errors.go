@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 	"strings"
 
@@ -21,13 +22,22 @@ func NewError(typ, message string, details any) *Error {
 		data, err := json.Marshal(details)
 		if err != nil {
 			data, _ = json.Marshal(fmt.Sprintf("details of type %T: %v", details, err))
-			// Do not add this warning to the message in workflow code, because a replay must make the same error.
-		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); err != nil && !onCoroutine() {
+		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); isRefused(err) {
 			e.Message += fmt.Sprintf(" (its details are incomplete: %v)", err)
 		}
 		e.Details = data
 	}
 	return e
+}
+
+// isRefused reports whether the caller must be told that a value loses data. Inside workflow code the loss is only
+// logged, because a replay must behave as the original execution did.
+func isRefused(loss error) bool {
+	if loss != nil && onCoroutine() {
+		slog.Warn("a part of a value does not arrive", "loss", loss.Error())
+		return false
+	}
+	return loss != nil
 }
 
 // Final returns an error like err that prevents further retries.

@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"reflect"
 	"slices"
@@ -164,6 +165,8 @@ func (e *Error) bounded() *Error {
 	made := *e
 	made.Type, made.Message = cut(e.Type, event.MaxNameBytes), cut(e.Message, maxMessage)
 	if len(e.Details) > maxDetails {
+		// The message does not mention the loss, because a replay must make the same error as earlier releases.
+		slog.Warn("an error is recorded without its details, which are too large", "type", made.Type, "bytes", len(e.Details), "limit", maxDetails)
 		made.Details = nil
 	}
 	return &made

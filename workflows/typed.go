@@ -28,8 +28,7 @@ func (s SignalOf[In]) Message(in In) (Signal, error) {
 	if err != nil {
 		return Signal{Name: s.name}, err
 	}
-	// Ignore the error inside a workflow's code, because a replay must behave as the original execution did.
-	if err := checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]()); err != nil && !onCoroutine() {
+	if err := checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]()); isRefused(err) {
 		return Signal{Name: s.name}, err
 	}
 	return Signal{Name: s.name, Input: input}, nil

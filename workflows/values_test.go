@@ -3,6 +3,7 @@ package workflows_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -98,6 +99,25 @@ func TestARefusalInAStepIsNotRetried(t *testing.T) {
 			if !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("%d attempts: got %v, want a refusal with %q", attempts, err, want)
 			}
+		}
+	}
+}
+
+func TestALossThatWorkflowCodeCannotBeToldOfIsLogged(t *testing.T) {
+	t.Setenv("EDRI_STRICT_VALUES", "1")
+	var logged strings.Builder
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+	it := workflows.Define("it", 1, func(workflows.Context, int) (string, error) {
+		_, err := workflows.NewSignal[hiddenSum]("s").Message(hiddenSum{70})
+		return workflows.NewError("declined", "no", hiddenSum{70}).Message, err
+	})
+	if message, err := workflowstest.Execute(t, it, 0); message != "no" || err != nil {
+		t.Errorf("the workflow got %q and %v", message, err)
+	}
+	for _, want := range []string{"signal s: " + lostCents, `loss="` + lostCents} {
+		if !strings.Contains(logged.String(), want) {
+			t.Errorf("the log lacks %q: %s", want, &logged)
 		}
 	}
 }
