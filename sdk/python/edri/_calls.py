@@ -16,7 +16,7 @@ from ._options import checked
 from ._reader import read_batches, read_events
 from ._seconds import Seconds, in_seconds
 from ._sessions import Sessions
-from ._transport import Transport, Tries, encode
+from ._transport import Transport, Tries, encode, logger
 from ._types import Types, definition, type_name, type_names
 from ._values import (
     PROBLEM_TYPE,
@@ -282,5 +282,7 @@ def _query(
     where: str,
     start: int,
 ) -> Message:
+    if not types and types not in ((), "") and not type_prefix:
+        logger.warning("types is empty, so the read returns events of all types: skip the read, or omit types")
     named = {"stream": stream, "stream_prefix": stream_prefix, "type": type_names(types), "type_prefix": type_prefix}
     return {**named, "subject": subject, "correlation": correlation, "where": where, "from": start}

@@ -82,6 +82,20 @@ def find_change(sent: Any, got: Any, forms: list[Form], lenience: Lenience | Non
     return f"{path or '/'}: would gain items: {_REBUILT}" if len(after) > len(before) and not only_members else ""
 
 
+def find_uncompared(sent: Any, got: Any, path: str = "") -> str:
+    """Finds a change that == overlooks, because it is in a dataclass field with compare=False."""
+    after = parts(got) or {}
+    declared = getattr(sent, "__dataclass_fields__", {}) if type(sent) is type(got) else {}
+    for key, item in (parts(sent) or {}).items():
+        if key in declared and not declared[key].compare and declared[key].init:
+            forms = _forms_of_part(type(sent), (), key)
+            if change := find_change(item, after[key], forms, None, f"{path}/{key}"):
+                return change
+        if type(item) not in (str, int, float) and (change := find_uncompared(item, after.get(key), f"{path}/{key}")):
+            return change
+    return ""
+
+
 def find_secret(value: Any, path: str) -> str:
     """Finds a part that even the JSON form lacks."""
     if hasattr(value, "get_secret_value"):

@@ -10,10 +10,11 @@ import logging
 import os
 import re
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from ._changes import LOSES, Lenience, find_change, find_secret, parts
+from ._changes import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
 from ._corrections import corrects, has_earlier_rules, outside_workflow, refuse_strictly, replays_refusals, with_rules
 from ._hints import alternatives, name_of
 from ._mismatch import Ambiguous, Unsendable
@@ -153,7 +154,11 @@ def _try_reading(value: Any, text: str, hint: Any, must_fit: bool, lenience: Len
         return f"{error}; change the value or its annotation {name_of(hint)}" if must_fit else ""
     except Exception:  # noqa: BLE001 - a constructor that works only at its reader, as with flow.now()
         return ""
-    return find_change(value, got, alternatives(hint), lenience, path)
+    change = find_change(value, got, alternatives(hint), lenience, path)
+    if not change:  # the class itself calls the values equal, so even the strict mode only warns
+        with suppress(Exception):  # an annotation that only Pydantic understands
+            _warn(type(value).__name__, find_uncompared(value, got, path))
+    return change
 
 
 def _try_zones(value: Any, text: str, hint: Any) -> str:

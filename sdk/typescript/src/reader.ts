@@ -4,12 +4,12 @@
 // says "end". Some nodes do not mark the end. There the client asks for the read's last event, and goes
 // on until it has that event.
 
-import { nameOf } from "./definitions.js";
 import { EdriError } from "./errors.js";
 import { fromJSON } from "./json.js";
 import { skipOlderNode } from "./older-nodes.js";
 import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
+import { typeParameters } from "./type-parameters.js";
 import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
 import { fromBase64, type Message } from "./wire.js";
 
@@ -36,8 +36,8 @@ export async function* readBatches<T>(
   follow: boolean,
   whole = true,
 ): AsyncGenerator<Batch<T>, void> {
-  const { stream, streamPrefix, types = [], start, reverse, cursor, signal } = query;
-  const parameters = new URLSearchParams(types.map((type) => ["type", nameOf(type)]));
+  const { stream, streamPrefix, start, reverse, cursor, signal } = query;
+  const parameters = typeParameters(transport, query);
   const { typePrefix, subject, source, correlation, where } = query;
   const selected = { stream, stream_prefix: streamPrefix, type_prefix: typePrefix, subject, source, correlation };
   const others = { ...selected, where, from: start, reverse, follow, cursor, cursors: true };

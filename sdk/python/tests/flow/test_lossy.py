@@ -4,7 +4,7 @@
 
 import json
 import unittest
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from decimal import Decimal
 from enum import Enum
@@ -41,6 +41,11 @@ class Local:
         self.at = self.at.astimezone(BERLIN)
 
 
+@dataclass
+class Noted:
+    outcome: Declined = field(compare=False)
+
+
 class Lossy(unittest.TestCase):
     def warns(self, value, hint, want, warning):
         with self.subTest(warning):
@@ -58,6 +63,11 @@ class Lossy(unittest.TestCase):
         self.warns(Returned("a"), Declined, Declined("a"), "Returned would arrive as Declined")
         self.warns(UUID(int=7), Union[UUID, str], str(UUID(int=7)), "UUID would arrive as str")
         self.warns(Taxed(1), Taxed, Taxed(2), "/cents")
+
+    def test_a_field_that_is_not_compared_is_checked(self):
+        with patch("edri._json._warned", set()), self.assertLogs("edri") as logs:
+            arrives((Noted(Declined("a")), Noted(FRAUD)), tuple[Noted, ...])
+        self.assertRegex(logs.output[0], "/1/outcome: Fraud would arrive as Declined")
 
     def test_its_json_has_all_fields(self):
         self.assertEqual({to_json(BAD), encode_as(BAD, Case, "it")}, {'{"outcomes":[{"reason":"stolen","score":9}]}'})

@@ -74,8 +74,9 @@ class Middleware(unittest.TestCase):
                 await flow.child(job, True, id="child")
 
         memo, inherited = {"tenant": "acme", "other": 1}, {"tenant": "acme"}
-        with testing.Cluster(app) as cluster:
+        with testing.Cluster(app) as cluster, self.assertLogs("edri") as logs:
             cluster.result(cluster.client.start(job, False, id="parent", memo=memo))
+        self.assertIn("async middleware inner does not wrap plain", "".join(logs.output))
         self.assertEqual(seen[:3], [("plain", "parent", memo), True, "outer ends"])
         self.assertEqual(seen[3:], [("awaiting", "child", inherited), "inner", inherited, "inner ends", "outer ends"])
 
