@@ -299,3 +299,24 @@ func TestARetriedReceiveLoopLosesNoMessageSilently(t *testing.T) {
 		t.Errorf("%d events are stored, want 3", got)
 	}
 }
+
+func TestAReplyAfterACommitCostsNoLaterReply(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	u := tunneler{t, g.ctx, g.admin, g.admin}
+	c := u.open(u.serve(func(_ context.Context, h *textHandler) error {
+		for m := range h.Receive() {
+			if m == "b" && !h.Resumed() {
+				return errors.New("the first attempt fails")
+			}
+			if err := errors.Join(h.Commit(managers.Effects{}), h.Send(m)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}), keptTunnel)
+	u.echoes(c, "a")
+	u.ok(errors.Join(c.Send("b"), c.CloseSend()))
+	u.receives(c, "b")
+}

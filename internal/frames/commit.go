@@ -21,7 +21,7 @@ const (
 	againTime = 100 * time.Millisecond
 )
 
-// All stands for all input that was read, in Commit and MarkThrough.
+// All stands for all input that was read, in Commit.
 const All = math.MaxUint64
 
 // committer has the commits of an End. One is under way at a time.
@@ -181,17 +181,15 @@ func (e *End) markLocked(through uint64, sent *Direction) Mark {
 	return e.commit.mark.Max(Mark{Read: min(through, e.in.read), Frames: sent.Frames, Bytes: sent.Bytes})
 }
 
-// Mark marks all input that was read as handled. The next batch commits the mark.
-func (e *End) Mark() { e.MarkThrough(All) }
-
-// MarkThrough is Mark for the input up to a number. Only a kept tunnel's handler has marks.
-func (e *End) MarkThrough(number uint64) {
+// Mark marks all input that was read as handled, and all output as final. The next batch commits the mark. Only a kept
+// tunnel's handler has marks.
+func (e *End) Mark() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.cfg.Kept || !e.cfg.Handler || min(number, e.in.read) <= e.commit.mark.Read {
+	if !e.cfg.Kept || !e.cfg.Handler || e.in.read <= e.cfg.Mark.Read {
 		return
 	}
-	e.commit.mark = e.markLocked(number, &e.out.sent)
+	e.commit.mark = e.markLocked(All, &e.out.sent)
 	e.out.skipFrames, e.out.skipBytes = 0, 0
 	e.scheduleLocked()
 }

@@ -38,6 +38,7 @@ class HandlerTunnel(End):
         self._window = _FIRST_WINDOW_BYTES
         self._input: deque[Message] = deque()  # bounded by the host's window
         self._read = 0
+        self._committed = (0, self._number)  # _read and _number at the last commit
         self._input_ended = self._output_ended = False
 
     async def send(self, message: Any) -> None:
@@ -73,6 +74,14 @@ class HandlerTunnel(End):
         commit = {"read": self._read, **worker_effects(effects)}
         await self._await_window()
         self._put("commit", commit)
+        self._committed = (commit["read"], self._number)
+
+    async def __anext__(self) -> Any:
+        # A retry never repeats the replies to committed input, and would drop as many new replies instead.
+        read, number = self._committed
+        if self.kept and 0 < read == self._read and number < self._number:
+            await self.commit()
+        return await super().__anext__()
 
     def start_anew(self) -> bool:
         """Has the next messages follow those of earlier attempts, for a handler that cannot repeat itself.

@@ -98,6 +98,22 @@ class Tunnels(AppCase):
         await first.close()
         self.assertEqual([e.data async for e in self.aio.read(self.name + "/out")], ["a", "b", "c"])
 
+    async def test_a_reply_after_a_commit_costs_no_later_reply(self):
+        async def confirm(_, tunnel):
+            async for message in tunnel:
+                if message == "b" and tunnel.delivery.attempt == 1:
+                    raise OSError("the handler fails")
+                await tunnel.commit()
+                await tunnel.send(message)
+
+        await self.handle(confirm)
+        async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:
+            await tunnel.send("a")
+            self.assertEqual(await tunnel.receive(), "a")
+            await tunnel.send("b")
+            await tunnel.close_send()
+            self.assertEqual([m async for m in tunnel], ["b"])
+
     async def test_each_end_learns_that_the_other_has_failed(self):
         async def handler(order, tunnel):
             await tunnel.send("here")

@@ -25,6 +25,7 @@ export class HandlerTunnel implements Conversation {
   #waiters: (() => void)[] = [];
   #inputEnded = false;
   #read = 0;
+  #committed = { read: 0, next: 0 };
   #window = firstWindow;
   /** The number of the next frame, and the last frame that the caller had when this attempt began. */
   #next: number;
@@ -76,6 +77,8 @@ export class HandlerTunnel implements Conversation {
         throw error instanceof TypeError ? new Problem(400, "Bad Request", error.message) : error;
       }
       yield message;
+      // A retry never repeats the replies to committed input, and would drop as many new replies instead.
+      if (this.kept && this.#committed.read === this.#read && this.#committed.next < this.#next) await this.commit();
     }
   }
 
@@ -101,6 +104,7 @@ export class HandlerTunnel implements Conversation {
     const writes = new Writes();
     const read = this.#read;
     writes.add(effects);
+    this.#committed = { read, next: this.#next };
     return this.#enqueue(async () => checkLine(toJSON({ commit: { id: this.id, read, ...(await writes.fields()) } })));
   }
 

@@ -149,6 +149,25 @@ test("a kept tunnel outlives an attempt and its caller", async (t) => {
   );
 });
 
+test("a reply after a commit costs no later reply", async (t) => {
+  const Chat = tunnelType<string, string>(t.name);
+  const chat = handler(t.name, { backoffMs: [1] }).serve(Chat, async (tunnel) => {
+    for await (const message of tunnel) {
+      if (message === "b" && tunnel.attempt === 1) throw new Error("a bug");
+      await tunnel.commit();
+      await tunnel.send(message);
+    }
+  });
+  await serve(t, chat);
+  const tunnel = await t.client.openTunnel(Chat(), { kept: true });
+  await tunnel.send("a");
+  deepEqual(await take(tunnel, 1), ["a"]);
+  await tunnel.send("b");
+  await tunnel.closeSend();
+  deepEqual(await take(tunnel), ["b"]);
+  await tunnel.close();
+});
+
 test("a tunnel's errors reach the other end", async (t) => {
   const Sum = tunnelType(t.name, { input: count() });
   const sum = handler(t.name).serve(Sum, async (tunnel) => {
