@@ -33,6 +33,9 @@ func (s *statement) warnOfValues() {
 		right := s.examplesOf(c.Right)
 		for _, a := range s.examplesOf(c.Left) {
 			for _, b := range right {
+				if s.warnOfContainer(c, a, b) || s.warnOfContainer(c, b, a) || s.warnOfTimeParts(c, a, b) {
+					continue
+				}
 				if a.kind == b.kind {
 					s.warnOfTextOrder(c, a, b)
 					s.warnOfMilliseconds(a, b)
@@ -54,6 +57,8 @@ func (s *statement) warnOfValues() {
 		case slices.Contains(dateFunctions, call.Name):
 			s.warnOfNullDates(call)
 			s.warnOfJulianDays(call)
+		case call.Name == "length":
+			s.warnOfArrayLength(call)
 		case isPattern(call.Name):
 			s.warnOfTimePatterns(call)
 		}
@@ -141,7 +146,7 @@ func varying(a, b example) example {
 
 // mayDiffer reports whether numerals or times like a and b may have a relation as texts that they lack by their meaning, or the reverse.
 func mayDiffer(relation flow.Relation, a, b example) bool {
-	equality := relation == flow.Equal || relation == flow.Grouped
+	equality := relation == flow.Equal || relation == flow.Grouped || relation == flow.Matched
 	isUTC := func(e example) bool { return e.zone == "" || e.zone == "Z" || e.zone == "+00:00" }
 	switch {
 	case a.from.hasBound(b) || b.from.hasBound(a):
@@ -184,8 +189,17 @@ func (s *statement) warnOfArithmetic(call *flow.Origin) {
 			}
 		}
 	}
-	if call.Name == "/" {
+	switch call.Name {
+	case "/":
 		s.warnOfDivision(call.Args[0], call.Args[1])
+	case "%":
+		if slices.ContainsFunc(call.Args, s.mayHaveFraction) {
+			s.warn("%% drops the fractions of both numbers before it divides; write mod(a, b)")
+		}
+	case "cast as integer":
+		if slices.ContainsFunc(call.Args[0], s.scalesFraction) {
+			s.warn("cast(... as integer) drops the fraction of an inexact product, so 19.99 * 100 becomes 1998; write cast(round(...) as integer)")
+		}
 	}
 }
 

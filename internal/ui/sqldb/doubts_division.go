@@ -25,6 +25,20 @@ func (s *statement) warnOfDivision(dividend, divisor flow.Operand) {
 	}
 }
 
+// mayHaveFraction reports whether an operand has floats, or is an average or a quotient of floats.
+func (s *statement) mayHaveFraction(o flow.Operand) bool {
+	hasFloats := func(o flow.Operand) bool { return s.numberTypesOf(o, map[*flow.Origin]numberTypes{}).floats }
+	return hasFloats(o) || slices.ContainsFunc(o, func(in flow.Input) bool {
+		keepsFraction := in.Name == "/" || in.Name == "cast as real" || in.Name == "total" || in.Name == "round" && len(in.Args) == 2
+		return in.Name == "avg" || keepsFraction && slices.ContainsFunc(in.Args, hasFloats)
+	})
+}
+
+// scalesFraction reports whether an input multiplies fractions from the data, as in price * 100.
+func (s *statement) scalesFraction(in flow.Input) bool {
+	return in.Name == "*" && slices.ContainsFunc(in.Args, func(factor flow.Operand) bool { return !isConstant(factor) && s.mayHaveFraction(factor) })
+}
+
 // isTotal reports whether an input is a count or a sum, also inside nullif.
 func isTotal(in flow.Input) bool {
 	adds := func(call flow.Input) bool { return call.Name == "count" || call.Name == "sum" }

@@ -182,9 +182,11 @@ func orders(a, b example) (asText, meant int) {
 type source struct {
 	name         string
 	constant     bool
-	invented     bool // the examples only show the type of a call's results
-	ownTimes     bool // the first values have timeLayout
-	isTimeColumn bool // of the cluster, so all values have timeLayout
+	invented     bool   // the examples only show the type of a call's results
+	ownTimes     bool   // the first values have timeLayout
+	isTimeColumn bool   // of the cluster, so all values have timeLayout
+	isTimePart   bool   // the values are cut from times, so their fields have leading zeros
+	container    string // the first JSON array or object at a path
 	examples     []example
 	words        int
 	// bounds are constants that the values are compared with. A value also becomes an example if it compares wrongly with a bound.

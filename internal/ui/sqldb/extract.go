@@ -62,7 +62,7 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		known.source.meet(text == "true")
 	case text[0] == '{' || text[0] == '[':
 		ctx.ResultText(text)
-		known.source.meet(text)
+		known.source.meetContainer(text)
 		if marksJSON {
 			ctx.ResultSubtype(jsonSubtype)
 		}

@@ -23,6 +23,28 @@ func (t token) isNumber() bool { return strings.IndexAny(t.text, "0123456789") =
 
 func (t token) computes() bool { return t.is("+", "-", "*", "/", "%", "|", "&", "->", "->>") }
 
+func (t token) orders() bool { return t.is("<", "<=", ">", ">=") }
+
+// endOfOperand returns the index of the token after the names, constants, calls and arithmetic that begin at i.
+func (ts tokens) endOfOperand(i int) int {
+	for ; ; i++ {
+		if !ts.get(i).is("(") && !ts.get(i).computes() {
+			i++
+		}
+		if ts.get(i).is("(") {
+			i = ts.closing(i) + 1
+		}
+		if !ts.get(i).computes() && !ts.get(i).is(".") {
+			return i
+		}
+	}
+}
+
+// hasScale reports whether a type such as decimal(10, 2) ends at a token.
+func (ts tokens) hasScale(last int) bool {
+	return ts.get(last).is(")") && ts.get(last-2).is(",") && ts.get(last-5).is("decimal", "numeric")
+}
+
 // closing returns the index of the parenthesis that closes the parenthesis at open.
 func (ts tokens) closing(open int) int {
 	depth := 0
@@ -96,10 +118,15 @@ func (s *statement) checkKinds(i int) error {
 		_, kind := ts.comparedWith(i, ts.closing(i+1))
 		if kind == numberConstant {
 			return mistakeAt(s.script, t.at, t.text+" returns text, which cannot be compared with a number",
-				"put the number into single quotes, or write cast(... as integer)")
+				"write cast(... as integer), or put the number into single quotes with its leading zeros, as in '03'")
 		}
+	case t.orders() && ts.get(ts.endOfOperand(i+1)).orders():
+		s.warn("a < b < c compares c with the result of a < b, which is 0 or 1; write a < b and b < c")
 	case t.is("cast") && ts.get(i+1).is("("):
 		target := ts.get(ts.closing(i+1) - 1)
+		if ts.hasScale(ts.closing(i+1) - 1) {
+			s.warn("cast ignores the digits of a type such as decimal(10, 2), and does not round; write round(..., 2)")
+		}
 		if target.is("date", "time", "datetime", "timestamp", "timestamptz", "string", "json") {
 			return mistakeAt(s.script, target.at, "SQLite has no type "+target.text+", and would return a number",
 				"write date(...), datetime(...), json(...) or cast(... as text)")
@@ -116,6 +143,14 @@ func (s *statement) checkArrow(i int) error {
 		return mistakeAt(s.script, ts[i].at, "-> returns JSON text, which cannot be compared with this value", "write ->>, or use decimal_cmp")
 	}
 	next := ts.get(i + 2)
+	testsNull := next.is("isnull", "notnull") || next.is("is", "not") && (ts.get(i+3).is("null") || ts.get(i+3).is("not") && ts.get(i+4).is("null"))
+	call := start - 2
+	if ts.get(start - 1).is("distinct") {
+		call--
+	}
+	if testsNull || ts.get(call).is("count", "coalesce", "ifnull") && ts.get(call+1).is("(") && next.is(")", ",") {
+		s.warn("-> returns a JSON null as the text 'null', which is not null; write ->>, or json_type(...) to test whether a field exists")
+	}
 	sorted := ts.get(start-2).is("min", "max", "order") && ts.get(start-1).is("(", "by") && !next.computes() && !next.is("collate")
 	if sorted || !ts.get(start-1).computes() && next.is("<", "<=", ">", ">=", "between", "asc", "desc") {
 		s.warn(arrowWarning)

@@ -48,7 +48,7 @@ func (s *statement) analyze(sql string) (string, error) {
 	s.withViews = s.wordsWithViews()
 	s.walksJSON = s.withViews.has("json_each", "json_tree")
 	s.uses = flow.Analyze(code, s.withViews.count("order"))
-	if collated := s.collateTimes(sql); collated != sql {
+	if collated := s.collateArms(s.collateTimes(sql)); collated != sql {
 		if code, err := s.db.bytecode(collated); err == nil {
 			sql = collated
 			s.uses = flow.Analyze(code, s.withViews.count("order"))
@@ -60,7 +60,7 @@ func (s *statement) analyze(sql string) (string, error) {
 		s.noteConstants(c, c.Right, c.Left)
 	}
 	for _, call := range s.uses.Calls {
-		if isJudged(call.Name) || isPattern(call.Name) || call.Name == "sum" && s.withViews.has("/") {
+		if isJudged(call.Name) || isPattern(call.Name) || call.Name == "length" || call.Name == "sum" && s.withViews.has("/", "%", "cast") {
 			s.watch(call.Args...)
 		}
 	}

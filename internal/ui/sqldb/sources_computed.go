@@ -61,6 +61,7 @@ func (s *statement) compute(o *flow.Origin, to *source) {
 	case strings.HasPrefix(o.Name, "substr") && slices.ContainsFunc(o.Args[1:], varies): // the examples would not fit each other
 	case isJudged(o.Name):
 		for _, args := range s.exampleCalls(o) {
+			to.isTimePart = o.Name == "strftime" || strings.HasPrefix(o.Name, "substr") && (args[0].kind == timeKind || args[0].isClock())
 			to.invented = to.invented || slices.ContainsFunc(args, func(e example) bool { return e.from.invented })
 			s.db.feed(to, "select "+callText(o.Name, len(args)), args...)
 		}

@@ -14,13 +14,17 @@ import (
 // maxTrials bounds the operators that are tried in one statement. Further comparisons get a warning if they go wrong.
 const maxTrials = 200
 
+const collateClause = " collate " + timeOrTextCollation + " "
+
+// storesCollation reports whether an instruction writes the collation to the file's schema, where other programs would fail on it.
+func storesCollation(in flow.Instruction) bool { return strings.Contains(in.P4, collateClause) }
+
 // collateTimes returns the statement's SQL with these additions. Bytecode does not tell an operator's place in the
 // text, so it tries each operator, and looks at which comparison gets the collation.
 func (s *statement) collateTimes(sql string) string {
-	const addition = " collate " + timeOrTextCollation + " "
 	wanted := map[[2]string]bool{}
 	for _, c := range s.uses.Comparisons {
-		if c.Collation == "" {
+		if c.Collation == "" && c.Relation != flow.Matched {
 			for _, pair := range s.unlikeTimes(c) {
 				wanted[pair] = true
 			}
@@ -32,18 +36,51 @@ func (s *statement) collateTimes(sql string) string {
 	isWanted := func(c flow.Comparison) bool {
 		return c.Collation == timeOrTextCollation && slices.ContainsFunc(s.unlikeTimes(c), func(pair [2]string) bool { return wanted[pair] })
 	}
-	// Other programs must be able to open the file, so the collation stays out of its schema.
-	isStored := func(in flow.Instruction) bool { return strings.Contains(in.P4, addition) }
 	collated := sql
 	places := s.words.comparisons()
 	for _, at := range slices.Backward(places[:min(len(places), maxTrials)]) {
 		at -= s.words[0].at
-		code, err := s.db.bytecode(sql[:at] + addition + sql[at:])
-		if err == nil && !slices.ContainsFunc(code, isStored) && slices.ContainsFunc(flow.Analyze(code, 0).Comparisons, isWanted) {
-			collated = collated[:at] + addition + collated[at:]
+		code, err := s.db.bytecode(sql[:at] + collateClause + sql[at:])
+		if err == nil && !slices.ContainsFunc(code, storesCollation) && slices.ContainsFunc(flow.Analyze(code, 0).Comparisons, isWanted) {
+			collated = collated[:at] + collateClause + collated[at:]
 		}
 	}
 	return collated
+}
+
+// collateArms adds the collation to the result columns in which union, intersect or except would match a time as text.
+func (s *statement) collateArms(sql string) string {
+	countWrong := func(uses flow.Uses) (n int) {
+		for _, c := range uses.Comparisons {
+			if c.Relation == flow.Matched && c.Collation == "" && len(s.unlikeTimes(c)) > 0 {
+				n++
+			}
+		}
+		return n
+	}
+	wrong := countWrong(s.uses)
+	if wrong == 0 {
+		return sql
+	}
+	statements, _ := split(sql)
+	words := statements[0]
+	var ends tokens // the tokens that may follow a result's expression
+	for i, t := range words {
+		if i > 0 && t.is(",", "as", "from", "union", "intersect", "except") {
+			ends = append(ends, words[i-1], t) // the first may be an alias without "as"
+		}
+	}
+	for _, end := range slices.Backward(ends[:min(len(ends), maxTrials)]) {
+		trial := sql[:end.at] + collateClause + sql[end.at:]
+		code, err := s.db.bytecode(trial)
+		if err != nil || slices.ContainsFunc(code, storesCollation) {
+			continue
+		}
+		if left := countWrong(flow.Analyze(code, 0)); left < wrong {
+			sql, wrong = trial, left
+		}
+	}
+	return sql
 }
 
 // unlikeTimes returns the names of the inputs where a comparison has a time in timeLayout, and a value that may have another form.
@@ -64,7 +101,7 @@ func (s *statement) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
 			}
 		}
 	}
-	if c.Relation == flow.Equal || c.Relation == flow.Less {
+	if c.Relation == flow.Equal || c.Relation == flow.Less || c.Relation == flow.Matched {
 		add(c.Left, c.Right, c.Relation == flow.Less) // "time < DATE" is right as text, and can use an index
 		add(c.Right, c.Left, false)
 	}

@@ -16,6 +16,7 @@ const (
 	Less                    // Left < Right, or its negation
 	Sorted                  // order by, min and max
 	Grouped                 // group by and partition by
+	Matched                 // a column in the two arms of union, intersect or except
 )
 
 // Comparison is a place where a statement compares values.
@@ -52,6 +53,8 @@ func Analyze(code []Instruction, orders int) Uses {
 			u.Comparisons = append(u.Comparisons, c)
 		case in.is("Found", "NotFound", "SeekGE", "SeekGT", "SeekLE", "SeekLT", "IdxGE", "IdxGT", "IdxLE", "IdxLT"):
 			u.Comparisons = append(u.Comparisons, p.lookup(at)...)
+		case in.is("Compare") && p.get(at+1).is("Jump") && p.get(at+1).P1 < at:
+			u.Comparisons = append(u.Comparisons, p.merge(at)...)
 		case in.is("Function", "PureFunc", "AggStep", "Cast"), operators[in.Op] != "":
 			call := p.origin(at)
 			u.Calls = append(u.Calls, call)
@@ -102,6 +105,25 @@ func (p *program) lookup(at int) (list []Comparison) {
 		if !equal && i == count-1 {
 			c = c.less(in.is("SeekGT", "SeekLE", "IdxGT", "IdxLE") != strings.HasPrefix(key, "-"))
 		}
+		list = append(list, c)
+	}
+	return list
+}
+
+// merge returns the comparisons between the two sorted arms of a compound select.
+func (p *program) merge(at int) (list []Comparison) {
+	in := p.code[at]
+	keys := in.keys()
+	var permutation []string
+	if before := p.get(at - 1); before.is("Permutation") {
+		permutation = strings.Split(strings.Trim(before.P4, "[]"), ",")
+	}
+	for i, key := range keys[:min(in.P3, len(keys))] {
+		column := i
+		if i < len(permutation) {
+			column, _ = strconv.Atoi(permutation[i])
+		}
+		c := Comparison{Matched, p.value(in.P1+column, at), p.value(in.P2+column, at), collation(key)}
 		list = append(list, c)
 	}
 	return list
