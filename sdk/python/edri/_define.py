@@ -184,6 +184,7 @@ class Step(_Generic[P, Out]):
         self._code = Function(function)
         self._receiver = Receiver() if is_unbound_method(function) else None
         self._instance: object = None
+        self._unbound: Step[..., Out] | None = None
         self._method_code = Function(MethodType(function, object())) if self._receiver else self._code
         """Has the signature without self."""
         self._set_options(options)
@@ -207,6 +208,10 @@ class Step(_Generic[P, Out]):
         loop, names = running_loop(f"step {self.name}", f"; elsewhere call {self.name}.function"), self._code.positional
         if self._receiver:
             if self._instance is not None:
+                if self._unbound and args and args[0] is self._instance:  # in k.m(k), self travels as an input
+                    step = copy.copy(self._unbound)
+                    step._set_options(self._options)
+                    return step(*args, **kwargs)
                 self._receiver.set(self._instance, self.name, loop)
             elif args and isinstance(args[0], type):  # from Python 3.13 on, classmethod does not call __get__
                 return self._bound(args[0])(*args[1:], **kwargs)
@@ -258,7 +263,7 @@ class Step(_Generic[P, Out]):
 
     def _bound(self, instance: object) -> Step[..., Out]:
         step: Step[..., Out] = copy.copy(self)
-        step._instance = instance
+        step._instance, step._unbound = instance, self
         step._code = self._method_code
         step.function = MethodType(self.function, instance)
         return step._replaced(MethodType(self._code.call, instance))

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import functools
 import inspect
+import math
 from collections.abc import Callable
 from types import FunctionType
 from typing import Any, TypeVar, cast
 
 from ._corrections import corrects, refuse_strictly, replays_refusals
 from ._option_types import rule_of
-from ._rules import Refused, anything, doubt, refusal
+from ._rules import Refused, anything, doubt, is_matcher, is_mock, refusal
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -56,13 +57,24 @@ class _Option:
         try:
             return self._take_none() if value is None else self.rule(value, self._title)
         except Refused as error:
-            if self.default is not _REQUIRED and type(value) in (bool, int, str, tuple, list, dict) and not value:
-                doubt(error)  # as from `urgent and policy`
+            if is_mock(error.value):
+                return value
+            if self._may_work(value) or is_matcher(error.value):
+                doubt(error)
             elif replays_refusals():  # the run has an earlier SDK's mark, so its history cannot record this refusal
                 refuse_strictly(str(error))
             elif corrects():  # a replay repeats what an earlier SDK has let pass
                 raise error.with_traceback(None) from None
             return value
+
+    def _may_work(self, value: Any) -> bool:
+        """Reports whether a call may work with a value of the wrong type."""
+        if self.default is _REQUIRED:
+            return False
+        if self._kind in ("int", "float") and (value is None or isinstance(value, (bool, float))):
+            return value is None or not math.isnan(value)
+        is_empty = type(value) in (bool, int, str, tuple, list, dict) and not value  # as from `urgent and policy`
+        return is_empty or self._kind == "bool"
 
     def _take_none(self) -> Any:
         """None leaves an option out, unless it could also mean "no limit"."""

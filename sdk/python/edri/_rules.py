@@ -10,7 +10,7 @@ import logging
 import math
 import os
 import sys
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Hashable, Iterable, Mapping
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -35,6 +35,9 @@ _warned: set[str] = set()
 class Refused(Unsendable):
     """An option has a value that its call cannot use."""
 
+    value: object = None
+    """The option's value, or the wrong item in it."""
+
 
 class Converted(int):
     """An integer that was given as a float or a string. The digest of an idempotency key has it as it was given."""
@@ -46,7 +49,9 @@ def refusal(value: object, name: str, remedy: str) -> Refused:
     """It shows only simple values, since others may hold a secret."""
     is_simple = value is None or isinstance(value, (str, int, float, Decimal, Enum))
     shown = f"is {value!r:.60}" if is_simple else f"has the type {type(value).__name__}"
-    return Refused(f"{name} {shown}: {remedy}")
+    error = Refused(f"{name} {shown}: {remedy}")
+    error.value = value
+    return error
 
 
 def doubt(error: Refused) -> None:
@@ -95,7 +100,10 @@ def url_text(value: Any, name: str) -> Any:
         return value
     try:
         return text(value, name)
-    except Refused:
+    except Refused as error:
+        if isinstance(value, (list, tuple, set)) and len(value) == 1:
+            doubt(error)
+            return url_text(next(iter(value)), name)
         if not any("__str__" in vars(cls) for cls in type(value).__mro__[:-1]):
             raise
         return str(value)
@@ -130,9 +138,10 @@ def seconds(value: Any, name: str) -> float:
 
 
 def flag(value: Any, name: str) -> bool:
-    if value not in (False, True, "false", "true", "0", "1"):
+    word = value.lower() if isinstance(value, str) else value
+    if word not in (False, True, "false", "true", "0", "1"):
         raise refusal(value, name, "pass True or False")
-    return value in (True, "true", "1")
+    return word in (True, "true", "1")
 
 
 def moment(value: Any, name: str) -> datetime:
@@ -223,6 +232,16 @@ def mapping_of(item: Rule, special: Mapping[str, Rule] | None = None) -> Rule:
 def is_record(value: Any) -> bool:
     """Reports whether a value is an instance of a dataclass or a Pydantic model."""
     return hasattr(type(value), "__dataclass_fields__") or is_model(type(value))
+
+
+def is_mock(value: object) -> bool:
+    """Reports whether a value is a Mock, ANY or sentinel of a unit test."""
+    return any(cls.__module__ in ("unittest.mock", "mock.mock") for cls in type(value).__mro__)
+
+
+def is_matcher(value: object) -> bool:
+    """Reports whether a value may exist only to be compared, as pytest.approx does. Defining __eq__ removes the hash."""
+    return not isinstance(value, (Hashable, Iterable)) and not is_record(value)
 
 
 def _as_mapping(value: Any, name: str) -> Any:

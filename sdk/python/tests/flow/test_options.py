@@ -8,11 +8,12 @@ import re
 import unittest
 import uuid
 from contextlib import suppress
+from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from enum import Enum
 from typing import get_args
-from unittest.mock import patch
+from unittest.mock import ANY, MagicMock, patch
 
 import edri
 from edri import flow
@@ -141,6 +142,7 @@ class Options(unittest.TestCase):
                 ({"types": kinds.PAID}, [0, 1]),
                 ({"types": [kinds.PAID, "other"]}, [0, 1]),
                 ({"reverse": "1"}, [1, 0]),
+                ({"reverse": "True"}, [1, 0]),
                 ({"start": b"%d" % positions[1]}, [1]),
             ]:
                 with self.subTest(options):
@@ -180,6 +182,45 @@ class Options(unittest.TestCase):
             self.assertEqual(edri.Problem("gone", "x", None).status, "gone")
         [warning] = logs.output
         self.assertRegex(warning, r"test_options\.py:\d+: status of Problem is 'gone': pass an int")
+
+    @strict
+    def test_a_unit_test_may_build_effects_from_mocks(self):
+        effect = edri.Append("s", edri.Event("a", 1, id="x", attributes={"subject": "b"}))
+        self.assertEqual(effect, edri.Append("s", ANY))
+        self.assertEqual(effect, edri.Append(ANY, edri.Event("a", 1, id=ANY, attributes={"subject": ANY})))
+        self.assertEqual(edri.Respond(cookies=["a", "b"]), edri.Respond(cookies=ANY))
+        delivery = MagicMock()
+        self.assertIs(edri.Event("a", 1, id=delivery.effect_id).id, delivery.effect_id)
+
+    @patch.dict(os.environ, EDRI_STRICT_VALUES="")
+    def test_odd_values_that_may_work_pass_with_a_warning(self):
+        positive = type("Positive", (), {"__eq__": lambda _, other: other > 0})()
+        with self.assertLogs("edri") as logs:
+            self.assertEqual(edri.Put("k", 1, ttl=5), edri.Put("k", 1, ttl=positive))
+            edri.Put("k", 1, ttl=True)
+            edri.Start("w", delay=True)
+            edri.App().step(record_input="yes")
+            with edri.Client() as client:
+                client.read(["s"])
+        self.assertEqual(len(logs.output), 5)
+
+    def test_a_step_in_a_class_takes_self_as_an_argument(self):
+        shop = edri.App()
+
+        @dataclass
+        class Cart:
+            total: int
+
+            @shop.step()
+            def price(self):
+                return self["total"]
+
+        @shop.workflow()
+        async def prices():
+            return [await cart.price(cart) for cart in (Cart(3), Cart(4))]
+
+        with Cluster(shop) as cluster:
+            self.assertEqual(cluster.result(cluster.client.start(prices)), [3, 4])
 
     def test_digests_are_those_of_earlier_sdks(self):
         ops = [edri.Put(ID, 1, None, "3"), edri.Delete(Size.large, expected=3.0), edri.Start("w", correlation=None, reuse="NEVER")]
