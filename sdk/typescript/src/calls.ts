@@ -21,6 +21,7 @@ import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { encodePassSignal } from "./pass-signal.js";
 import { decode } from "./reader.js";
+import { withoutUndefined } from "./rules.js";
 import { Scope } from "./scope.js";
 import { BatchWaiter, undecodedSignal } from "./signals.js";
 import { checkMethods, ofContext } from "./signatures.js";
@@ -81,7 +82,8 @@ export class Calls implements Record<keyof Context, unknown> {
 
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
     this.#copy.mustArrive(value, `input of step ${name}`);
-    const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
+    const given = withoutUndefined(options);
+    const all = { ...own, ...("queueTimeout" in given && { slotTimeout: undefined }), ...given };
     const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)) };
     return this.#waits.operation(command, options, undefined, own.throws);
   }

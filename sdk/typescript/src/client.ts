@@ -15,7 +15,7 @@ import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } 
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
 import { call } from "./requests.js";
-import { checked, shape, throwing } from "./rules.js";
+import { checked, lenientShape, throwing, withoutUndefined } from "./rules.js";
 import * as runs from "./runs.js";
 import { setSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
@@ -72,7 +72,7 @@ export class Client {
   }
 
   constructor(options: ClientOptions = {}) {
-    options = checked(shape(rules.client), options, "options of Client");
+    options = checked(lenientShape(rules.client), options, "options of Client");
     const servers = options.servers?.length ? options.servers : env.EDRI_URL || "127.0.0.1:7420";
     const tls = options.tls || env.EDRI_TLS || undefined;
     const file = env.EDRI_TOKEN_FILE;
@@ -300,7 +300,7 @@ export class Client {
       { ...event, attributes: { ...event.attributes, edrikind: "tunnel" } },
       this.#source,
     );
-    return openTunnel(this.#transport, opening, { ...event.messages, ...options }, this.#closed.signal);
+    return openTunnel(this.#transport, opening, { ...event.messages, ...withoutUndefined(options) }, this.#closed.signal);
   }
 
   /** Takes the place of the caller of a tunnel, who gets "stale_token". */

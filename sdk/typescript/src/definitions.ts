@@ -5,7 +5,7 @@
 import type { Arrived } from "./arrived.js";
 import { fromJSON, toJSON } from "./json.js";
 import * as rules from "./options.js";
-import { checked, shape, text } from "./rules.js";
+import { checked, lenientShape, text } from "./rules.js";
 import type { NewEvent, Recorded } from "./types.js";
 import { unsendable } from "./unsendable.js";
 
@@ -98,7 +98,7 @@ export function requestType<In = unknown, Answer = unknown, Out = Arrived<In>, R
   type: string,
   options: { data?: Schema<In, Out>; response?: Schema<Answer, Response>; recorded?: boolean } = {},
 ): RequestType<In, Out, Answer, Response> {
-  const rule = shape<typeof options>({ data: rules.schema, response: rules.schema, recorded: rules.flag });
+  const rule = lenientShape<typeof options>({ data: rules.schema, response: rules.schema, recorded: rules.flag });
   const { data, response, recorded } = checked(rule, options, "options of requestType");
   return define(type, "request", data, { response, recorded });
 }
@@ -113,7 +113,7 @@ export function tunnelType<In = unknown, Out = unknown, Data = unknown>(
   type: string,
   options: Messages<In, Out> & { data?: Schema<unknown, Data> } = {},
 ): TunnelType<In, Out, Data> {
-  const rule = shape<typeof options>({ data: rules.schema, input: rules.schema, output: rules.schema, kept: rules.flag });
+  const rule = lenientShape<typeof options>({ data: rules.schema, input: rules.schema, output: rules.schema, kept: rules.flag });
   const { data, ...messages } = checked(rule, options, "options of tunnelType");
   return define(type, "tunnel", data, { messages });
 }

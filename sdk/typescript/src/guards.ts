@@ -187,6 +187,15 @@ export function leave(): void {
   for (const { owner, name, real } of swaps) owner[name] = real;
 }
 
+/** Returns an error whose stack reaches the program's own line, also outside a workflow. */
+export function deepTypeError(message: string): TypeError {
+  const limit = stacks.stackTraceLimit;
+  stacks.stackTraceLimit = Math.max(limit, minFrames);
+  const error = new TypeError(message);
+  stacks.stackTraceLimit = limit;
+  return error;
+}
+
 export function isPlaying(copy: Guarded): boolean {
   return playing === copy;
 }

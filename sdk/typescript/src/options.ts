@@ -11,7 +11,7 @@ import type { RetryPolicy, StepDefinition, Write } from "./workflow.js";
 
 export const text = optional(is.text);
 export const texts = optional(listOf(is.text));
-export const integer = optional(is.integer);
+export const integer = optional(is.lenient(is.integer, Number.isFinite));
 export const flag = optional(is.flag);
 export const ms = optional(is.ms);
 export const duration = optional(is.duration);
@@ -51,17 +51,22 @@ const compared = is.rule("the string, number or boolean that the event must have
 /** If a replay lets undefined pass, the host gets null. It goes on only with a wait that is recorded. */
 export const match = is.recordOf((...given) => compared(...given) ?? null);
 
-const pairs = condition(is.recordOf(compared));
-export const filter: Rule = (...given) => dialects(...given);
-const filters = condition(listOf(filter));
-const dialects = shape<types.Filter>({
-  exact: pairs,
-  prefix: pairs,
-  suffix: pairs,
-  all: filters,
-  any: filters,
-  not: condition(filter),
-});
+function filterOf(value: Rule): Rule {
+  const pairs = condition(is.recordOf(value));
+  const nested: Rule = (...given) => dialects(...given);
+  const filters = condition(listOf(nested));
+  const dialects = shape<types.Filter>({
+    exact: pairs,
+    prefix: pairs,
+    suffix: pairs,
+    all: filters,
+    any: filters,
+    not: condition(nested),
+  });
+  return dialects;
+}
+
+export const filter = filterOf(compared);
 
 /** An integer of CloudEvents has 32 bits. */
 const attribute = is.rule("a string, an integer or a boolean", (value) => {
@@ -178,7 +183,7 @@ const settings: Fields<Omit<types.SubscribeOptions, "types" | "target">> = {
   ackWaitMs: ms,
   maxDeliver: integer,
   backoffMs: optional(listOf(is.ms)),
-  filter: condition(filter),
+  filter: condition(filterOf(is.lenient(compared, (value) => value === undefined))),
   where: condition(is.text),
   stream: condition(is.text),
   maxInFlight: nullable(is.integer),
@@ -200,7 +205,7 @@ export const subscription: Fields<types.SubscribeOptions> = {
   ),
 };
 
-export const handler = shape<HandlerOptions>({ ...settings, concurrency: integer, timeout: duration, tunnels: integer });
+export const handler = is.lenientShape<HandlerOptions>({ ...settings, concurrency: integer, timeout: duration, tunnels: integer });
 
 export const limits = shape<Limits>({
   atOnce: integer,
@@ -225,17 +230,23 @@ const attempts: Rule = (value, name, judge) => {
   return count;
 };
 
-export const retry = optional(
-  shape<RetryPolicy>({
+const policy = optional(
+  is.lenientShape<RetryPolicy>({
     attempts,
     initial: duration,
     factor: optional(is.number),
     max: duration,
     jitter: optional(is.number),
-    nonRetryable: texts,
+    nonRetryable: is.lenient(texts),
     pause: flag,
   }),
 );
+
+/** A value that is no policy, as from `urgent && policy`, must not replace the step's own policy. */
+export const retry: Rule = (value, ...rest) => {
+  const taken = policy(value, ...rest);
+  return typeof value === "object" ? taken : undefined;
+};
 
 export const stepFields: Fields<Omit<StepDefinition, "throws">> = {
   retry,
@@ -250,12 +261,12 @@ export const stepFields: Fields<Omit<StepDefinition, "throws">> = {
   recordInput: flag,
 };
 
-export const stepDefinition = shape<StepDefinition>({
+export const stepDefinition = is.lenientShape<StepDefinition>({
   ...stepFields,
   throws: optional(is.suchThat("a list of error classes", Array.isArray)),
 });
 
-export const workflowDefinition = shape<WorkflowOptions>({
+export const workflowDefinition = is.lenientShape<WorkflowOptions>({
   description: text,
   input: schema,
   attributes: optional(is.recordOf(is.choice("string", "number", "bool", "time"))),
@@ -282,13 +293,16 @@ export const client: Fields<types.ClientOptions> = {
   token: nullable(orString(is.suchThat("a string or a function", (value) => typeof value === "function"))),
   source: text,
   timeoutMs: ms,
-  warn: callback,
+  warn: is.lenient(callback),
 };
+
+/** `Object.values(module)` also lists the module's helpers and constants. */
+const steps: Rule = (...given) => [listOf(is.lenient(step))(...given)].flat().filter((item) => is.has(item, "run"));
 
 export const worker: Fields<WorkOptions> = {
   ...client,
   workflows: optional(listOf(is.having("code", "the result of workflow(...)"))),
-  steps: optional(listOf(step)),
+  steps: optional(steps),
   handlers: optional(listOf(is.having("functions", "the result of handler(...)"))),
   client: optional(is.having("subscribe", "a Client")),
   name: text,

@@ -5,7 +5,7 @@
 
 import { env } from "node:process";
 import { type Duration, milliseconds } from "./duration.js";
-import { placeOf, unguarded } from "./guards.js";
+import { deepTypeError, placeOf, unguarded } from "./guards.js";
 import { ExactNumber } from "./json.js";
 import { unsendable } from "./unsendable.js";
 
@@ -28,7 +28,7 @@ const warned = new Set<string>();
 /** The judge outside a workflow. */
 export const throwing: Judge = {
   refuse(message) {
-    throw unsendable(new TypeError(message));
+    throw unsendable(deepTypeError(message));
   },
   warn: (message) => console.warn(message),
 };
@@ -42,13 +42,18 @@ export function doubt(judge: Judge, message: string): void {
 function warnOnce(judge: Judge, message: string): void {
   if (warned.has(message) || warned.size >= maxWarnings) return;
   warned.add(message);
-  const error = new TypeError(message);
+  const error = deepTypeError(message);
   unguarded(() => judge.warn(`edri: ${placeOf(error)}: ${message}`, error));
 }
 
 /** Returns a judge that only doubts wrong values. */
 export function doubting(judge: Judge): Judge {
   return { ...judge, refuse: (message) => doubt(judge, message) };
+}
+
+/** Only doubts the wrong values with which a call may still work. By default, these are all wrong values. */
+export function lenient(given: Rule, mayWork: (value: unknown) => boolean = () => true): Rule {
+  return (value, name, judge) => given(value, name, mayWork(value) ? doubting(judge) : judge);
 }
 
 /** Makes a rule of a function that returns undefined for a value that it cannot convert. */
@@ -81,7 +86,7 @@ export function asText(value: unknown): string | undefined {
 
 export function asNumber(value: unknown): number | undefined {
   if (typeof value === "number") return Number.isNaN(value) ? undefined : value;
-  const isDigits = typeof value === "string" && /^-?\d+(\.\d+)?$/.test(value);
+  const isDigits = typeof value === "string" && value.trim() !== "" && Number.isFinite(Number(value));
   return isDigits || typeof value === "bigint" || value instanceof Number ? Number(value) : undefined;
 }
 
@@ -115,10 +120,11 @@ export const time = rule("a Date", asTime);
 export const duration = rule('a duration: milliseconds, or ms, s, m, h or d as in "10s"', asDuration);
 export const ms = rule("milliseconds as a number", (value) => asNumber(value) ?? milliseconds(asDuration(value)));
 export const callback = suchThat("a function, without calling it", (value) => typeof value === "function");
-export const flag = rule("true or false", (value) => {
+const boolean = rule("true or false", (value) => {
   if (value === true || value === 1 || value === "true" || value === "1") return true;
   return value === false || value === 0 || value === "false" || value === "0" ? false : undefined;
 });
+export const flag = lenient(boolean);
 
 export function choice(...words: string[]): Rule {
   return rule(`one of "${words.join('", "')}"`, (value) => {
@@ -210,6 +216,20 @@ export function shape<T = Members>(fields: NoInfer<Fields<T>>): Rule {
     }
     return known(value, name, judge);
   };
+}
+
+/** Is shape for options that may all be left out. A value that is no object sets no option. */
+export function lenientShape<T = Members>(fields: NoInfer<Fields<T>>): Rule {
+  const given = lenient(shape<T>(fields), (value) => !isObject(value));
+  return (value, ...rest) => {
+    const taken = given(value, ...rest);
+    return Object(taken) === taken ? taken : {};
+  };
+}
+
+/** Leaves out undefined members, which would erase the defaults in a spread. */
+export function withoutUndefined<T extends object>(options: T): Partial<T> {
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as Partial<T>;
 }
 
 /** Returns the options that have one of these rules and a value. */

@@ -44,10 +44,8 @@ export function checkMethods<T>(
   }
 }
 
-/** A number only gets a warning: `keys.map(client.get, client)` passes an index for the options. */
 function options<T = Signature>(fields: NoInfer<Fields<T>>): Rule {
-  const rule = optional(is.shape<T>(fields));
-  return (value, name, judge) => rule(value, name, typeof value === "number" ? is.doubting(judge) : judge);
+  return optional(is.lenientShape<T>(fields));
 }
 
 const name = is.text;
@@ -58,12 +56,14 @@ const inBucket = options<types.InBucket>(o.bucket);
 const cancelable = options<context.Cancelable>({ signal });
 
 /** A read also takes fractions, and ids of any class that has its own toString. */
-const selecting = condition(
+const urlText = is.lenient(
   is.rule("a string", (value) => {
     const isId = typeof value === "object" && !Array.isArray(value) && !/^(\[object |Invalid Date)/.test(String(value));
     return is.asText(value) ?? (isId || Number.isFinite(value) ? String(value) : undefined);
   }),
+  (value) => value === true || (Array.isArray(value) && value.length === 1),
 );
+const selecting = condition(urlText);
 
 const query: Fields<types.ReadQuery & types.Resume> = {
   stream: selecting,

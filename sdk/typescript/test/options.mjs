@@ -214,4 +214,31 @@ test("calls take the odd options that have worked with earlier SDKs", async (t) 
   await client.consume("counter", () => stop.abort(), { concurrency: 3 / 2, signal: stop.signal });
   equal((await client.read({ stream: "s", reverse: "1", limit: 1 }).next()).value.data, 2);
   deepEqual(await Promise.all(["a", "b"].map(client.delete, client)), [false, false]);
+  equal(await client.get("absent", "default"), undefined);
+  equal((await client.read({ stream: ["s"], reverse: "True" }).next()).value.data, 2);
+  await client.subscribe("tenants", { filter: { exact: { subject: "a", tenant: undefined } } });
+  await new edri.Client("127.0.0.1:1").close();
+});
+
+test("a worker starts although some of its arguments have no effect", async (t) => {
+  env.EDRI_STRICT_VALUES = "";
+  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
+  const warn = t.mock.method(console, "warn", () => {});
+  const one = edri.step("one", { retry: 3 }, () => 1);
+  const odd = edri.workflow("odd", 1, (ctx) => ctx.run(one, undefined, false));
+  const cluster = await testCluster({ workflows: [odd], steps: [one, function one() {}], warn() {} });
+  t.after(() => cluster.close());
+  equal(await cluster.result(await cluster.client.start(odd)), 1);
+  equal(warn.mock.callCount(), 2);
+  match(warn.mock.calls[0].arguments[0], /options\.mjs:\d+: retry/);
+});
+
+test("an option without a value keeps the step's own option", (t) => {
+  env.EDRI_STRICT_VALUES = "";
+  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
+  const wire = edri.step("wire", { retry: { attempts: 1 }, timeout: 5, slotTimeout: 7 }, () => {});
+  for (const options of [{ retry: undefined, timeout: undefined, queueTimeout: undefined }, { timeout: null }, { retry: false }]) {
+    const [command] = commandsOf((ctx) => ctx.run(wire, 1, options));
+    deepEqual([command.retry?.attempts, command.timeoutMs, command.waitMs], [1, 5, 7]);
+  }
 });
