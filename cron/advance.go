@@ -38,6 +38,7 @@ func (m *Machine) advance(tx *core.Tx, a *advance) error {
 			return err
 		}
 	}
+	skipped := s.Skipped
 	for _, nominal := range a.fires {
 		if s.ended { // by its limit
 			break
@@ -45,6 +46,9 @@ func (m *Machine) advance(tx *core.Tx, a *advance) error {
 		if err := m.fireBy(tx, s, at(past, nominal), nominal); err != nil {
 			return err
 		}
+	}
+	if s.Skipped > skipped && s.spec.catchUp == catchUpAll && a.fires[0] < tx.Now()-int64(grace)-s.spec.jitter {
+		s.alarm(tx, problemCatchUp, "backfill the skipped times, and set the overlap policy buffer-all")
 	}
 	s.through, s.next, s.due = a.through, a.next, a.due
 	if s.ended = s.ended || a.ended; s.ended {

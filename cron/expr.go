@@ -37,6 +37,9 @@ func parseExpression(field, text string) (*expression, error) {
 	}
 	schedule, err := parseGuarded(plain(text))
 	if err != nil {
+		if problem, _, found := strings.Cut(err.Error(), ": strconv.Atoi"); found {
+			return nil, event.Errorf(event.CodeInvalid, "%s %q: %s; L, W and # are not supported", field, text, problem)
+		}
 		return nil, event.Errorf(event.CodeInvalid, "%s %q: %v", field, text, err)
 	}
 	spec, ok := schedule.(*robfig.SpecSchedule)

@@ -91,9 +91,14 @@ func (m *Machine) fire(tx *core.Tx, s *schedule, f fire) (fired, error) {
 	if err := f.identify(tx, s); err != nil {
 		return fired{}, err
 	}
-	if reason, err := m.overlapped(tx, s, f); err != nil {
+	reason, err := m.overlapped(tx, s, f)
+	if err != nil {
 		return fired{}, err
-	} else if reason == reasonBuffered {
+	}
+	if reason != "" && f.kind == kindScheduled && !s.spec.explicitSkip && s.spec.overlap != overlapCancelOther {
+		tx.Note(noteBlocked{string(s.name)})
+	}
+	if reason == reasonBuffered {
 		return fired{id: f.id(), reason: reason}, nil
 	} else if reason != "" {
 		s.Skipped++
@@ -118,7 +123,9 @@ func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, er
 	if refused, ok := errors.AsType[*event.Error](err); ok {
 		s.Failed++
 		if lacksRight(refused) {
-			tx.Note(noteDenied{name: string(s.name), reason: refused.Message, incarnation: s.incarnation, revision: s.revision, fired: s.Fired})
+			s.alarm(tx, problemDenied, refused.Message)
+		} else if refused.Code == event.CodeNotFound && f.kind == kindScheduled {
+			s.alarm(tx, problemNotFound, refused.Message)
 		}
 		return fired{id: f.id(), reason: refused.Error()}, tellFailed(tx, s, f, refused.Error())
 	}

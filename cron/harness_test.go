@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -28,9 +30,9 @@ type shop struct {
 	scheduler *Scheduler
 
 	mu     sync.Mutex
-	refuse *event.Error // the answer to the next advance
-	calls  int          // of Enqueue
-	alarm  string       // "": there is none
+	refuse *event.Error      // the answer to the next advance
+	calls  int               // of Enqueue
+	alarms map[string]string // by subject
 }
 
 // epoch2026 is where the clocks of these tests begin.
@@ -55,7 +57,7 @@ func openShopIn(t machinetest.T, dir string, clock func() int64, epoch event.Epo
 	keys := kv.New(table)
 	scheduler := New(table, requests, keys, slog.New(slog.DiscardHandler))
 	requests.Tell(scheduler)
-	s := &shop{Node: machinetest.Open(t, dir, epoch, clock, table, requests, keys, scheduler), scheduler: scheduler}
+	s := &shop{Node: machinetest.Open(t, dir, epoch, clock, table, requests, keys, scheduler), scheduler: scheduler, alarms: map[string]string{}}
 	s.Apply(core.LeadCommit("n1", epoch, 0))
 	s.Apply(core.FeatureCommit(level, 0))
 	return s
@@ -95,19 +97,19 @@ func (s *shop) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	done(refuse)
 }
 
-func (s *shop) Alarm(_, what string) {
+func (s *shop) Alarm(subject, what string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.alarm = what
+	s.alarms[subject] = what
 }
 
-func (s *shop) ClearAlarm(string) { s.Alarm("", "") }
+func (s *shop) ClearAlarm(subject string) { s.Alarm(subject, "") }
 
 // alarmed returns the alarm that there is.
 func (s *shop) alarmed() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.alarm
+	return strings.Join(slices.Sorted(maps.Values(s.alarms)), "")
 }
 
 // run runs the leader's loop for the length of f.

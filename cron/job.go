@@ -28,6 +28,7 @@ type job struct {
 	through, next, due int64
 	left               uint64
 	backfills          map[uint64]*job
+	blocker            awaited // the last run that blocked a fire
 
 	// Of a backfill.
 	batch    uint64

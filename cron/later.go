@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/timers"
@@ -148,7 +149,10 @@ func (m *Machine) Fire(tx *core.Tx, _ timers.Timer, key []byte) error {
 		return err
 	}
 	tx.Delete(key)
-	_, _, err = tx.Append(string(l.stream), event.ExpectAny, l.event)
+	position, revision, err := tx.Append(string(l.stream), event.ExpectAny, l.event)
+	if err == nil && revision == 0 && tx.Feature() >= feature.DelayedDuplicates {
+		err = event.Errorf(event.CodeExists, "the event is a duplicate of position %d: give each delayed event a new id", position)
+	}
 	var refused *event.Error
 	if !errors.As(err, &refused) {
 		return err

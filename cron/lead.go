@@ -65,12 +65,12 @@ func (s *Scheduler) observe(index uint64, notes []any) {
 // Lead tells the machine the times of its schedules until ctx ends. The leader runs it.
 func (s *Scheduler) Lead(ctx context.Context, node Node) error {
 	l := &leader{
-		node: node, logger: s.logger, inbox: inbox.New(), denied: map[string]noteDenied{},
+		node: node, logger: s.logger, inbox: inbox.New(), alarms: map[string]noteAlarm{},
 	}
 	s.leading.Store(l)
 	defer s.leading.Store(nil)
 	defer node.ClearAlarm(replaceAlarm) // the next leader looks for itself
-	defer l.clearDenied()
+	defer l.clearAlarms()
 	return l.run(ctx)
 }
 
@@ -91,8 +91,8 @@ type leader struct {
 	// replacing are schedules of which a fire waits for canceled runs to end.
 	replacing map[string]awaited
 	nextJudge int64
-	// denied has the schedules whose last action lacked a right, by name.
-	denied map[string]noteDenied
+	// alarms has the raised alarms, by the name of their schedule.
+	alarms map[string]noteAlarm
 }
 
 func (l *leader) run(ctx context.Context) error {

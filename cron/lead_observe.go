@@ -115,8 +115,12 @@ func (l *leader) note(notes []any) error {
 			l.backfilled(n)
 		case noteReplaces:
 			l.replaces(n.name)
-		case noteDenied:
-			l.raiseDenied(n)
+		case noteBlocked:
+			if err := l.blocked(n.name); err != nil {
+				return err
+			}
+		case noteAlarm:
+			l.raiseAlarm(n)
 		case noteCounted: // of the tally
 		case outcome:
 			if err := l.ended(n.jobs); err != nil {

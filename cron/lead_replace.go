@@ -41,7 +41,7 @@ func (l *leader) judge() error {
 		return nil
 	}
 	l.nextJudge = now + int64(judgeEvery)
-	if err := l.judgeDenied(); err != nil {
+	if err := l.judgeAlarms(); err != nil {
 		return err
 	}
 	late, first := 0, Schedule{}

@@ -32,8 +32,14 @@ type noteBackfilled struct {
 	waits, ended       bool // waits: for the end of a fire's run
 }
 
-// noteDenied says that a schedule's action has failed for a missing right.
-type noteDenied struct {
-	name, reason                 string
+// noteAlarm says that a schedule needs an operator's attention.
+type noteAlarm struct {
+	name                         string
+	problem                      string // follows the schedule's name in the alarm
+	detail                       string // shown only to callers who may read the schedule
+	blocker                      run    // if set, the alarm clears when this run ends
 	incarnation, revision, fired uint64 // of the schedule at that time
 }
+
+// noteBlocked says that a scheduled fire was skipped or buffered, because an earlier run or request has not ended.
+type noteBlocked struct{ name string }

@@ -45,6 +45,7 @@ type Spec struct {
 	start, end    int64
 	limit         uint64
 	overlap       overlap
+	explicitSkip  bool // the policy skip was chosen, and is not just the default
 	catchUp       catchUp
 	catchUpCap    int
 	catchUpWindow int64
@@ -109,6 +110,7 @@ func decodeSpec(b []byte) (Spec, error) {
 	}
 	s.cron, s.zone, s.description = string(texts.cron), string(texts.zone), string(texts.description)
 	s.overlap, s.catchUp = overlap(over), catchUp(catch)
+	s.explicitSkip = s.overlap == overlapSkip
 	var err error
 	s.action, err = decodeAction(texts.action)
 	s.setDefaults()

@@ -249,6 +249,8 @@ const (
 	FullAudit = 6
 	// People adds the operations that record an OpenID login with its groups, and that lock a person out.
 	People = 6
+	// DelayedDuplicates reports a delayed event that is dropped as a duplicate when it is due.
+	DelayedDuplicates = 6
 	// LateProblems makes a request take a handler's problem after its deadline.
 	LateProblems = 6
 	// SuspectSteps notes no loss of a worker for a run that has not read the last one. Workers then try the
