@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
@@ -180,7 +181,7 @@ class DefiningCalls(Base):
         jitter: Delays each action by up to this duration.
         start: The schedule does not fire before this time.
         end: The schedule does not fire after this time.
-        limit: The schedule stops after it has fired this many times.
+        limit: The schedule stops after it has fired this many times. A changed limit counts from the change.
         overlap: What to do if the previous run or request has not ended: `skip` (the default), `buffer_one`,
             `buffer_all`, `cancel_other` or `allow`.
         catch_up: Which missed times still fire after an outage: `none`, `last` (the default) or `all`.
@@ -214,6 +215,7 @@ class DefiningCalls(Base):
                     await self._execute({"updateSchedule": {"name": name, "spec": spec, "revision": found["revision"]}})
                 else:
                     await self._execute({"createSchedule": {"name": name, "spec": spec}})
+                _warn_of_schedule(name, spec, found)
                 return
             except Error as error:
                 if error.code not in ("exists", "revision_conflict"):
@@ -230,11 +232,30 @@ class DefiningCalls(Base):
 
     async def trigger_schedule(self, name: str) -> None:
         """Fires a schedule now, also a paused one."""
-        await self._execute({"triggerSchedule": {"name": name}})
+        result = await self._execute({"triggerSchedule": {"name": name}})
+        reason = result["scheduleFired"].get("reason", "")
+        if reason not in ("", "buffered", "conditions do not hold"):
+            logger.warning("schedule %s did not fire: %s", name, reason)
 
     async def delete_schedule(self, name: str) -> bool:
         """Deletes a schedule, and reports whether it existed."""
         return await self._remove({"deleteSchedule": {"name": name}})
+
+
+def _warn_of_schedule(name: str, spec: Message, before: Message) -> None:
+    """Warns of settings that probably make a schedule fire more or less often than intended."""
+    was = before.get("spec", {})
+    can_overlap = "start" in spec["action"] or "request" in spec["action"]
+    if can_overlap and spec.get("catchUp") == "ALL" and spec.get("overlap") not in ("BUFFER_ALL", "ALLOW"):
+        logger.warning('schedule %s: the overlap policy skips most missed times: add overlap="buffer_all"', name)
+    limit = int(spec.get("limit", 0))
+    if limit and limit != int(was.get("limit", 0)):
+        if fired := int(before.get("fired", 0)):
+            logger.warning("schedule %s: the new limit of %d does not count the %d fires so far", name, limit, fired)
+    elif limit and not int(before.get("left", 0)):
+        logger.warning("schedule %s does not fire, because it has reached its limit: limit=0 removes the limit", name)
+    if 0 < int(spec.get("end", 0)) < time.time_ns():
+        logger.warning("schedule %s does not fire, because its end has passed: give a later end", name)
 
 
 def _encode_action(action: Append | Start | Put | Delete, source: str, was: Message) -> Message:

@@ -76,6 +76,17 @@ class Time(Case):
         with self.assertRaisesRegex(ValueError, "zone"):
             self.client.append_later(self.name, self.event(), at=TOMORROW.replace(tzinfo=None))
 
+    def test_a_schedule_warns_of_lost_and_extra_fires(self):
+        self.addCleanup(self.client.delete_schedule, self.name)
+        with self.assertLogs("edri", "WARNING") as logs:
+            self.client.schedule(self.name, edri.Append(self.name, self.event()), every=1, limit=1)
+            self.first(1, self.name)
+            self.assertEqual(logs.output, [])
+            self.client.schedule(self.name, edri.Start(self.name), every=3600)
+            self.client.schedule(self.name, edri.Start(self.name), every=3600, limit=4, catch_up="all")
+            self.client.trigger_schedule(self.name)
+        self.assertRegex(" ".join(logs.output), "reached its limit.*buffer_all.*limit of 4.*did not fire: not_found")
+
     def test_a_schedule_is_defined_changed_fired_and_deleted(self):
         options = {"zone": "Europe/Berlin", "jitter": 1, "limit": 9, "catch_up": "all", "start": TOMORROW}
         self.client.schedule(self.name, edri.Append(self.name, self.event(1)), cron="0 3 * * *", **options)

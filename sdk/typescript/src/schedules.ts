@@ -1,6 +1,7 @@
 import { checkOps } from "./definitions.js";
 import { hasCode } from "./errors.js";
 import type { Sessions } from "./sessions.js";
+import type { Transport } from "./transport.js";
 import type { Schedule } from "./types.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "./wire.js";
 
@@ -34,6 +35,27 @@ export async function setSchedule(
     if (!hasCode(error, "exists")) throw error;
     await sessions.commit([{ updateSchedule: { name, spec } }]);
   }
+}
+
+/** Warns of settings that probably make a schedule fire more or less often than intended. */
+export function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, before: Message): void {
+  const { action, catchUp, overlap, limit } = schedule;
+  const canOverlap = action.op === "start" || action.op === "request";
+  if (canOverlap && catchUp === "all" && overlap !== "buffer_all" && overlap !== "allow") {
+    warn(transport, name, 'the overlap policy skips most missed times: add overlap: "buffer_all"');
+  }
+  if (limit && limit !== Number(before.spec?.limit) && Number(before.fired) > 0) {
+    warn(transport, name, `the new limit of ${limit} does not count the ${before.fired} fires so far`);
+  }
+}
+
+/** Warns if a triggered fire was skipped or has failed. */
+export function warnOfFire(transport: Transport, name: string, reason = ""): void {
+  if (!["", "buffered", "conditions do not hold"].includes(reason)) warn(transport, name, `it did not fire: ${reason}`);
+}
+
+function warn(transport: Transport, name: string, problem: string): void {
+  transport.warn(`edri: schedule ${name}: ${problem}`, new Error(problem));
 }
 
 function encodeAction(action: Schedule["action"], source: string): Message {

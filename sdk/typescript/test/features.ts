@@ -105,6 +105,20 @@ test("a delayed event comes, unless it is canceled", async (t) => {
   deepEqual((await t.first(t.name)).id, id);
 });
 
+test("a schedule warns of lost and extra fires", async (t) => {
+  const warnings: string[] = [];
+  const client = t.connect({ warn: (message) => warnings.push(message) });
+  const schedule = { everyMs: 86_400_000, limit: 3, action: { op: "request", event: t.event(1) } } as const;
+  await client.schedule(t.name, schedule);
+  await client.triggerSchedule(t.name);
+  await client.schedule(t.name, schedule);
+  deepEqual(warnings.length, 0);
+  await client.triggerSchedule(t.name);
+  await client.schedule(t.name, { ...schedule, limit: 4, catchUp: "all" });
+  match(warnings.join(), /did not fire: overlap.*buffer_all.*new limit of 4/);
+  await client.deleteSchedule(t.name);
+});
+
 test("a schedule is created, replaced, fired and deleted", async (t) => {
   const { client, name } = t;
   await client.schedule(name, { everyMs: 86_400_000, action: { op: "put", key: name, value: "fired" } });
