@@ -93,7 +93,7 @@ type ScheduleSpec struct {
 	Jitter time.Duration
 	// Start and End are the earliest and the latest time to fire, both included; zero means no limit.
 	Start, End time.Time
-	// Limit is how many times the schedule may fire in total; 0 means no limit.
+	// Limit is how many times the schedule may fire; 0 means no limit. A changed limit counts from the update.
 	Limit   uint64
 	Overlap Overlap // applies if the previous request or run has not ended
 	CatchUp CatchUp // which missed times still fire

@@ -55,6 +55,12 @@ backfill.`,
 				}
 			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+				a.Warn(lastDayWarnings("to", to))
+				// A caller who cannot read the schedule may still backfill it.
+				if s, err := c.Schedule(ctx, args[0], client.Linearizable); err == nil {
+					a.Warn(zoneWarnings("from", from, first, s.Spec.Zone))
+					a.Warn(zoneWarnings("to", to, last, s.Spec.Zone))
+				}
 				batch, err := c.BackfillWith(ctx, args[0], first, last, options)
 				if err != nil {
 					return err

@@ -147,6 +147,8 @@ func (f *scheduleFlags) change(a *app.App, cmd *cobra.Command, s *client.Schedul
 		return err
 	}
 	a.Warn(f.idle(cmd, s))
+	a.Warn(f.warnings())
+	a.Warn(overlapWarnings(s))
 	return nil
 }
 

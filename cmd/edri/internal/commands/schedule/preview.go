@@ -41,6 +41,7 @@ func previewCommand(a *app.App) *cobra.Command {
 		if err := f.change(cmd, &spec); err != nil {
 			return err
 		}
+		a.Warn(f.warnings())
 		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 			var times []time.Time
 			if len(args) == 1 {
@@ -50,6 +51,11 @@ func previewCommand(a *app.App) *cobra.Command {
 			}
 			if err != nil {
 				return err
+			}
+			if len(args) == 1 {
+				if s, err := c.Schedule(ctx, args[0], client.Linearizable); err == nil && s.Spec.Limit != 0 && s.Left < uint64(len(times)) {
+					a.Warn([]string{"the schedule's limit allows only " + event.FormatCount(int(s.Left), "more fire")})
+				}
 			}
 			return writeTimes(a, times, spec.Zone)
 		})

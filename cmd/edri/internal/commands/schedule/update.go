@@ -44,12 +44,16 @@ the update.`,
 			if err != nil {
 				return err
 			}
+			oldLimit := s.Spec.Limit
 			if err := f.change(a, cmd, &s.Spec); err != nil {
 				return err
 			}
 			revision = cmp.Or(revision, s.Revision)
 			if s, err = c.UpdateSchedule(ctx, args[0], revision, s.Spec); err != nil {
 				return err
+			}
+			if s.Spec.Limit != oldLimit && s.Spec.Limit != 0 && s.Fired > 0 {
+				a.Warn([]string{fmt.Sprintf("a new --limit counts from now: the schedule may fire %d more, in addition to the %d so far", s.Spec.Limit, s.Fired)})
 			}
 			if err := writeScheduleChanged(a, s, fmt.Sprintf("schedule %s is changed, and has revision %d", explain.Printable(s.Name), s.Revision)); err != nil {
 				return err
