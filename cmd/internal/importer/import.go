@@ -106,6 +106,10 @@ func (im *Import) Run(ctx context.Context, c *client.Client) (_ Summary, err err
 	if err == nil {
 		err = o.confirm(ctx)
 	}
+	if im.table != nil && total.Skipped > 0 && im.cfg.Table.ConvertsCells() {
+		im.cfg.Note("skipped rows keep the values of their first import, even if flags such as --date-order, --decimal or --zone have changed; " +
+			"to store the rows again as new events, give another --type or --source")
+	}
 	err = total.nameLost(err)
 	total.Producer = im.producer
 	return total, err

@@ -50,6 +50,9 @@ var errOwn = errors.New("edri made this event itself")
 // keeps its stream. Without keepTimes, it gets the time of its commit if it has no other.
 func (l *line) parse(text []byte, keepTimes bool) error {
 	r, err := event.DecodeExportedJSON(text)
+	if err != nil && isPlainRecord(text) {
+		return fmt.Errorf("%w; if this is a plain record, put it into the data of a CloudEvent, or import it as CSV", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -65,6 +68,12 @@ func (l *line) parse(text []byte, keepTimes bool) error {
 	}
 	l.op, l.size = client.AppendOp(r.Stream, event.ExpectAny, r.Event), len(text)
 	return nil
+}
+
+// isPlainRecord reports whether a text is a JSON object without the usual attributes of a CloudEvent.
+func isPlainRecord(text []byte) bool {
+	var members map[string]json.RawMessage
+	return json.Unmarshal(text, &members) == nil && len(members) > 0 && members["specversion"] == nil && members["source"] == nil
 }
 
 // found is a message of a batcher: a batch, or a line that is not an event.

@@ -28,6 +28,7 @@ type rejects struct {
 	path      string // "": none
 
 	count, kept int
+	conflicts   bool // some id is stored with other content
 	file        *os.File
 	fresh       bool // the file had nothing
 	err         error
@@ -35,6 +36,7 @@ type rejects struct {
 
 func (r *rejects) add(b reject) {
 	r.count++
+	r.conflicts = r.conflicts || event.CodeOf(b.why) == event.CodeIDConflict
 	if r.count <= shownRejects {
 		r.note("%s %d: %s", r.unit, b.line, r.printable(b.why.Error()))
 	}
@@ -63,6 +65,9 @@ func (r *rejects) open() {
 func (r *rejects) close() {
 	if n := r.count - shownRejects; n > 0 {
 		r.note("and %s", event.FormatCount(n, "more bad "+r.unit))
+	}
+	if r.conflicts && r.unit == "row" {
+		r.note("an unchanged row also conflicts if the flags have changed, or if a new cell has changed its column's type; --dry-run shows the types")
 	}
 	if r.file != nil {
 		r.err = errors.Join(r.err, r.file.Close())

@@ -26,7 +26,7 @@ func (im *Import) scanTable(ctx context.Context) error {
 	if err := im.cfg.Table.Check(); err != nil {
 		return cli.Usagef("%w", err)
 	}
-	errNoTable := cli.Usagef("the input is JSON or Parquet, but --dry-run and the flags for rows and columns are for CSV")
+	errNoTable := cli.Usagef("the input is JSON or Parquet, but --dry-run and the flags for rows and columns are for CSV; JSON must consist of CloudEvents")
 	if im.in.parts != nil {
 		return errNoTable
 	}

@@ -102,6 +102,9 @@ type column struct {
 	values, booleans, amounts int
 	numbers, times            tally
 	zoneless, shortYear       example
+	// code is the first number that may be a code or a version, such as 12E3, or 3.10 in a column that also has 3.1.
+	code     example
+	versions map[string]bool // the cells so far that end in .1 or .10
 }
 
 // hopeless is the lead of other cells over times at which a column is no longer searched for times.
@@ -122,9 +125,27 @@ func (c *column) observe(at example) {
 	if c.numbers.count == numbers && isAmount(at.cell) {
 		c.amounts++
 	}
+	if c.numbers.count == c.values && c.code.line == 0 && c.mayBeCode(at.cell) {
+		c.code = at
+	}
 	if c.eventTime || c.values < 2*c.times.count+hopeless {
 		c.observeTime(at)
 	}
+}
+
+// mayBeCode takes a cell that is a number. Programs write exponents with a sign, or after a single digit.
+func (c *column) mayBeCode(cell string) bool {
+	const maxVersionDigits = 4
+	whole, rest := cutDigits(cell)
+	if len(whole) <= maxVersionDigits && (rest == ".1" || rest == ".10") {
+		if c.versions == nil {
+			c.versions = map[string]bool{}
+		}
+		c.versions[strings.Clone(cell)] = true
+		return c.versions[whole+".1"] && c.versions[whole+".10"]
+	}
+	exponent, ok := cutAnyPrefix(rest, "e", "E")
+	return ok && len(whole) > 1 && isDigits(exponent)
 }
 
 func (c *column) observeTime(at example) {

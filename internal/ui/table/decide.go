@@ -21,6 +21,10 @@ func (t *Table) decide() error {
 		switch c.Type {
 		case typeNumber:
 			c.style, err = t.decimalOf(c, shown)
+			if c.code.line != 0 {
+				t.warn("column %q becomes numbers, so 3.10 equals 3.1 and 12E3 is 12000; %s, and if that is a version or a code, give --string %q",
+					c.Name, c.code, c.Name)
+			}
 		case typeTime:
 			c.style, err = t.dateOrderOf(c, shown)
 		case typeString:
@@ -121,12 +125,29 @@ func (t *Table) explainStrings(c *column) {
 	t.warn("column %q stays strings, because %s; give --null if that means no value, or --string to accept strings", c.Name, other)
 }
 
+// warnOfSpaces warns of a single column whose first row looks like several cells between spaces.
+func (t *Table) warnOfSpaces(first record) {
+	if len(t.columns) != 1 || len(first.cells) != 1 || t.options.Separator != "" || t.columns[0].keep || t.columns[0].apparentType() != typeString {
+		return
+	}
+	fields := strings.Fields(first.cells[0])
+	hasNumber := slices.ContainsFunc(fields, func(field string) bool { return typeOf(field) == typeNumber })
+	if len(fields) > 1 && hasNumber && len(strings.Fields(t.columns[0].Name)) > 1 {
+		t.warn("the file is read as one column with the name %q; if spaces separate its cells, replace them with commas", t.columns[0].Name)
+	}
+}
+
 // checkHeader fails if the detected header looks like data, or if the first row looks like the header.
 func (t *Table) checkHeader(first record) error {
 	if t.options.HeaderLine != 0 || t.options.Columns != nil {
 		return nil
 	}
 	header := t.layout.header
+	if fields := strings.Fields(strings.Join(header.cells, " ")); len(header.cells) == 1 && len(fields) > 1 &&
+		!slices.ContainsFunc(fields, func(field string) bool { return typeOf(field) != typeNumber }) {
+		return fmt.Errorf("%s, which looks like numbers between spaces and not like a header: separate the cells with commas, and give --columns",
+			example{header.line, header.cells[0]})
+	}
 	onlyWords := !slices.ContainsFunc(first.cells, func(cell string) bool { return typeOf(cell) != typeString })
 	for i, c := range t.columns {
 		name := trim(header.cells[i])

@@ -59,6 +59,11 @@ func (o *Options) Check() error {
 	return cmp.Or(sample.Validate(), event.CheckUnreserved(o.Stream, o.Type))
 }
 
+// ConvertsCells reports whether an option says how cells become values or times.
+func (o *Options) ConvertsCells() bool {
+	return cmp.Or(o.TimeColumn, o.Decimal, o.DateOrder, o.Zone) != "" || len(o.Strings) > 0 || len(o.Nulls) > 0
+}
+
 // source does not depend on the file's name, so a renamed file has the same events.
 func (o *Options) source() string {
 	if o.Source == "" && o.Type != "" {

@@ -101,6 +101,7 @@ func (t *Table) scan() error {
 	if err := t.checkHeader(first); err != nil {
 		return err
 	}
+	t.warnOfSpaces(first)
 	return t.decide()
 }
 

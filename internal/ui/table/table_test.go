@@ -229,3 +229,22 @@ func FuzzEachRowIsAnEventOrAnError(f *testing.F) {
 	f.Add("Title\na;b;c\n1,5;\"x\n\";13 Feb 2024 1:00 PM+01\n;;\n2")
 	f.Fuzz(func(t *testing.T, text string) { read(t, text, Options{}, "data") })
 }
+
+func TestCodesAndCellsBetweenSpacesAreNoticed(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"v,n\n3.10,1\n3.1,2\n":       "--string",
+		"v,n\n12E3,1\n":              "--string",
+		"v,n\n3.10,1e5\n4.1,1.2E3\n": "",
+		"x  y\n1  2\n":               "one column",
+		"city name\nNew York\n":      "",
+	} {
+		table, err := scan(text, Options{})
+		if got := strings.Join(table.Warnings, ""); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+	}
+	if got := read(t, "0 0 0\n1 1 1\n", Options{}, "data"); !strings.Contains(got, "numbers between spaces") {
+		t.Errorf("got %s", got)
+	}
+}
