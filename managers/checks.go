@@ -12,7 +12,7 @@ type StreamCheck struct {
 // CheckStream lets the effects be committed only if a stream is as expected before any of them.
 // Otherwise the attempt fails, as it does for Append.Expected. It needs the right to read the stream.
 func (e *Effects) CheckStream(stream string, expected event.Expected) {
-	e.Checks = append(e.Checks, StreamCheck{Stream: stream, Expected: expected})
+	addEffect(&e.Checks, StreamCheck{Stream: stream, Expected: expected})
 }
 
 // check adds a worker's item with checkOnly to the effects.

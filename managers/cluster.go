@@ -156,6 +156,7 @@ type Settlement struct {
 }
 
 // Effects are the changes of a handler, all in one commit with the acknowledgement.
+// Several goroutines may call the methods at once. Direct use of the fields is not synchronized.
 type Effects struct {
 	// Checks must hold before the other effects.
 	Checks  []StreamCheck

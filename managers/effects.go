@@ -1,11 +1,13 @@
 package managers
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -18,6 +20,31 @@ const (
 	contentBytes   = "application/octet-stream"
 )
 
+// effectsMu guards the fields of all Effects inside their methods. Effects are passed by value, so they cannot
+// contain a mutex. It is never held while a value is encoded.
+var effectsMu sync.Mutex
+
+func addEffect[T any](list *[]T, effect T) {
+	effectsMu.Lock()
+	defer effectsMu.Unlock()
+	*list = append(*list, effect)
+}
+
+// fail keeps the first error for Err.
+func (e *Effects) fail(err error) {
+	effectsMu.Lock()
+	defer effectsMu.Unlock()
+	if e.err == nil {
+		e.err = err
+	}
+}
+
+func (e *Effects) setResponse(response event.Event) {
+	effectsMu.Lock()
+	defer effectsMu.Unlock()
+	e.Response = &response
+}
+
 // Emit returns effects that append one event, see Effects.Emit.
 func Emit(stream, typ string, data any) Effects {
 	var e Effects
@@ -26,41 +53,43 @@ func Emit(stream, typ string, data any) Effects {
 }
 
 // Emit appends an event to a stream, without checking the stream's revision. data is encoded as
-// JSON; a []byte is used as it is, and nil means no data. The manager sets the event's source, its
+// JSON; a []byte is copied as it is, and nil means no data. The manager sets the event's source, its
 // correlation and causation ids, and an id that is the same for every attempt. For more control,
 // add to Appends directly.
 func (e *Effects) Emit(stream, typ string, data any) {
-	made := e.newEvent(typ, data)
-	e.Appends = append(e.Appends, Append{Stream: stream, Expected: event.ExpectAny, Event: made})
+	e.EmitAt(time.Time{}, stream, typ, data)
 }
 
 // EmitAt is Emit for an event that is appended at a time, or at once if the time has passed.
 func (e *Effects) EmitAt(at time.Time, stream, typ string, data any) {
-	e.Emit(stream, typ, data)
-	e.Appends[len(e.Appends)-1].At = at
+	addEffect(&e.Appends, Append{Stream: stream, Expected: event.ExpectAny, Event: e.newEvent(typ, data), At: at})
 }
 
 // Respond answers the request with data as in Emit. The response's type is that of the request with
 // ".response" after it. If the handled event is not a request, it goes to the dead letters, and no
 // effect is committed.
 func (e *Effects) Respond(data any) {
-	made := e.newEvent("", data)
-	e.Response = &made
+	e.setResponse(e.newEvent("", data))
 }
 
 // RespondProblem answers the request with a problem of RFC 9457 instead of the requested data.
 func (e *Effects) RespondProblem(status int, title, detail string) {
-	e.Respond(struct {
+	made := e.newEvent("", struct {
 		Status int    `json:"status"`
 		Title  string `json:"title"`
 		Detail string `json:"detail,omitempty"`
 	}{status, title, detail})
-	e.Response.DataContentType = contentProblem
+	made.DataContentType = contentProblem
+	e.setResponse(made)
 }
 
 // Err returns the error of an Emit, Respond or Put that could not encode its data, or nil. Handlers
 // and steps need not call it: edri does so before it commits their effects.
-func (e *Effects) Err() error { return e.err }
+func (e *Effects) Err() error {
+	effectsMu.Lock()
+	defer effectsMu.Unlock()
+	return e.err
+}
 
 // newEvent makes an event. Err returns an error of its data when the effects are taken, so
 // that handlers need not check each event.
@@ -69,11 +98,11 @@ func (e *Effects) newEvent(typ string, data any) event.Event {
 	switch data := data.(type) {
 	case nil:
 	case []byte:
-		made.Data, made.DataContentType = data, contentBytes
+		made.Data, made.DataContentType = bytes.Clone(data), contentBytes
 	default:
 		encoded, err := lossless.Marshal("data of event "+cmp.Or(typ, "response"), data, lossless.Public)
-		if err != nil && e.err == nil {
-			e.err = fmt.Errorf("encode data of an effect: %w", err)
+		if err != nil {
+			e.fail(fmt.Errorf("encode data of an effect: %w", err))
 		}
 		made.Data, made.DataContentType = encoded, contentJSON
 	}

@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"time"
@@ -31,27 +32,27 @@ type KeyChange struct {
 	Expected *event.Position
 }
 
-// Put sets a key. value is encoded as JSON; a []byte or a string is used as it is.
+// Put sets a key. value is encoded as JSON; a []byte or a string is copied as it is.
 func (e *Effects) Put(bucket, key string, value any) {
 	c := KeyChange{Bucket: bucket, Key: key}
 	switch value := value.(type) {
 	case []byte:
-		c.Value = value
+		c.Value = bytes.Clone(value)
 	case string:
 		c.Value = []byte(value)
 	default:
 		encoded, err := lossless.Marshal("value of a key", value, lossless.Public)
-		if err != nil && e.err == nil {
-			e.err = fmt.Errorf("encode value of key %q: %w", key, err)
+		if err != nil {
+			e.fail(fmt.Errorf("encode value of key %q: %w", key, err))
 		}
 		c.Value, c.ContentType = encoded, contentJSON
 	}
-	e.Keys = append(e.Keys, c)
+	addEffect(&e.Keys, c)
 }
 
 // Delete deletes a key. For more control, add to Keys directly.
 func (e *Effects) Delete(bucket, key string) {
-	e.Keys = append(e.Keys, KeyChange{Bucket: bucket, Key: key, Delete: true})
+	addEffect(&e.Keys, KeyChange{Bucket: bucket, Key: key, Delete: true})
 }
 
 // Key is the current state of a key.

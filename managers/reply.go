@@ -21,8 +21,9 @@ type Reply struct {
 
 // RespondHTTP is Respond for a request that may come from a gateway.
 func (e *Effects) RespondHTTP(data any, r Reply) {
-	e.Respond(data)
-	r.addTo(e.Response)
+	made := e.newEvent("", data)
+	r.addTo(&made)
+	e.setResponse(made)
 }
 
 func (r *Reply) addTo(response *event.Event) {

@@ -44,12 +44,12 @@ func (c *RunChange) CheckPassSignal() error {
 // Start starts a run of a workflow with an input, which is encoded as JSON. The id may be empty. For more
 // control, add to Runs directly.
 func (e *Effects) Start(workflow, id string, input any) {
-	e.Runs = append(e.Runs, RunChange{ID: id, Workflow: workflow, Input: e.runInput(input)})
+	addEffect(&e.Runs, RunChange{ID: id, Workflow: workflow, Input: e.runInput(input)})
 }
 
 // Signal sends a signal to the last run of an id. Its input is encoded as JSON.
 func (e *Effects) Signal(id, name string, input any) {
-	e.Runs = append(e.Runs, RunChange{ID: id, Signal: name, SignalInput: e.runInput(input)})
+	addEffect(&e.Runs, RunChange{ID: id, Signal: name, SignalInput: e.runInput(input)})
 }
 
 func (e *Effects) runInput(input any) []byte {
@@ -57,8 +57,8 @@ func (e *Effects) runInput(input any) []byte {
 		return nil
 	}
 	encoded, err := lossless.Marshal("input for a run", input, lossless.OwnType)
-	if err != nil && e.err == nil {
-		e.err = fmt.Errorf("encode input for a run: %w", err)
+	if err != nil {
+		e.fail(fmt.Errorf("encode input for a run: %w", err))
 	}
 	return encoded
 }
