@@ -67,11 +67,16 @@
 //   - An unexported field that is set: export it, or tag it json:"-". The struct of an event or a
 //     key may have unexported fields beside exported ones.
 //   - A field that is hidden by a field of the same name, or by an embedded time.Time: name the field.
+//   - A field beside an embedded type whose UnmarshalJSON the struct inherits: name the embedded field.
+//   - A value that changes because only its pointer has MarshalJSON: use the pointer.
 //   - A string that is not UTF-8: use a []byte.
 //   - In a step's values or a caller's input, an interface with methods, such as error, or an
 //     integer beyond 2^53 in an any: declare a concrete type.
 //
 // In a value of type any, other numbers are decoded as float64, and a struct as a map.
+//
+// A time.Time keeps its instant and its offset, but not its time zone. Call its method In before date arithmetic.
+// The sender logs a warning about a zone with daylight saving time, and never refuses the value.
 //
 // If the details of a heartbeat are refused, [Heartbeat] returns an error. If the details of an error are refused,
 // [NewError] adds the reason to the message. Inside a workflow's code, NewError and [SignalOf.Message] check

@@ -74,6 +74,9 @@ func (r Reader) walk(v reflect.Value, untyped bool) *loss {
 	if untyped && isRounded(v) {
 		return lossf("this %v would not come back from an any: declare its type", v.Type())
 	}
+	if l := r.checkMethods(v, untyped); l != nil {
+		return l
+	}
 	if isNumeric(v.Kind()) || v.Kind() == reflect.String && utf8.ValidString(v.String()) {
 		return nil
 	}
@@ -89,7 +92,7 @@ func (r Reader) walk(v reflect.Value, untyped bool) *loss {
 	case reflect.Map:
 		return r.walkMap(v, untyped)
 	case reflect.Slice, reflect.Array:
-		if !untyped && isNumeric(v.Type().Elem().Kind()) {
+		if !untyped && isNumeric(v.Type().Elem().Kind()) && (v.Kind() == reflect.Slice || v.Type().Elem().PkgPath() == "") {
 			return nil
 		}
 		for i := range v.Len() {

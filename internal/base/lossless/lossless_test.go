@@ -40,6 +40,10 @@ func TestCheckNamesWhatJSONWouldLose(t *testing.T) {
 		want   string // the error's beginning
 	}{
 		{nil, SameType, ""},
+		{struct{ N cents }{1250}, SameType, "/N: only a pointer"},
+		{&struct{ N cents }{1250}, SameType, ""},
+		{customer{Address{"Oslo"}, 500}, SameType, "/Credit: lossless.customer is read as the lossless.Address"},
+		{customer{Address{"Oslo"}, 0}, SameType, ""},
 		{order{ID: "o", cache: 1, mu: new(sync.Mutex)}, SameType, ""},
 		{[]any{at, big.NewInt(7), netip.IPv6Loopback(), sql.NullTime{Time: at}, stamped{Time: at}, deal{}}, OwnType, ""},
 		{map[string]any{"a": []string{"é"}, "b": 7, "c": nil, "d": json.RawMessage("1")}, SameType, ""},

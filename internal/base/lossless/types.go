@@ -18,6 +18,8 @@ type typeInfo struct {
 	embedded     int
 	fields       []field
 	writesFields bool
+	// decoder is the index of an embedded field with UnmarshalJSON, which the struct may have inherited; -1: none.
+	decoder int
 }
 
 // field is a field of a struct, or of a struct that it embeds.
@@ -36,7 +38,7 @@ func typeOf(t reflect.Type) *typeInfo {
 	if known, ok := types.Load(t); ok {
 		return known.(*typeInfo)
 	}
-	info := &typeInfo{marshals: marshals(t), pointerMarshals: marshals(reflect.PointerTo(t)), embedded: -1}
+	info := &typeInfo{marshals: marshals(t), pointerMarshals: marshals(reflect.PointerTo(t)), embedded: -1, decoder: -1}
 	if t.Kind() == reflect.Struct {
 		info.addFields(t, nil, nil)
 		info.dropNamesakes()
@@ -65,6 +67,9 @@ func (info *typeInfo) addFields(t reflect.Type, index []int, outer []reflect.Typ
 		embeds := f.Anonymous && inner.Kind() == reflect.Struct
 		if f.Anonymous && f.IsExported() && index == nil && marshals(f.Type) {
 			info.embedded = i
+		}
+		if f.Anonymous && index == nil && reflect.PointerTo(f.Type).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+			info.decoder = i
 		}
 		switch {
 		case f.Tag.Get("json") == "-", inner.PkgPath() == "sync" && inner.Name() != "Map":
