@@ -52,6 +52,8 @@ type stepSpec struct {
 	// check returns an error if the workflow's code cannot decode a result.
 	check func(result json.RawMessage) error
 	err   error // set if the arguments of NewStep were invalid
+	// replaced has the options for runs without changeWith, or is nil if these options do not differ.
+	replaced *StepOptions
 }
 
 // stepCall is one call of a step: the step's definition and its input.
@@ -95,20 +97,6 @@ func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error),
 	return Step[In, Out]{s}
 }
 
-// With returns the same step with other policies.
-func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
-	spec := *s.spec
-	spec.options = options
-	return Step[In, Out]{&spec}
-}
-
-// WithKey returns the same step with another key for the per-key limits of its queue.
-func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
-	options := s.spec.options
-	options.Key = key
-	return s.With(options)
-}
-
 // Do runs the step and waits for its result. An error is an *Error.
 func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 	f := s.Start(ctx, in)
@@ -121,6 +109,7 @@ func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	m := ctx.s.m
 	m.enterChanging()
+	s.spec = m.chooseOptions(s.spec)
 	o := m.open(ctx.s, opStep, s.spec.name)
 	if o.done {
 		return &Future[Out]{o}
