@@ -118,6 +118,7 @@ func (m *machine) callCode() {
 	if m.call.replays == 0 {
 		m.compareInputs()
 	}
+	m.endUnwinding()
 	m.haltIfOversized(ending)
 	m.noteCall(kept, m.halt != nil)
 	if m.co.stuck {

@@ -1,6 +1,9 @@
 package workflows
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"errors"
+)
 
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
 // request that failed, wherever that ran.
@@ -18,6 +21,8 @@ type Error struct {
 	signal string `json:"-"`
 	// stack is the stack trace of a step's error, if it is known; see StepRecord.Stack.
 	stack string `json:"-"`
+	// original is set if a coroutine has returned an error of another type.
+	original *originalError `json:"-"`
 }
 
 // Types of errors of edri itself.
@@ -48,8 +53,11 @@ func (e *Error) Error() string {
 }
 
 // Is reports whether target is an Error of the same type, so that errors.Is works with
-// &Error{Type: "..."}.
+// &Error{Type: "..."}. For the error of a coroutine (see Go), it also tests the error that the coroutine returned.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	return ok && t.Type == e.Type && (t.Message == "" || t.Message == e.Message)
+	if !ok {
+		return e != nil && e.original != nil && errors.Is(e.original.err, target) && e.original.isVisible()
+	}
+	return t.Type == e.Type && (t.Message == "" || t.Message == e.Message)
 }

@@ -24,6 +24,9 @@ func (c *continued) Error() string { return "continues as a new run" }
 // with the same ID and the given input, which keeps histories short. The new run gets the memo, the attributes, all
 // unreceived signals, and the updates whose handlers have not begun (see DrainUpdates). The value must have the
 // workflow's input type. An input of up to 956 KiB always fits.
+//
+// The registered compensations are dropped. To undo earlier work, the new run must call Compensate again. If you join
+// the special error with other errors, the run still continues, and the other errors are not recorded.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
 // ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
@@ -38,7 +41,7 @@ func asContinued(err error) *continued {
 
 // Compensate registers a function that is called if the workflow's function returns an error. Use it to reverse a
 // completed step. Compensations run in reverse order, each with a context that is not canceled. If one fails, the
-// others still run, and the run's error reports the failure.
+// others still run, and the run's error reports the failure. ContinueAsNew drops the compensations.
 func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()

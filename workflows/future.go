@@ -23,6 +23,9 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 		if co.readOnly {
 			panic("a query or a validator must not change the run, nor wait")
 		}
+		if o.m.skipsWait(o) {
+			return result, notExecuted()
+		}
 		f.beginWait()
 		co.park(func() bool { return o.isReady() || s.isOver() && o.outlastsWait() })
 		f.endWait()
@@ -171,7 +174,7 @@ func Await(ctx Context, cond func() bool) error {
 }
 
 // Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same
-// order on each replay.
+// order on each replay. If f fails, the future has an *Error in which errors.Is and errors.As find f's error.
 //
 // If the workflow's function succeeds before f returns, f is abandoned.
 //
@@ -186,7 +189,7 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 		m.co.leaveIfAbandoned()
 		if err != nil {
 			m.unfinished.passOn(o, err)
-			o.resolve(nil, toError(err))
+			o.resolve(nil, m.coroutineError(err))
 			return
 		}
 		o.value = value

@@ -63,6 +63,7 @@ type machine struct {
 	decoding    decoding
 	arrivals    arrivals
 	oversize    oversize
+	unwinding   unwinding
 	unfinished  unfinishedWork
 	readClock   bool // the code has read the time outside of a replay
 	root        *scope
@@ -186,6 +187,7 @@ const (
 // panicked records a panic in the workflow's code as the reason why the run cannot continue.
 func (m *machine) panicked(text string, stack []byte) {
 	if m.halt == nil {
+		m.unwinding.notePanic()
 		err := &Error{Type: ErrorPanic, Message: text}
 		m.halt = &fault{reason: reasonPanic, details: newStackDetails(text, stack), err: err}
 	}

@@ -187,11 +187,16 @@ func (m *machine) runDry() {
 	for turn := 0; turn < maxDryTurns && !m.halted() && len(m.ops) > 0; turn++ {
 		for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
 			if o := m.ops[seq]; o != nil {
-				o.resolve(nil, &Error{Type: anonymous, Final: true, Message: "not executed: edri only looks for the run's error"})
+				o.resolve(nil, notExecuted())
 			}
 		}
 		m.turn()
 	}
+}
+
+// notExecuted returns the error of an operation in a dry run.
+func notExecuted() *Error {
+	return &Error{Type: anonymous, Final: true, Message: "not executed: edri only looks for the run's error"}
 }
 
 // causeOf returns the oversized result that has caused err, or nil. It compares messages, because Go code may
@@ -219,7 +224,9 @@ func (r *oversizedResult) advice() string {
 // record. It skips the check if machine.runDry has already ruled that out.
 func (r *live) callWatched() {
 	r.m.oversize.watched = !r.caughtOversize
+	r.m.unwinding.watched = !r.recoversPanic && !r.def.options.PanicFails
 	r.m.callCode()
+	r.m.unwinding.watched = false
 	r.m.oversize.watched = false
 }
 
@@ -227,6 +234,11 @@ func (r *live) callWatched() {
 // This happens after a dry run (machine.runDry), or if a step's oversized result must pause the run. After a
 // replay, the code gets the same inputs again.
 func (r *live) callsAgain() bool {
+	if r.m.unwinding.spent {
+		r.recoversPanic = true
+		r.askAndRedo()
+		return true
+	}
 	s := &r.m.oversize
 	again := s.spent
 	r.caughtOversize = r.caughtOversize || s.spent

@@ -1,0 +1,45 @@
+package workflows
+
+import (
+	"errors"
+	"reflect"
+)
+
+// changeErrors names the change of behaviour (see Version) by which errors.Is and errors.As find the error that a
+// coroutine has returned. A run records it at the first match. Error has no Unwrap, because Unwrap cannot see a match.
+const changeErrors = "edri.errors"
+
+// originalError is an error as a coroutine has returned it. It is not recorded, because each replay creates it again.
+type originalError struct {
+	m   *machine
+	err error
+}
+
+// coroutineError converts the error that a coroutine has returned.
+func (m *machine) coroutineError(err error) *Error {
+	e := toError(err)
+	if error(e) == err {
+		return e
+	}
+	made := *e
+	made.original = &originalError{m, err}
+	return &made
+}
+
+// As lets errors.As find the error that a coroutine has returned; see Go.
+func (e *Error) As(target any) bool {
+	if e == nil || e.original == nil {
+		return false
+	}
+	trial := reflect.New(reflect.TypeOf(target).Elem()).Interface() // target must not change without a match
+	return errors.As(e.original.err, trial) && e.original.isVisible() && errors.As(e.original.err, target)
+}
+
+// isVisible reports whether the caller may see a match. A replay must take the branch that the run took before.
+func (o *originalError) isVisible() bool {
+	m := o.m
+	if m.co.closing.Load() || !onCoroutine() || m.enter().readOnly {
+		return true
+	}
+	return m.adopts(changeErrors)
+}

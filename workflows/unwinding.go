@@ -1,0 +1,67 @@
+package workflows
+
+import (
+	"runtime"
+	"slices"
+)
+
+// A panic pauses the run until the code is fixed. But Go first calls the deferred functions, which may run a step,
+// for example to release a lock. The fixed code would not fit a history with that step.
+//
+// Go does not tell whether a panic will be recovered. So the worker makes a dry run, in which the deferred functions
+// get an error instead of waiting for a result. If the same panic then ends the coroutine, the run is paused, and the
+// deferred operations are not executed. Otherwise the worker replays the run, and executes them.
+
+// maxSkippedWaits ends the dry run of a deferred function that retries for ever.
+const maxSkippedWaits = 1000
+
+// unwinding is the state of the dry run of a panic's deferred functions.
+type unwinding struct {
+	watched  bool      // a dry run may begin
+	site     []uintptr // the stack of the panic; nil if no dry run has begun
+	skipped  int       // number of waits that the dry run has skipped
+	uncaught bool      // the panic has ended its coroutine
+	spent    bool      // the dry run has ended in another way, so a replay is needed
+}
+
+// skipsWait reports whether the calling coroutine is in a dry run, and so must not wait for the operation.
+func (m *machine) skipsWait(o *op) bool {
+	u := &m.unwinding
+	if !u.watched || u.skipped >= maxSkippedWaits || m.replay.expects() {
+		return false
+	}
+	site := panicSite()
+	if site == nil || m.hasBegunBefore(o) {
+		return false
+	}
+	if u.site == nil {
+		u.site = site
+	}
+	u.skipped++
+	return true
+}
+
+// notePanic is called on a coroutine that a panic ends. Another panic than the first may result from the dry run.
+func (u *unwinding) notePanic() { u.uncaught = slices.Equal(u.site, panicSite()) }
+
+// endUnwinding stops the code after a dry run that has not paused the run.
+func (m *machine) endUnwinding() {
+	u := &m.unwinding
+	if !m.co.stuck && u.site != nil && !u.uncaught {
+		u.spent = true
+		m.fail(&fault{})
+	}
+}
+
+// panicSite returns the stack of the panic whose deferred functions the caller is running, or nil.
+func panicSite() []uintptr {
+	const maxDepth, siteDepth = 48, 16
+	var space [maxDepth + siteDepth]uintptr
+	n := runtime.Callers(0, space[:])
+	for i, pc := range space[:min(n, maxDepth)] {
+		if f := runtime.FuncForPC(pc - 1); f != nil && f.Name() == "runtime.gopanic" {
+			return append([]uintptr(nil), space[i+1:min(n, i+siteDepth)]...)
+		}
+	}
+	return nil
+}
