@@ -1,6 +1,7 @@
 package workflows_test
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"testing"
@@ -34,4 +35,33 @@ func TestTheErrorOfACoroutineKeepsItsIdentity(t *testing.T) {
 		completed[int](w, "old")
 		w.succeeds(workflows.Check(flow, w.eventsOfRun("old")))
 	}, flow)
+}
+
+func TestACoroutineContinuesAWorkflowWithAnyInput(t *testing.T) {
+	flow := workflows.Define("shop", 1, func(ctx workflows.Context, in any) (any, error) {
+		if in != nil {
+			return in, nil
+		}
+		return workflows.Go(ctx, func(workflows.Context) (any, error) { return nil, workflows.ContinueAsNew("next") }).Get(ctx)
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		if got := completed[string](w, "r"); got != "next" {
+			w.Errorf("got %q", got)
+		}
+	}, flow)
+}
+
+func TestNonRetryableFindsAJoinedError(t *testing.T) {
+	calls := 0
+	step := workflows.NewStep("read", func(context.Context, any) (int, error) {
+		calls++
+		return 0, errors.Join(errors.New("close"), &fs.PathError{Err: fs.ErrNotExist})
+	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 3, NonRetryable: []string{"fs.PathError"}}})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		if got := w.wait("r"); got.Status != workflows.Failed || calls != 1 {
+			w.Errorf("the run is %s after %d calls", got.Status, calls)
+		}
+	}, workflows.Define("shop", 1, step.Do))
 }

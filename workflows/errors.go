@@ -91,13 +91,25 @@ func typeName(err error) string {
 		return ErrorTimeout
 	}
 	for ; err != nil; err = errors.Unwrap(err) {
-		t := reflect.TypeOf(err)
-		name := strings.TrimLeft(t.String(), "*")
+		name := goTypeName(err)
 		if !strings.HasPrefix(name, "errors.") && !strings.HasPrefix(name, "fmt.") {
 			return name
 		}
 	}
 	return anonymous
+}
+
+func goTypeName(err error) string { return strings.TrimLeft(reflect.TypeOf(err).String(), "*") }
+
+// wrapped returns the errors that err wraps directly.
+func wrapped(err error) []error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return joined.Unwrap()
+	}
+	if inner := errors.Unwrap(err); inner != nil {
+		return []error{inner}
+	}
+	return nil
 }
 
 // invalid returns the error for an invalid call. It is final, because a retry cannot fix it.

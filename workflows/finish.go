@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 	"slices"
 
@@ -26,7 +27,7 @@ func (c *continued) Error() string { return "continues as a new run" }
 // workflow's input type. An input of up to 956 KiB always fits.
 //
 // The registered compensations are dropped. To undo earlier work, the new run must call Compensate again. If you join
-// the special error with other errors, the run still continues, and the other errors are not recorded.
+// the special error with other errors, the run still continues, and the other errors are only logged.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
 // ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
@@ -37,6 +38,12 @@ func asContinued(err error) *continued {
 	c := (*continued)(nil)
 	errors.As(err, &c)
 	return c
+}
+
+// isJoined reports whether err consists of several errors.
+func isJoined(err error) bool {
+	inner := wrapped(err)
+	return len(inner) > 1 || len(inner) == 1 && isJoined(inner[0])
 }
 
 // Compensate registers a function that is called if the workflow's function returns an error. Use it to reverse a
@@ -102,6 +109,9 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 	kind, record := KindCompleted, EndRecord{Result: result}
 	switch {
 	case next != nil:
+		if isJoined(err) && !m.replay.expects() {
+			slog.Warn("run continues as new despite an error", "run", m.run.ID, "error", err)
+		}
 		var input json.RawMessage
 		input, err = m.nextInput(next)
 		if err == nil {
@@ -128,11 +138,23 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 	m.end = end
 }
 
+// acceptsInput reports whether the run may continue as new with a value of the type, which is nil for a nil value.
+func (m *machine) acceptsInput(got reflect.Type) bool {
+	want := m.def.input
+	isAny := want != nil && want.Kind() == reflect.Interface && want.NumMethod() == 0
+	// A history may record that a run with the input type any has failed here.
+	return got == want || isAny && !m.replay.recorded(KindFailed, 0)
+}
+
 func (m *machine) nextInput(next *continued) (json.RawMessage, error) {
-	if got := reflect.TypeOf(next.input); next.version == 0 && got != m.def.input {
+	if got := reflect.TypeOf(next.input); next.version == 0 && !m.acceptsInput(got) {
 		return nil, &Error{Type: ErrorInvalid, Message: fmt.Sprintf("the input to continue with is a %v and not a %v", got, m.def.input)}
 	}
-	input, err := m.encodeSent("input to continue with", next.input, lossless.SameType)
+	reader := lossless.SameType
+	if next.version == 0 && reflect.TypeOf(next.input) != m.def.input {
+		reader = lossless.Untyped
+	}
+	input, err := m.encodeSent("input to continue with", next.input, reader)
 	if size := len(input) + len(m.begun.Memo); err == nil && size > maxPayload {
 		return nil, tooLarge("input to continue with, and the memo that goes along", size, maxPayload)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
+	"strings"
 )
 
 // failure returns the error to record for a failed attempt. It returns nil if the attempt does not count, because
@@ -18,7 +20,23 @@ func (t *task) failure(err error) *Error {
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil
 	}
-	return toError(err)
+	e, listed := toError(err), t.step.options.Retry.NonRetryable
+	if !slices.Contains(listed, e.Type) && hasListedType(err, listed) {
+		return toError(Final(e))
+	}
+	return e
+}
+
+// hasListedType reports whether err has one of the types. It looks inside the generic wrappers, such as errors.Join.
+func hasListedType(err error, types []string) bool {
+	if err == nil {
+		return false
+	}
+	name := goTypeName(err)
+	if strings.HasPrefix(name, "errors.") || strings.HasPrefix(name, "fmt.") || name == "managers.verdict" {
+		return slices.ContainsFunc(wrapped(err), func(inner error) bool { return hasListedType(inner, types) })
+	}
+	return slices.Contains(types, asError(err).Type)
 }
 
 func (t *task) timedOut(which string) *Error {
