@@ -30,6 +30,9 @@ func (x *exchange) answer(rt *route, a *event.Recorded) error {
 	if rt.then != nil && reply.Status == 0 && x.goOn(rt, fieldsOf(a.Data)) {
 		reply.Status = http.StatusSeeOther
 	}
+	if reply.Status < http.StatusMultipleChoices {
+		x.noteAnswered()
+	}
 	x.reply(reply, a)
 	return nil
 }

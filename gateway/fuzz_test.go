@@ -134,7 +134,7 @@ func FuzzHeaders(f *testing.F) {
 		q := newQuestion(r)
 		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: encoded(q)}
 		spans.OfHeader(r.Header).Set(&e)
-		if _, err := event.AppendValid(nil, &e); err != nil || len(q.Headers) > 0 {
+		if _, err := event.AppendValid(nil, &e); err != nil || len(q.Headers) > 1 { // only host
 			t.Errorf("the guard gets %s: %v", e.Data, err)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -62,8 +63,10 @@ func (u *User) field(name string) (json.RawMessage, bool) {
 type shownUser map[string]any
 
 func (u shownUser) String() string {
-	name, _ := u["user"].(string)
-	return name
+	if u["user"] == nil {
+		return ""
+	}
+	return fmt.Sprint(u["user"])
 }
 
 // view returns the user as pages show it, empty for nobody.
@@ -90,6 +93,7 @@ type question struct {
 
 func newQuestion(r *http.Request) question {
 	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: map[string]string{}}
+	q.Headers["host"] = r.Host // net/http removes it from the headers
 	for name, values := range r.Header {
 		// A trace differs with each request, so no answer could be cached. The event's attributes carry it.
 		if name != "Cookie" && name != spans.ParentHeader && name != spans.StateHeader && !isOwnHeader(name) {
@@ -110,24 +114,24 @@ func (x *exchange) pass(open bool, allow *eventType) (passed bool, err error) {
 			return false, err
 		}
 	} else if guard := x.site.guard; guard != nil && !open {
-		if x.user, passed, err = x.askGuard(guard, nil); err != nil || !passed {
+		if x.user, passed, err = x.askGuard(guard, nil, false); err != nil || !passed {
 			return false, err
 		}
 	}
 	if allow != nil {
-		if _, passed, err = x.askGuard(allow, x.user); err != nil || !passed {
+		if _, passed, err = x.askGuard(allow, x.user, true); err != nil || !passed {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err error) {
+func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, passed bool, err error) {
 	q := newQuestion(x.r)
 	if user != nil {
 		q.User = encoded(user.fields)
 	}
-	key := sha256.Sum256(encoded([]any{t.name, q}))
+	key := sha256.Sum256(encoded([]any{t.name, q, isAllow}))
 	if known := x.guards.get(key, time.Now()); known != nil && !x.uncached {
 		return known, true, nil
 	}
@@ -150,10 +154,19 @@ func (x *exchange) askGuard(t *eventType, user *User) (_ *User, passed bool, err
 		return nil, false, nil
 	}
 	known, err := newUser(answer.Data)
-	if err == nil {
-		x.guards.put(key, known, time.Now())
+	if err != nil {
+		return nil, false, err
 	}
-	return known, err == nil, err
+	switch {
+	case known.fields != nil:
+	case isAllow && len(answer.Data) == 0: // such a handler has no user to describe
+		x.warnOnce("empty "+t.name, "an allow handler responded without data, which lets the client in: respond with {} to admit, and with a problem to refuse", "type", t.name)
+	default: // typically the result of looking up an unknown session
+		x.warnOnce("null "+t.name, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.name)
+		return nil, false, refusal{http.StatusForbidden, "access is denied"}
+	}
+	x.guards.put(key, known, time.Now())
+	return known, true, nil
 }
 
 // answers caches the guard's admissions by the digest of the question.

@@ -48,6 +48,9 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 	x.offerUntilAnswered(position)
 	if x.once != nil { // the request may be an earlier one
 		made, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
+		if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened
+			return event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, err)
+		}
 		if err != nil {
 			return err
 		}

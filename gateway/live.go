@@ -111,13 +111,15 @@ func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
 // sendBlocks sends the live blocks of a page whenever they change. They are made once for all clients
 // who see the same.
 func (x *exchange) sendBlocks(rt *route) error {
-	delete(x.fields, "last") // the place up to which the client has them
-	given := x.givenTo(rt)
+	maker := &exchange{served: x.served, r: withoutPlace(x.r), prefix: x.prefix, user: x.user}
+	if _, err := maker.receive(rt); err != nil {
+		return err
+	}
+	given := maker.givenTo(rt)
 	channels, err := rt.channels(given)
 	if err != nil {
 		return err
 	}
-	maker := &exchange{served: x.served, r: x.r, prefix: x.prefix, user: x.user, fields: x.fields}
 	hub, err := x.following()
 	if err != nil {
 		return err
@@ -130,6 +132,26 @@ func (x *exchange) sendBlocks(rt *route) error {
 		},
 	})
 	return nil
+}
+
+// withoutPlace returns a copy of r without its first query parameter named last, which is the client's place in
+// the journal. Further parameters of that name belong to the page.
+func withoutPlace(r *http.Request) *http.Request {
+	pairs := strings.Split(r.URL.RawQuery, "&")
+	if i := slices.IndexFunc(pairs, func(pair string) bool { return strings.HasPrefix(pair, "last=") }); i >= 0 {
+		pairs = slices.Delete(pairs, i, i+1)
+	}
+	r = r.Clone(r.Context())
+	r.URL.RawQuery = strings.Join(pairs, "&")
+	return r
+}
+
+// noteAnswered tells the script of live blocks that a form with an idempotency key has its answer. A script has no
+// other way to notice an answer that leaves the page open, such as 204 or a download.
+func (x *exchange) noteAnswered() {
+	if x.once != nil && prefersHTML(x.r) {
+		http.SetCookie(x.w, &http.Cookie{Name: "edri-answered", Value: rand.Text(), Path: "/", MaxAge: 60, SameSite: http.SameSiteLaxMode})
+	}
 }
 
 // nameOf returns a name for a page. Two clients get the same name only if they see the same page.

@@ -173,6 +173,9 @@ func (s source) of(r *http.Request, user *User) (field, bool) {
 	switch s.kind {
 	case "header":
 		values := r.Header.Values(s.name)
+		if strings.EqualFold(s.name, "Host") { // net/http removes it from the headers
+			values = []string{r.Host}
+		}
 		return field{texts: values}, len(values) > 0
 	case "query": // completeSocket makes such sources too
 		values := r.URL.Query()[s.name]

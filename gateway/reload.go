@@ -19,6 +19,7 @@ func (h *Handler) Follow(ctx context.Context) {
 	defer ticker.Stop()
 	served := "" // by its stamps: the files may have changed since Open
 	last := ""
+	var loaded fs.FileInfo // a deploy may replace the folder with a copy that has the same stamps
 	d := &development{}
 	defer d.end()
 	h.serving.Load().createBuckets(ctx)
@@ -30,8 +31,10 @@ func (h *Handler) Follow(ctx context.Context) {
 		}
 		// Files that change just now are left alone until they stay as they are.
 		now := stampsOf(h.dir)
-		if now == last && now != served {
+		folder, _ := os.Stat(h.dir) // the stamps have the error
+		if now == last && (now != served || folder != nil && !os.SameFile(folder, loaded)) {
 			served = now
+			loaded = folder
 			h.reload(ctx, d)
 		}
 		last = now
@@ -48,11 +51,21 @@ func (h *Handler) reload(ctx context.Context, d *development) {
 		h.logger.Error("the site has mistakes, and its last good version stays in service", "error", err)
 		return
 	}
-	if site.version != h.Site().version {
+	if site.version != h.Site().version || !h.Site().isIn(h.dir) { // large static files are read from the folder
 		h.serve(site)
 		h.logger.Info("a new version of the site is served", "site", site.name, "version", site.version[:12])
 		h.serving.Load().createBuckets(ctx)
 	}
+}
+
+// isIn reports whether dir still leads to the folder from which the site was loaded.
+func (s *Site) isIn(dir string) bool {
+	opened, err := s.root.Stat(".")
+	if err != nil {
+		return false
+	}
+	current, err := os.Stat(dir)
+	return err == nil && os.SameFile(opened, current)
 }
 
 // stampsOf returns a text that changes with the files of a folder.

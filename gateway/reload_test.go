@@ -2,8 +2,11 @@ package gateway_test
 
 import (
 	"context"
+	"errors"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -16,7 +19,7 @@ import (
 func TestChangesOfASiteAreServedOnceTheyAreGood(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := filepath.Join(t.TempDir(), "site")
 	page, routes := filepath.Join(dir, "pages/a.html"), filepath.Join(dir, "site.yaml")
 	write(t, page, "first")
 	write(t, routes, "routes: {GET /: {page: a.html}}")
@@ -47,7 +50,7 @@ func TestChangesOfASiteAreServedOnceTheyAreGood(t *testing.T) {
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
-		t.Fatalf("got %q to the end, want %q", got, text)
+		t.Fatalf("got %.80q to the end, want %.80q", got, text)
 	}
 	await("/", "first")
 	write(t, page, "{{")
@@ -56,4 +59,14 @@ func TestChangesOfASiteAreServedOnceTheyAreGood(t *testing.T) {
 	await("/", "first")
 	write(t, page, "second")
 	await("/b", "second")
+
+	// A deploy replaces the folder with an identical copy.
+	large := strings.Repeat("x", 3<<20)
+	write(t, filepath.Join(dir, "static/large"), large)
+	write(t, routes, "routes: {GET /: {page: a.html}}\nstatic: {/s/: static}")
+	await("/s/large", large)
+	if err := errors.Join(os.CopyFS(dir+".new", os.DirFS(dir)), os.RemoveAll(dir), os.Rename(dir+".new", dir)); err != nil {
+		t.Fatal(err)
+	}
+	await("/s/large", large)
 }

@@ -85,3 +85,36 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 		return err == nil
 	})
 }
+
+func TestPagesFollowKeysWithARoleOnAPrefix(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	s, ctx := newTalk(t), t.Context()
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	must(s.cluster.EnsureBucket(ctx, "fair", client.BucketConfig{}))
+	must(nil, s.cluster.SetRole(ctx, client.Role{Name: "web", Grants: []client.Grant{
+		{May: []string{"read", "write"}, Names: map[string][]string{"keys": {"fair/lots/*"}}},
+	}}))
+	must(s.cluster.CreateToken(ctx, "admin", time.Time{}))
+	must(nil, s.cluster.BindRole(ctx, "token/admin", "admin"))
+	token, err := s.cluster.CreateToken(ctx, "web", time.Time{})
+	must(nil, errors.Join(err, s.cluster.BindRole(ctx, "token/web", "web"), s.cluster.UnbindRole(ctx, "anonymous", "admin")))
+	c, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) { return token, nil }})
+	must(nil, err)
+	t.Cleanup(func() { _ = c.Close() })
+	web := &talk{shop: &shop{cluster: c}}
+	g := web.another(t, siteWith(t, "routes: {GET /: {page: a.html, with: {lot: optional key fair/lots/a}}}",
+		`<p data-live="n">{{block "n" .}}{{.lot}}{{end}}</p>{{edri}}`), gateway.Options{})
+	await := g.listen(t, "/")
+	for _, state := range []string{"offered", "reserved", "sold"} {
+		g.do(t, "GET", "/", "", browser...).want(t, 200)
+		must(c.Bucket("fair").Put(ctx, "lots/a", []byte(state), client.PutOptions{}))
+		await(state)
+	}
+	g.do(t, "GET", "/", "", browser...).want(t, 200, "sold")
+}

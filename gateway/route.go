@@ -54,6 +54,8 @@ type route struct {
 
 	open  bool       // exempt from the guard
 	allow *eventType // asked after the guard; nil: nobody
+
+	checkboxes map[string]bool // the names of the checkboxes in the site's pages
 }
 
 // pattern returns the route's pattern for http.ServeMux.

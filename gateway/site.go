@@ -84,12 +84,15 @@ func Load(dir string) (*Site, error) {
 }
 
 func load(files fs.FS) (*Site, error) {
-	l := &loader{site: &Site{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New()}
+	l := &loader{site: &Site{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New(), checkboxes: map[string]bool{}}
 	l.loadTypes()
 	l.loadPages()
 	l.loadSite()
 	if err := l.faults.err(); err != nil {
 		return nil, err
+	}
+	for _, rt := range l.site.routes {
+		rt.checkboxes = l.checkboxes
 	}
 	l.site.version = hex.EncodeToString(l.digest.Sum(nil))
 	return l.site, nil
@@ -102,6 +105,8 @@ type loader struct {
 	digest hash.Hash // of the names and contents of all files
 	kept   int64     // bytes of static files
 	faults Faults
+
+	checkboxes map[string]bool // see noteCheckboxes
 }
 
 // read returns a file, which counts for the site's version.
@@ -114,6 +119,9 @@ func (l *loader) read(name string) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err == nil && len(text) > maxFileBytes {
 		err = fmt.Errorf("has more than %d bytes", maxFileBytes)
+	}
+	if strings.HasPrefix(name, pageFolder+"/") {
+		l.noteCheckboxes(text)
 	}
 	fmt.Fprintf(l.digest, "%d %s %d ", len(name), name, len(text))
 	l.digest.Write(text)

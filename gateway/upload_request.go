@@ -73,7 +73,11 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 	go func() {
 		defer cancel()
 		defer context.AfterFunc(s.tasks.ctx, func() { time.AfterFunc(drainTime, cancel) })()
-		ended <- await(ctx)
+		err := await(ctx)
+		if err != nil && ctx.Err() != nil {
+			s.logger.Warn("dropped the files of an unanswered upload: each delivery attempt waits for them until the client resends them with the same idempotency key", "request", id, "stream", u.stream)
+		}
+		ended <- err
 	}()
 	go func() {
 		defer s.tasks.done()

@@ -32,6 +32,8 @@ type item[V any] struct {
 
 func (i *item[V]) changed(*entry) { i.stale.Store(true) }
 
+func (i *item[V]) mayHaveChanged(ID) { i.stale.Store(true) }
+
 // NewCache returns a cache with a size limit in bytes.
 func NewCache[V any](hub *Hub, bytes int) *Cache[V] {
 	return &Cache[V]{hub: hub, most: bytes, items: map[string]*list.Element{}}
@@ -39,10 +41,10 @@ func NewCache[V any](hub *Hub, bytes int) *Cache[V] {
 
 // Put stores a value that was made from the channels' events or keys. since is the result of Hub.Now
 // before the first read. Put returns false, and stores nothing, if the value is too large or already
-// stale.
+// stale, or if the hub may not read one of the channels.
 func (c *Cache[V]) Put(key string, value V, bytes int, since ID, channels ...Channel) bool {
 	made := &item[V]{key: key, value: value, bytes: itemBytes + len(key) + bytes, channels: channels}
-	if made.bytes > c.most || !c.hub.watch(made, since, channels) {
+	if made.bytes > c.most || c.hub.hidesAny(channels) || !c.hub.watch(made, since, channels) {
 		return false
 	}
 	c.mu.Lock()

@@ -1,10 +1,23 @@
 // Keeps the live blocks of a page true: the elements with data-live="NAME" show the block NAME.
 // It has one stream open while the page is seen, and misses nothing in between.
 (() => {
-  const {events, refused, last: first} = document.currentScript.dataset;
+  const script = document.currentScript;
+  const {events, refused, last: first} = script.dataset;
   let last = first; // the place up to which the blocks are true
   let stream, timer;
   let submitted; // the event of the last form
+  let answeredBefore; // the result of answered() when that form was submitted
+  let pressed; // the element on which a mouse button or a finger is down
+
+  // Turbo and htmx show another page without unloading this script.
+  const address = () => location.pathname + location.search;
+  const ownAddress = address();
+  const ownBlocks = [...document.querySelectorAll("[data-live]")];
+  const hasLeft = () => (!script.isConnected || address() !== ownAddress) && !ownBlocks.some((block) => block.isConnected);
+
+  // The gateway changes this cookie with an answer that may leave the page open, such as 204 or a download.
+  const answered = () => document.cookie.match(/edri-answered=(\w+)/)?.[1];
+  const isLeaving = () => submitted && !submitted.defaultPrevented && performance.now() - submitted.timeStamp < 60000;
 
   const later = (action, most) => {
     clearTimeout(timer);
@@ -20,8 +33,7 @@
   // A reload would cancel the way to a form's answer, and that form has often caused the reset.
   // The wait has an end, since the page stays after an answer such as a download.
   const reload = () => {
-    const isLeaving = submitted && !submitted.defaultPrevented && performance.now() - submitted.timeStamp < 60000;
-    if (isLeaving) later(reload, 2000);
+    if (isLeaving()) later(reload, 2000);
     else if (refused === undefined) location.reload();
     else location.replace(events); // to reload the answer to a refused form would send the form again
   };
@@ -31,7 +43,7 @@
     close();
     const url = new URL(events || location.href, location.href);
     url.hash = "";
-    url.searchParams.set("last", last);
+    url.search = `last=${last}${url.search.replace("?", "&")}`; // the page may have a parameter of this name too
     stream = new EventSource(url);
     stream.addEventListener("blocks", show);
     stream.addEventListener("reset", () => {
@@ -48,43 +60,112 @@
     last = message.lastEventId;
     for (const [name, html] of Object.entries(JSON.parse(message.data))) {
       for (const element of document.querySelectorAll(`[data-live="${CSS.escape(name)}"]`)) {
-        replace(element, html);
+        waiting.set(element, html);
       }
     }
+    flush();
   };
 
   // All clients get the same block, but each copy of a form needs an idempotency key of its own.
   const newKey = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36).padStart(7, "0")).join("");
 
-  // A block in which the user is typing waits until the user leaves it.
-  const waiting = new WeakMap();
-  const replace = (element, html) => {
-    const field = element.contains(document.activeElement) &&
-      document.activeElement.matches("input, textarea, select, [contenteditable]");
-    if (!field) {
-      waiting.delete(element);
-      element.innerHTML = html;
-      for (const key of element.querySelectorAll('input[name="Idempotency-Key"]')) key.value = newKey();
-      return;
+  const keyInput = 'input[name="Idempotency-Key"]';
+  const isBox = (field) => field.type === "checkbox" || field.type === "radio";
+
+  // Groups the fields of a block by a name that is the same in each rendering. The action and the hidden inputs tell
+  // forms apart, so that input never moves to the form of another item.
+  const fieldsOf = (block) => {
+    const groups = new Map();
+    for (const field of block.querySelectorAll("input:not([type=hidden]), textarea, select")) {
+      const hidden = [...field.form?.querySelectorAll(`input[type=hidden]:not(${keyInput})`) ?? []];
+      const form = field.form?.getAttribute("id") ?? hidden.map((input) => input.value);
+      const target = ["action", "hx-post"].map((name) => field.form?.getAttribute(name));
+      const name = JSON.stringify([form, target, field.id, field.name, field.type, isBox(field) && field.value]);
+      groups.set(name, [...groups.get(name) ?? [], field]);
     }
-    if (!waiting.has(element)) {
-      element.addEventListener("focusout", () => setTimeout(() => {
-        const newest = waiting.get(element);
-        waiting.delete(element);
-        if (newest !== undefined) replace(element, newest);
-      }), {once: true});
-    }
-    waiting.set(element, html);
+    return groups;
   };
 
-  document.addEventListener("visibilitychange", () => (document.hidden ? close() : open()));
-  addEventListener("submit", (event) => {
-    submitted = event;
+  const edited = new WeakSet(); // fields of forms with input that the user has not submitted
+  const copyInput = (from, to) => {
+    edited.add(to);
+    if (isBox(from)) to.checked = from.checked;
+    else if (from.type === "file") to.files = from.files;
+    else if (from.type === "select-multiple") {
+      for (const option of to.options) option.selected = [...from.selectedOptions].some((old) => old.value === option.value);
+    } else to.value = from.value;
+  };
+
+  // Returns the value that the server has rendered. A new value from the server wins over the user's input.
+  const defaultOf = (field) => isBox(field) ? field.defaultChecked : field.defaultValue ?? field.querySelector("[selected]")?.value;
+
+  const render = (block, html) => {
+    const before = fieldsOf(block);
+    block.innerHTML = html;
+    for (const key of block.querySelectorAll(keyInput)) key.value = newKey();
+    for (const [name, fields] of fieldsOf(block)) {
+      if (before.get(name)?.length !== fields.length) continue;
+      before.get(name).forEach((old, i) => {
+        if (edited.has(old) && defaultOf(old) === defaultOf(fields[i])) copyInput(old, fields[i]);
+      });
+    }
+  };
+
+  // A form keeps its idempotency key until it has an answer, so that a second click has no effect.
+  const isSending = (block) => {
+    if (block.querySelector(`form:is(.htmx-request, [aria-busy=true]) ${keyInput}`)) return true;
+    const form = submitted?.target;
+    return isLeaving() && block.contains(form) && form.querySelector(keyInput) && !form.hasAttribute("target") &&
+      (answered() ?? answeredBefore) === answeredBefore;
+  };
+
+  const isTyping = (block) => block.contains(document.activeElement) &&
+    document.activeElement.matches("input, textarea, select, [contenteditable]");
+
+  // An update waits while the user types or clicks in its block, or sends one of the block's forms.
+  const waiting = new Map();
+  let retry;
+  const flush = () => {
+    clearTimeout(retry);
+    for (const [block, html] of waiting) {
+      if (block.isConnected && (isTyping(block) || block.contains(pressed ?? null) || isSending(block))) continue;
+      waiting.delete(block);
+      render(block, html);
+    }
+    if (waiting.size > 0) retry = setTimeout(flush, 100);
+  };
+
+  const listeners = new AbortController();
+  const on = (type, listener) => addEventListener(type, listener, {capture: true, signal: listeners.signal});
+  new MutationObserver((_, observer) => {
+    if (!hasLeft()) return;
+    observer.disconnect();
+    listeners.abort();
+    close();
+  }).observe(document, {childList: true, subtree: true});
+
+  let release;
+  on("pointerdown", (event) => {
+    clearTimeout(release);
+    pressed = event.target;
   });
-  addEventListener("pagehide", () => {
+  for (const type of ["pointerup", "pointercancel", "contextmenu"]) {
+    on(type, () => {
+      clearTimeout(release);
+      release = setTimeout(() => (pressed = undefined), 350); // on a touch screen the click may come 300 ms later
+    });
+  }
+  on("input", (event) => event.target.form && edited.add(event.target));
+  on("submit", (event) => {
+    submitted = event;
+    answeredBefore = answered();
+    for (const field of event.target.querySelectorAll("*")) edited.delete(field);
+  });
+  on("visibilitychange", () => (document.hidden ? close() : open()));
+  on("pagehide", () => {
     submitted = undefined;
     close(); // else the browser could not keep the page for the back button
   });
-  addEventListener("pageshow", (event) => event.persisted && open());
+  on("pageshow", (event) => event.persisted && open());
   open();
 })();

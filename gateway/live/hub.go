@@ -55,6 +55,8 @@ type Hub struct {
 	memory   memory
 	index    index
 	rooms    map[string]host
+	// identity has the permissions of the hub's client; nil: not known yet.
+	identity *client.Identity
 	// moved is closed when the hub gets on, and then made again; nil: nobody waits.
 	moved chan struct{}
 	// allowed ends when the cluster refuses the tail. The next tail makes a new context.
@@ -75,6 +77,7 @@ func New(cfg Config) *Hub {
 	h := newHub(cfg)
 	h.tasks.Go(h.follow)
 	h.tasks.Go(h.beat)
+	h.tasks.Go(h.pollHidden)
 	return h
 }
 

@@ -84,6 +84,11 @@ func (p *page) changed(e *entry) {
 	p.start()
 }
 
+func (p *page) mayHaveChanged(now ID) {
+	p.current = max(p.current, now.Position)
+	p.start()
+}
+
 // start has the page rendered if it is not being rendered already. The caller holds Hub.mu.
 func (p *page) start() {
 	if !p.running {
