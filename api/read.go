@@ -50,6 +50,10 @@ func (s *service) begin(ctx context.Context, r *connect.Request[readFrame], tail
 		return nil, invalid(err)
 	}
 	begun, err := s.beginScan(ctx, callerOf(ctx), request, tail)
+	if err != nil {
+		return nil, err
+	}
+	begun.required, err = requiredRights(r.Header())
 	if err != nil || begun.search == nil {
 		return begun, err
 	}

@@ -44,6 +44,8 @@ type scan struct {
 	reader caller
 	// firstRights are the reader's permissions during the first batch.
 	firstRights *eventRights
+	// required lists the permissions without which the read fails.
+	required []core.Right
 	// search is the read's where; nil: it has none.
 	search *search
 	// wakes selects the events that end a tail's sleep.
@@ -196,6 +198,9 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	r := v.Journal().Read(narrowed)
 	defer r.Close()
 	rights := s.reader.eventRights()
+	if err := rights.require(s.required); err != nil {
+		return 0, false, err
+	}
 	if s.firstRights == nil {
 		s.firstRights = new(rights)
 	}

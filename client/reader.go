@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/readrights"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -233,6 +234,7 @@ func (r *Reader) connect() bool {
 	if r.query.Where != "" {
 		request.Header().Set(filter.StrictHeader, strconv.FormatBool(r.query.StrictWhere))
 	}
+	readrights.SetHeader(r.ctx, request.Header())
 	stream, err := procedure.openRequest(r.ctx, r.server, request)
 	if err != nil {
 		r.again(fromRPC(err), answered(err))

@@ -73,6 +73,8 @@ type run struct {
 	spool  *spool         // nil without such events
 	news   bool           // the spool has an event that the export itself has not caused
 
+	identity client.Identity // the result of the last check of permissions
+
 	flushed, checked time.Time
 }
 
@@ -140,7 +142,7 @@ func (r *run) follow(ctx context.Context) error {
 			return err
 		}
 		_ = timing.Sleep(ctx, min(r.Every, pollInterval)) // the next call reports an ended context
-		// The node warns only of a permission that is revoked after a read has begun.
+		// An older node does not check the permissions that a read requires.
 		if err := r.checkRights(ctx); err != nil {
 			return err
 		}

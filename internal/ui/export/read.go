@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/rights"
 )
 
 type addFunc func(context.Context, *event.Recorded) error
@@ -40,7 +42,7 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 	q.Consistency = client.Linearizable
 	q.StrictWhere = r.state.Version != convertingVersion
 	q.Cursor = r.search.cursor
-	reader := r.client.OpenRead(ctx, q)
+	reader := r.client.OpenRead(rights.Require(ctx, r.identity, q), q)
 	defer reader.Close()
 	var gap error
 	reader.OnWarning(func(warning string) {
@@ -75,6 +77,9 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 		return gap
 	}
 	if err := reader.Err(); err != nil {
+		if event.CodeOf(err) == event.CodeDenied {
+			return cmp.Or(r.checkRights(ctx), err) // checkRights gives better advice
+		}
 		return err
 	}
 	if q.From+added <= r.looked { // the read has skipped positions

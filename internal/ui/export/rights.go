@@ -23,6 +23,7 @@ func (r *run) rights(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	r.identity = identity
 	readable := rights.Readable(identity, r.Query)
 	if readable == "" {
 		return "", event.Errorf(event.CodeDenied, "%s may read none of the selected streams; 'edri whoami' shows the rights", identity.Principal)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/rights"
 )
 
 // A read that names no stream, first position or first stamp asks for the events that are left. Any other read
@@ -103,7 +104,7 @@ func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
 
 // readUntilGap returns a reason if the node ends the read because its next position is deleted.
 func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, failure error) {
-	r := s.db.client.OpenRead(s.ctx, p.Query)
+	r := s.db.client.OpenRead(rights.Require(s.ctx, s.db.identity, p.Query), p.Query)
 	defer r.Close()
 	ended := s.watchWhere(p.Query, r)
 	defer func() { ended(failure == nil) }()

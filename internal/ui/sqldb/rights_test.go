@@ -55,4 +55,12 @@ func TestOtherRightsToReadStopAReadModel(t *testing.T) {
 
 	f.onRow = func() { grant("order/eu") }
 	f.wantCode("select 1; drop table paid;"+script, event.CodeDenied)
+
+	// The permission is missing when the read starts, and is back before the statement ends.
+	grant("*")
+	f.onRow = func() {
+		grant("order/eu")
+		f.onRow = func() { grant("*") }
+	}
+	f.wantCode("select 1; select stream from events where stream glob 'order/*'", event.CodeDenied)
 }
