@@ -84,10 +84,13 @@ def find_change(sent: Any, got: Any, forms: list[Form], lenience: Lenience | Non
 
 def find_uncompared(sent: Any, got: Any, path: str = "") -> str:
     """Finds a change that == overlooks, because it is in a dataclass field with compare=False."""
+    if isinstance(sent, (set, frozenset)) and isinstance(got, (set, frozenset)):
+        arrived = {item: item for item in got}
+        return next(filter(None, (find_uncompared(item, arrived.get(item), f"{path}/*") for item in sent)), "")
     after = parts(got) or {}
     declared = getattr(sent, "__dataclass_fields__", {}) if type(sent) is type(got) else {}
     for key, item in (parts(sent) or {}).items():
-        if key in declared and not declared[key].compare and declared[key].init:
+        if key in declared and not declared[key].compare:
             forms = _forms_of_part(type(sent), (), key)
             if change := find_change(item, after[key], forms, None, f"{path}/{key}"):
                 return change

@@ -16,6 +16,7 @@ from operator import attrgetter
 from typing import Any, Literal
 from uuid import UUID
 
+from ._changes import find_uncompared
 from ._corrections import outside_workflow
 from ._hints import UNIONS, fields, split
 from ._plain import is_model, to_plain
@@ -41,14 +42,17 @@ def write_simple(value: Any, hint: Any) -> str:
 def _writer(hint: Any) -> Callable[[Any], str]:
     if is_model(hint) and "set'" not in repr(hint.__pydantic_core_schema__):  # sets must be sorted
         has_times = "time'" in repr(hint.__pydantic_core_schema__)
-        return lambda value: outside_workflow(_write_model, value, hint, has_times)
+        has_dataclasses = "'dataclass'" in repr(hint.__pydantic_core_schema__)
+        return lambda value: outside_workflow(_write_model, value, hint, has_times, has_dataclasses)
     plain = _compile(hint, False)
     return lambda value: _write(plain(value))
 
 
-def _write_model(value: Any, cls: Any, has_times: bool) -> str:
+def _write_model(value: Any, cls: Any, has_times: bool, has_dataclasses: bool) -> str:
     text = _write(value.model_dump(mode="json", by_alias=True, round_trip=True))
     got = cls.model_validate_json(text)
+    if has_dataclasses and find_uncompared(value, got):
+        return ""
     return text if type(value) is cls and got == value and not (has_times and find_lost_zone(value, got)) else ""
 
 

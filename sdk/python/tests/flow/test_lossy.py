@@ -41,9 +41,14 @@ class Local:
         self.at = self.at.astimezone(BERLIN)
 
 
-@dataclass
+@dataclass(frozen=True)
 class Noted:
     outcome: Declined = field(compare=False)
+
+
+@dataclass
+class NotedLater:
+    outcome: Declined = field(compare=False, init=False)
 
 
 class Lossy(unittest.TestCase):
@@ -68,6 +73,29 @@ class Lossy(unittest.TestCase):
         with patch("edri._json._warned", set()), self.assertLogs("edri") as logs:
             arrives((Noted(Declined("a")), Noted(FRAUD)), tuple[Noted, ...])
         self.assertRegex(logs.output[0], "/1/outcome: Fraud would arrive as Declined")
+
+    def checks_outcome(self, wrap, hint):
+        with patch("edri._json._warned", set()) as warned, self.assertLogs("edri") as logs:
+            arrives(wrap(Declined("a")), hint)
+            self.assertFalse(warned)
+            arrives(wrap(FRAUD), hint)
+        self.assertRegex(logs.output[0], "/outcome: Fraud would arrive as Declined")
+
+    def test_an_uncompared_field_is_checked_in_a_set(self):
+        self.checks_outcome(lambda outcome: {Noted(outcome)}, set[Noted])
+
+    def test_an_uncompared_field_is_checked_without_init(self):
+        def wrap(outcome):
+            noted = NotedLater()
+            noted.outcome = outcome
+            return noted
+
+        self.checks_outcome(wrap, NotedLater)
+
+    @unittest.skipUnless(pydantic, "needs Pydantic")
+    def test_an_uncompared_field_is_checked_in_models(self):
+        model = pydantic.create_model("Model", noted=(Noted, ...))
+        self.checks_outcome(lambda outcome: model(noted=Noted(outcome)), model)
 
     def test_its_json_has_all_fields(self):
         self.assertEqual({to_json(BAD), encode_as(BAD, Case, "it")}, {'{"outcomes":[{"reason":"stolen","score":9}]}'})
