@@ -82,7 +82,7 @@ func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 func TestPythonHasBatchesLargeInputsMiddlewareAndOutput(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_batches", "test_inputs", "test_middleware", "test_output")
+	runFlowTests(t, "python3", pythonEnv(t), "test_batches", "test_inputs", "test_middleware", "test_output", "test_restored_worker")
 }
 
 func TestPythonOptionsTakeOrRefuseEachType(t *testing.T) {

@@ -221,7 +221,11 @@ func (c *conn) work(ctx context.Context, cluster workflows.Cluster) (err error) 
 
 // welcome answers the hello. The workflows are defined by now: a program that is told hello may start a run.
 func (c *conn) welcome() {
-	c.send("hello", hostHello{Protocol: protocol, Features: features})
+	answer := hostHello{Protocol: protocol, Features: features}
+	if !c.epoch.IsZero() {
+		answer.Epoch = c.epoch.String()
+	}
+	c.send("hello", answer)
 	close(c.welcomed)
 	c.takeHeld()
 	c.leave()

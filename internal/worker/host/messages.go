@@ -77,6 +77,8 @@ type ping struct {
 type hostHello struct {
 	Protocol int      `json:"protocol"`
 	Features []string `json:"features"`
+	// Epoch lets an SDK notice a restore. It is empty if the cluster has no epoch, as in tests.
+	Epoch string `json:"epoch,omitempty"`
 }
 
 type hostBye struct {

@@ -58,6 +58,7 @@ class Link:
         self._stopping = False
         self._socket: WebSocket | None = None
         self._welcomes = 0  # how many hosts have answered hello
+        self._epoch = ""
 
     def run(self) -> None:
         try:
@@ -234,6 +235,13 @@ class Link:
                     return bool(message.get("moved"))
 
     def _take_hello(self, hello: Message) -> None:
+        epoch = hello.get("epoch", self._epoch)
+        if self._epoch and epoch != self._epoch:
+            logger.warning(
+                "the worker's cluster was restored or replaced: old revisions may now mean other data, "
+                "so restart the worker if its steps or handlers cache revisions"
+            )
+        self._epoch = epoch
         self._wire.features = frozenset(hello.get("features") or ())
         self._wire.inputs = Inputs()
         for part in self._parts:

@@ -92,7 +92,13 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
       return { name, version, ...same, retentionMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
     }),
   };
-  const onHello = () => {
+  let lastEpoch = "";
+  const onHello = (epoch: string = lastEpoch) => {
+    if (lastEpoch && epoch !== lastEpoch) {
+      const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
+      settings.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
+    }
+    lastEpoch = epoch;
     if (inherit?.length && workflows.length > 0 && !link.features.has("memo")) {
       throw new EdriError("invalid", "the option inherit needs a newer node: upgrade edri");
     }
@@ -100,7 +106,7 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   };
   const receive = (kind: string, message: Message, line: string) => {
     if (kind === "turn") copies.turn(message);
-    else if (kind === "hello") onHello();
+    else if (kind === "hello") onHello(message.epoch);
     else if (kind === "log") log(client, message);
     else if (kind === "look") copies.look(message);
     else if (kind === "drop") copies.drop(message.copy);
