@@ -127,6 +127,7 @@ func writeArchiveStatus(a *app.App, s *client.ArchiveStatus) error {
 	}
 	if !s.Checked.IsZero() {
 		row("checked", explain.Time(s.Checked))
+		row("note", "the daily check tests for missing files and verifies some checksums; only 'edri archive verify' tries a restore")
 	}
 	if !s.ErasedUntil.IsZero() {
 		row("erased events", "stay until about "+explain.Time(s.ErasedUntil))
