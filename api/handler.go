@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,6 +44,8 @@ type service struct {
 	searchSlots *searchSlots
 	readiness   atomic.Pointer[readiness]
 	epochText   atomic.Pointer[string]
+	// attachedBare holds the principals that the node has logged for attaching to a request without its epoch.
+	attachedBare sync.Map
 }
 
 // Handler returns the handler of a node's whole HTTP interface.

@@ -47,8 +47,15 @@ func (s *service) checkBarePosition(ctx context.Context, p event.Position) error
 	v := s.cfg.Node.View()
 	defer v.Close()
 	q, found, err := router.RequestOf(v, p)
-	if err != nil || !found || q.Sender == "" || q.Sender == callerOf(ctx).principal {
+	if err != nil || !found {
 		return err
+	}
+	if principal := callerOf(ctx).principal; q.Sender == "" || q.Sender == principal {
+		if _, warned := s.attachedBare.LoadOrStore(principal, true); !warned {
+			s.cfg.Logger.Warn("a caller attaches to a request without its epoch; if the position is from before the restore, "+
+				"the caller gets the response to another request", "principal", principal, "request", p)
+		}
+		return nil
 	}
 	return event.Errorf(event.CodeEpochChanged,
 		"request %d is another sender's, and the position may be from before the cluster's restore; give the request's epoch too", p)

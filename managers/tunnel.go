@@ -117,7 +117,7 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 			return err
 		}
 	}
-	completed, err := t.complete(t.place(number, len(out)), effects)
+	completed, err := t.complete(t.place(number, len(out), &effects), effects)
 	if err != nil {
 		return err
 	}

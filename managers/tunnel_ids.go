@@ -10,9 +10,13 @@ import (
 const endPlace = "end"
 
 // place names a commit among those of its tunnel. The batch number, not the name, prevents repeats in edri.
-func (s *served) place(through uint64, messages int) string {
+func (s *served) place(through uint64, messages int, effects *Effects) string {
 	p, ok := s.end.NextPlace(through, messages)
 	if !ok {
+		if s.end.Kept() && effects.hasOperations() && !s.warnedOfIDs.Swap(true) {
+			s.warn("the handler commits before it has read or sent a new message, so a retry or a restore can repeat " +
+				"these writes with new ids; commit after a message, or give the events and runs your own ids")
+		}
 		return rand.Text()
 	}
 	return fmt.Sprint(p.Mark.Read, p.Mark.Frames, p.Count)

@@ -29,6 +29,8 @@ type served struct {
 	last     Effects     // what EffectsFrom returns; committed when the handler returns
 	received atomic.Bool // a Receive loop has ended
 	informed atomic.Bool // the handler has called Commit or Resumed, or a warning was logged
+
+	warnedOfIDs *atomic.Bool // shared by the tunnels of a run
 }
 
 func (e *Effects) hasOperations() bool {
@@ -66,6 +68,8 @@ type serving struct {
 	stop     context.CancelCauseFunc // ends life
 	handlers sync.WaitGroup
 	slots    atomic.Int64 // that are taken
+
+	warnedOfIDs atomic.Bool // the warning about a commit with random ids was logged
 }
 
 // errStopping ends the tunnels of a manager that stops.
@@ -144,7 +148,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 	}
 	r.serving.handlers.Go(func() {
 		defer slots.Add(-1)
-		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, encode: attacher.Encode}, h)
+		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, encode: attacher.Encode, warnedOfIDs: &r.serving.warnedOfIDs}, h)
 	})
 	return nil
 }

@@ -25,6 +25,7 @@ type restorable struct {
 	address, raft string
 	stop          func()
 	settings      map[string]string // of the node, besides its name and addresses
+	log           transcript        // of the node and the managers
 }
 
 // transcript collects the output of several goroutines.
@@ -70,7 +71,7 @@ func (r *restorable) start(dir string) {
 	maps.Copy(preset, r.settings)
 	loaded := sure(server.Load(server.Sources{Preset: preset}))
 	exit := func(code int) { r.Errorf("the node asks for exit code %d", code) }
-	s := sure(server.New(loaded.Config, server.Options{Logger: slog.New(slog.DiscardHandler), Exit: exit}))
+	s := sure(server.New(loaded.Config, server.Options{Logger: slog.New(slog.NewTextHandler(&r.log, nil)), Exit: exit}))
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(ctx) }()

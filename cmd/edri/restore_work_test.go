@@ -24,7 +24,7 @@ import (
 
 // manage runs a manager of the subscription billing.
 func (r *restorable) manage(register func(*managers.Manager)) (stop func()) {
-	m := sure(managers.New("billing", managers.Config{Existing: true, Logger: slog.New(slog.DiscardHandler)}))
+	m := sure(managers.New("billing", managers.Config{Existing: true, Logger: slog.New(slog.NewTextHandler(&r.log, nil))}))
 	register(m)
 	c, ended := r.client(io.Discard), make(chan error, 1)
 	ctx, cancel := context.WithCancel(r.Context())
@@ -71,6 +71,7 @@ func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
 		return ids
 	}
 	before := idsOf("bob")
+	r.hasLogged(0, "writes with new ids")
 	r.restore(backup)
 	for i, id := range idsOf("eve") {
 		if (id == before[i]) != (i != 2) {
@@ -105,7 +106,10 @@ func TestAfterARestoreOnlyTheSenderAttachesByABarePosition(t *testing.T) {
 	if _, err := ann.RequestOutcome(ctx, id.Position); event.CodeOf(err) != event.CodeEpochChanged {
 		t.Errorf("another principal: %v", err)
 	}
+	r.hasLogged(0, "without its epoch")
 	sure(bob.RequestOutcome(ctx, id.Position))
+	sure(bob.RequestOutcome(ctx, id.Position))
+	r.hasLogged(1, "without its epoch")
 	sure(ann.RequestOutcomeID(ctx, id))
 	sure(ann.RequestOutcome(ctx, kept.Position))
 }
