@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"iter"
+	"reflect"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -214,8 +215,11 @@ func (c *Client) PreviewSchedule(ctx context.Context, name string, after time.Ti
 }
 
 // PreviewSpec is like PreviewSchedule, but for a schedule that does not exist yet. It assumes that the schedule is
-// created at the given time.
+// created at the given time. The spec needs no Action.
 func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.Time, n int) ([]time.Time, error) {
+	if reflect.ValueOf(spec.Action).IsZero() {
+		spec.Action.Event = event.Event{Type: "preview", Source: "/edri/schedules"} // the cluster validates the whole spec
+	}
 	m, err := specMessage(spec)
 	if err != nil {
 		return nil, err
