@@ -130,3 +130,9 @@ func (q *queue) remove(j *job) {
 		heap.Remove(q, j.at)
 	}
 }
+
+// awaited is the run whose end a fire waits for, and since when this leader knows of that.
+type awaited struct {
+	run   run
+	since int64
+}

@@ -16,19 +16,6 @@ const (
 	blockedLong = time.Hour
 )
 
-// These problems follow the name of a schedule in its alarm.
-const (
-	problemDenied   = "is blocked by a missing permission: its last action was refused"
-	problemNotFound = "does not fire because its action needs something that does not exist"
-	problemCatchUp  = "does not fire for all missed times: its overlap policy has skipped some"
-	problemBlocked  = "does not fire because its previous run or request has not ended"
-)
-
-// alarm asks the leader to raise an alarm for the schedule.
-func (s *schedule) alarm(tx *core.Tx, problem, detail string) {
-	tx.Note(noteAlarm{name: string(s.name), problem: problem, detail: detail, incarnation: s.incarnation, revision: s.revision, fired: s.Fired})
-}
-
 // blocked raises an alarm if the run that has just blocked a fire also blocked a fire at least blockedLong ago.
 func (l *leader) blocked(name string) error {
 	j := l.byName[name]

@@ -18,12 +18,6 @@ const (
 	maxReplacing = 1000
 )
 
-// awaited is the run whose end a fire waits for, and since when this leader knows of that.
-type awaited struct {
-	run   run
-	since int64
-}
-
 // replaces reports whether a fire of the schedule waits for the end of canceled runs.
 func (s *Schedule) replaces() bool { return s.Buffered > 0 && s.spec.overlap == overlapCancelOther }
 

@@ -1,5 +1,7 @@
 package cron
 
+import "github.com/edri-io/edri/core"
+
 // The machine's notes (core.Tx.Note) for the leader.
 
 // outcome says that an operation with advances of these jobs has ended.
@@ -43,3 +45,16 @@ type noteAlarm struct {
 
 // noteBlocked says that a scheduled fire was skipped or buffered, because an earlier run or request has not ended.
 type noteBlocked struct{ name string }
+
+// These problems follow the name of a schedule in its alarm.
+const (
+	problemDenied   = "is blocked by a missing permission: its last action was refused"
+	problemNotFound = "does not fire because its action needs something that does not exist"
+	problemCatchUp  = "does not fire for all missed times: its overlap policy has skipped some"
+	problemBlocked  = "does not fire because its previous run or request has not ended"
+)
+
+// alarm asks the leader to raise an alarm for the schedule.
+func (s *schedule) alarm(tx *core.Tx, problem, detail string) {
+	tx.Note(noteAlarm{name: string(s.name), problem: problem, detail: detail, incarnation: s.incarnation, revision: s.revision, fired: s.Fired})
+}

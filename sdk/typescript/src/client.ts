@@ -17,7 +17,7 @@ import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } fro
 import { call } from "./requests.js";
 import { checked, lenientShape, throwing, withoutUndefined } from "./rules.js";
 import * as runs from "./runs.js";
-import { setSchedule, warnOfFire, warnOfSchedule } from "./schedules.js";
+import { setSchedule, triggerSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
 import { checkMethods, iterators, ofClient } from "./signatures.js";
@@ -205,8 +205,7 @@ export class Client {
   /** Creates a schedule, or replaces its times and action. A paused schedule stays paused. */
   async schedule(name: string, schedule: Schedule): Promise<void> {
     const before = await this.#stored("Schedules/Get", name);
-    await setSchedule(this.#sessions, name, before.spec, schedule, this.#source);
-    warnOfSchedule(this.#transport, name, schedule, before);
+    await setSchedule(this.#sessions, this.#transport, name, before, schedule, this.#source);
   }
 
   async pauseSchedule(name: string, note = ""): Promise<void> {
@@ -219,8 +218,7 @@ export class Client {
 
   /** Fires a schedule now, even a paused one. */
   async triggerSchedule(name: string): Promise<void> {
-    const { results } = await this.#sessions.commit([{ triggerSchedule: { name } }]);
-    warnOfFire(this.#transport, name, results[0].scheduleFired.reason);
+    await triggerSchedule(this.#sessions, this.#transport, name);
   }
 
   /** Deletes a schedule, and reports whether it existed. */

@@ -8,8 +8,9 @@ import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanosecon
 /** Creates a schedule, or replaces its spec. */
 export async function setSchedule(
   sessions: Sessions,
+  transport: Transport,
   name: string,
-  was: Message | undefined,
+  before: Message,
   schedule: Schedule,
   source: string,
 ): Promise<void> {
@@ -17,7 +18,7 @@ export async function setSchedule(
   const { cron, zone, excludeDates, excludeCron, limit, catchUpCap, description } = schedule;
   await checkOps([action]);
   const spec = {
-    ...was,
+    ...before.spec,
     ...{ cron, zone, excludeDates, excludeCron, limit, catchUpCap, description },
     every: nanoseconds(everyMs),
     at: encodeTime(at),
@@ -35,10 +36,11 @@ export async function setSchedule(
     if (!hasCode(error, "exists")) throw error;
     await sessions.commit([{ updateSchedule: { name, spec } }]);
   }
+  warnOfSchedule(transport, name, schedule, before);
 }
 
 /** Warns of settings that probably make a schedule fire more or less often than intended. */
-export function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, before: Message): void {
+function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, before: Message): void {
   const { action, catchUp, overlap, limit } = schedule;
   const canOverlap = action.op === "start" || action.op === "request";
   if (canOverlap && catchUp === "all" && overlap !== "buffer_all" && overlap !== "allow") {
@@ -49,8 +51,10 @@ export function warnOfSchedule(transport: Transport, name: string, schedule: Sch
   }
 }
 
-/** Warns if a triggered fire was skipped or has failed. */
-export function warnOfFire(transport: Transport, name: string, reason = ""): void {
+/** Fires a schedule now, and warns if the fire was skipped or has failed. */
+export async function triggerSchedule(sessions: Sessions, transport: Transport, name: string): Promise<void> {
+  const { results } = await sessions.commit([{ triggerSchedule: { name } }]);
+  const { reason = "" } = results[0].scheduleFired;
   if (!["", "buffered", "conditions do not hold"].includes(reason)) warn(transport, name, `it did not fire: ${reason}`);
 }
 
