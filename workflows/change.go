@@ -63,14 +63,6 @@ func (m *machine) adopts(change string) bool {
 	return m.version(change, 0, 1) == 1
 }
 
-// takeMark consumes the history's next record, if that record says that the run adopts the change.
-func (m *machine) takeMark(change string) {
-	next := m.replay.expected
-	if len(next) > 0 && next[0].kind == KindVersionMarked && identityOf(next[0].data).Change == change {
-		m.adopts(change)
-	}
-}
-
 func (m *machine) mark(change string, lowest, highest int) int {
 	r := &m.replay
 	if r.expects() || m.hasPassed() {

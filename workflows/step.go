@@ -52,8 +52,6 @@ type stepSpec struct {
 	// check returns an error if the workflow's code cannot decode a result.
 	check func(result json.RawMessage) error
 	err   error // set if the arguments of NewStep were invalid
-	// replaced has the options for runs without changeWith, or is nil if these options do not differ.
-	replaced *StepOptions
 }
 
 // stepCall is one call of a step: the step's definition and its input.
@@ -109,7 +107,6 @@ func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	m := ctx.s.m
 	m.enterChanging()
-	s.spec = m.chooseOptions(s.spec)
 	o := m.open(ctx.s, opStep, s.spec.name)
 	if o.done {
 		return &Future[Out]{o}

@@ -1,56 +1,42 @@
 package workflows
 
 import (
-	"cmp"
+	"log/slog"
 	"reflect"
+	"sync"
 )
 
-// changeWith names the change of behaviour (see Version) by which Step.With keeps the retry policy and the queue.
-const changeWith = "edri.with"
-
-// With returns the same step with other options. The step keeps its retry policy unless options has a Retry. It keeps
-// its queue and key unless options names others. All other fields, such as the timeouts, are replaced even by zero.
-//
-// With(StepOptions{}) removes all options, including the retry policy and the queue.
+// With returns the same step with other options. They replace all of the step's options, so repeat the retry policy
+// and the queue to keep them. With logs a warning if it drops either. To drop them on purpose, call
+// With(StepOptions{}) first.
 func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
-	spec, declared := *s.spec, s.spec.options
-	spec.options, spec.replaced = options, nil
-	if isZero(options) {
-		return Step[In, Out]{&spec}
+	spec := *s.spec
+	if !isZero(options) {
+		if isZero(options.Retry) && !isZero(spec.options.Retry) {
+			warnOfDropped(spec.name, "Retry")
+		}
+		if options.Queue == nil && spec.options.Queue != nil {
+			warnOfDropped(spec.name, "Queue")
+		}
 	}
-	if isZero(options.Retry) && !isZero(declared.Retry) {
-		spec.options.Retry = declared.Retry
-		spec.replaced = &options
-	}
-	if options.Queue == nil && declared.Queue != nil {
-		spec.options.Queue = declared.Queue
-		spec.options.Key = cmp.Or(options.Key, declared.Key)
-		spec.replaced = &options
-	}
+	spec.options = options
 	return Step[In, Out]{&spec}
 }
 
 // WithKey returns the same step with another key for the per-key limits of its queue.
 func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
-	spec := *s.spec
-	spec.options.Key = key
-	if spec.replaced != nil {
-		replaced := *spec.replaced
-		replaced.Key = key
-		spec.replaced = &replaced
-	}
-	return Step[In, Out]{&spec}
+	options := s.spec.options
+	options.Key = key
+	return s.With(options)
 }
 
-// chooseOptions returns the step with the options that fit the run's history.
-func (m *machine) chooseOptions(spec *stepSpec) *stepSpec {
-	m.takeMark(changeWith) // a deploy may have removed the call of With
-	if spec.replaced == nil || m.adopts(changeWith) {
-		return spec
+// droppedOptions holds the pairs of step and option that were warned of.
+var droppedOptions sync.Map
+
+func warnOfDropped(step, option string) {
+	if _, warned := droppedOptions.LoadOrStore([2]string{step, option}, nil); !warned {
+		slog.Warn("Step.With replaces all options, and drops one that the step declares; repeat the option to keep it", "step", step, "option", option)
 	}
-	older := *spec
-	older.options = *spec.replaced
-	return &older
 }
 
 func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }

@@ -1,36 +1,27 @@
-package workflows_test
+package workflows
 
 import (
 	"context"
-	"errors"
+	"log/slog"
+	"strings"
 	"testing"
-	"time"
-
-	"github.com/edri-io/edri/workflows"
 )
 
-func TestWithKeepsTheRetryPolicy(t *testing.T) {
-	calls := 0
-	once := workflows.NewStep("pay", func(ctx context.Context, _ any) (int, error) {
-		calls++
-		if workflows.Attempt(ctx) < 3 {
-			return 0, errors.New("no answer")
+func TestWithWarnsOnceOfEachDroppedOption(t *testing.T) {
+	var logged strings.Builder
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+	droppedOptions.Clear()
+	pay := NewStep("pay", func(context.Context, int) (int, error) { return 0, nil }, StepOptions{Retry: Retry{Attempts: 1}, Queue: &Queue{}})
+	pay.WithKey("k").With(StepOptions{}).With(StepOptions{StartToClose: 1})
+	if logged.Len() > 0 {
+		t.Fatalf("a deliberate change was warned of: %s", &logged)
+	}
+	pay.With(StepOptions{StartToClose: 1})
+	pay.With(StepOptions{StartToClose: 2})
+	for _, want := range []string{"step=pay option=Retry", "step=pay option=Queue"} {
+		if strings.Count(logged.String(), want) != 1 {
+			t.Errorf("want %q once in: %s", want, &logged)
 		}
-		return 0, nil
-	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
-	flow := workflows.Define("shop", 1, once.With(workflows.StepOptions{StartToClose: time.Minute}).Do)
-	inWorld(t, func(w *world) {
-		w.start("shop", "r", nil)
-		if got := w.wait("r"); got.Status != workflows.Failed || calls != 1 {
-			w.Errorf("the run is %s after %d calls", got.Status, calls)
-		}
-		w.succeeds(workflows.Check(flow, w.eventsOfRun("r")))
-		w.succeeds(workflows.Check(workflows.Define("shop", 1, once.Do), w.eventsOfRun("r")))
-
-		// A history in which With has dropped the policy still replays.
-		w.replaceCode(workflows.Define("shop", 1, once.With(workflows.StepOptions{}).Do))
-		w.start("shop", "old", nil)
-		completed[int](w, "old")
-		w.succeeds(workflows.Check(flow, w.eventsOfRun("old")))
-	}, flow)
+	}
 }

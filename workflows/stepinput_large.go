@@ -61,7 +61,12 @@ func (m *machine) encodeInput(o *op, what string, in any, reader lossless.Reader
 
 // takeInputsMark consumes the history's next record, if that record is the marker that allows large step inputs. It
 // does so even if new code has made the input small, so that the replay still matches the history.
-func (m *machine) takeInputsMark() { m.takeMark(replayrules.InputsMark) }
+func (m *machine) takeInputsMark() {
+	next := m.replay.expected
+	if len(next) > 0 && next[0].kind == KindVersionMarked && identityOf(next[0].data).Change == replayrules.InputsMark {
+		m.adopts(replayrules.InputsMark)
+	}
+}
 
 // hasBegunBefore reports whether the history already records the step. Such a step needs no record that
 // allows large inputs (replayrules.InputsMark), even if new code has made its input larger.
