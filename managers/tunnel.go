@@ -23,7 +23,7 @@ import (
 //     tunnel is broken, unless h has sent nothing and the caller can send its input again.
 //
 // The next attempt of a kept tunnel begins at the last mark. Commit sets a mark, and so does a Receive loop
-// each time that it has handled a message, unless EffectsFrom(ctx) holds effects. The attempt receives the input
+// each time that it has handled a message. The attempt receives the input
 // after the mark again. Its first messages are not sent, as far as the earlier attempt had sent messages after
 // the mark. So a handler that repeats itself sends everything once. A handler that does not repeat itself calls
 // Continue. A handler that greets its caller asks Resumed first.
@@ -71,10 +71,14 @@ func (t *Tunnel[In, Out]) Kept() bool { return t.end.Kept() }
 // be decoded (invalid) the loop may go on. Any other error is the last.
 //
 // In a kept tunnel, a retry does not receive the messages that the loop has handled. To collect messages in a
-// variable, use Next. Only the loop's goroutine may add to EffectsFrom(ctx) while the loop runs.
+// variable, use Next. Pass a message's effects to Commit, because a retry loses what EffectsFrom(ctx) held.
 func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 	return func(yield func(In, error) bool) {
-		frames.ReceiveThen[In](t.end, t.markHandled)(yield)
+		t.checkEffects()
+		frames.ReceiveThen[In](t.end, func() {
+			t.checkMark()
+			t.end.Mark()
+		})(yield)
 		t.received.Store(true)
 	}
 }
@@ -104,6 +108,7 @@ func (t *Tunnel[In, Out]) Flush() error {
 // If the effects are refused, there is no mark and out is not sent. The tunnel goes on.
 func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) error {
 	t.checkSummary()
+	t.checkMark()
 	t.informed.Store(true)
 	return t.commitThrough(frames.All, effects, out...)
 }

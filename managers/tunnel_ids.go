@@ -13,7 +13,7 @@ const endPlace = "end"
 func (s *served) place(through uint64, messages int, effects *Effects) string {
 	p, ok := s.end.NextPlace(through, messages)
 	if !ok {
-		if s.end.Kept() && effects.hasOperations() && !s.warnedOfIDs.Swap(true) {
+		if s.end.Kept() && effects.operations() > 0 && !s.warnedOfIDs.Swap(true) {
 			s.warn("the handler commits before it has read or sent a new message, so a retry or a restore can repeat " +
 				"these writes with new ids; commit after a message, or give the events and runs your own ids")
 		}

@@ -25,38 +25,16 @@ type served struct {
 	delivery *Delivery
 	source   string
 	encode   func(*Effects) ([][]byte, error)
-	warn     func(message string)
-	last     Effects     // what EffectsFrom returns; committed when the handler returns
-	received atomic.Bool // a Receive loop has ended
-	informed atomic.Bool // the handler has called Commit or Resumed, or a warning was logged
+	last     Effects // what EffectsFrom returns; committed when the handler returns
+	tunnelWatch
 
 	warnedOfIDs *atomic.Bool // shared by the tunnels of a run
-}
-
-func (e *Effects) hasOperations() bool {
-	return len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) > 0
-}
-
-// markHandled marks the received messages as handled, unless the handler has uncommitted effects. A retry must receive
-// the messages again to produce these effects.
-func (s *served) markHandled() {
-	if s.end.Kept() && !s.last.hasOperations() {
-		s.end.Mark()
-	}
-}
-
-// checkSummary warns about a handler that answers after its Receive loop, but saw only a part of the messages.
-func (s *served) checkSummary() {
-	if s.received.Load() && s.end.Resumed() && !s.informed.Swap(true) {
-		s.warn("the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts " +
-			"had handled; to collect all messages, read them with Next")
-	}
 }
 
 // complete returns effects for frames.End, or nil if there are none.
 func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
-	if err != nil || !e.hasOperations() {
+	if err != nil || e.operations() == 0 {
 		return nil, err
 	}
 	return func() ([][]byte, error) { return s.encode(&e) }, nil
@@ -164,7 +142,7 @@ func (r *run) serve(s *served, h tunnelHandler) {
 		if err != nil {
 			last = Effects{}
 		}
-		if last.hasOperations() {
+		if int64(last.operations()) > s.effects.Load() {
 			s.checkSummary()
 		}
 		var effects frames.Effects

@@ -265,38 +265,45 @@ func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
 	u.ok(back.Close())
 }
 
-func TestARetriedReceiveLoopLosesNoMessageSilently(t *testing.T) {
+func TestAHandlerThatARetryMisleadsIsWarned(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	u := tunneler{t, g.ctx, g.admin, g.admin}
-	for emits, want := range map[bool]string{true: "abc", false: "c"} {
+	const none, collects, emits, varies = "", "read them with Next", "pass these effects to Commit", "some replies twice"
+	for mistake, replies := range map[string][]string{none: nil, collects: {"c"}, emits: nil, varies: {"c"}} {
 		var logged bytes.Buffer
-		var failed atomic.Bool
 		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
-		stop := serveTunnels(u, typ, cfg, func(ctx context.Context, h *textHandler) error {
+		var handled atomic.Int32
+		stop := serveTunnels(u, typ, cfg, func(ctx context.Context, h *textHandler) (err error) {
+			managers.EffectsFrom(ctx).Emit("chats", "chat.closed", nil)
 			all := ""
 			for m := range h.Receive() {
-				if m == "c" && !failed.Swap(true) {
-					return errors.Join(h.Flush(), errors.New("the first attempt fails"))
+				if handled.Add(1) == 3 {
+					if mistake == varies {
+						err = h.Send(m)
+					}
+					return errors.Join(err, h.Flush(), errors.New("the first attempt fails"))
 				}
 				all += m
-				if emits {
+				if mistake == emits {
 					managers.EffectsFrom(ctx).Emit("lines", "line.read", m)
 				}
 			}
-			return h.Send(all)
+			if mistake == collects {
+				return h.Send(all)
+			}
+			return nil
 		})
 		c := u.open(typ, keptTunnel)
 		u.ok(errors.Join(c.Send("a"), c.Send("b"), c.Send("c"), c.CloseSend()))
-		u.receives(c, want)
+		u.receives(c, replies...)
 		stop()
-		if warned := strings.Contains(logged.String(), "read them with Next"); warned == emits {
-			t.Errorf("the answer is %q, and the log has: %s", want, &logged)
+		for _, warning := range []string{collects, emits, varies} {
+			if strings.Contains(logged.String(), warning) != (warning == mistake) || handled.Load() != 4 {
+				t.Errorf("want 4 messages and only the warning %q; got %d and: %s", mistake, handled.Load(), &logged)
+			}
 		}
-	}
-	if got := len(u.events("lines")); got != 3 {
-		t.Errorf("%d events are stored, want 3", got)
 	}
 }
 

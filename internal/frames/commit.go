@@ -204,6 +204,13 @@ func (e *End) Marked() uint64 {
 // Resumed reports whether a handler's attempt has begun after a mark.
 func (e *End) Resumed() bool { return e.cfg.Mark != Mark{} }
 
+// Skipping reports whether this attempt has yet to repeat some output of an earlier attempt.
+func (e *End) Skipping() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.out.skipFrames > 0
+}
+
 // Continue stops the skipping of output, and returns how many messages were still to be skipped.
 func (e *End) Continue() int {
 	e.mu.Lock()
