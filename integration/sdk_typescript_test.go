@@ -102,6 +102,7 @@ func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/unchanged.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/thrown.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/mistakes.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/habits.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/unfinished.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/lines.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/answers.js")

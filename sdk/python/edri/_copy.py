@@ -32,6 +32,7 @@ from ._loop import Loop
 from ._options import checked
 from ._parts import Wire
 from ._places import place_of_error, with_place
+from ._rules import warn_once
 from ._transport import logger
 from ._turns import Command, Dropped
 from ._unfinished import FAILED, OWED, Unfinished
@@ -298,8 +299,8 @@ class Copy(Loop):
         if kind == "update":
             handler, validate = _handler(self.updates, kind, name)
             arguments = handler.arguments(value, what)
-            if validate:
-                validate.call(*arguments[: len(validate.signature.parameters)])
+            if validate and validate.call(*arguments[: len(validate.signature.parameters)]) is False:
+                warn_once(f"the validator of update {name} returns False, which accepts the update: raise to reject it")
         elif name in steps:
             steps[name]._result(value)
         return None

@@ -21,6 +21,7 @@ from ._methods import Receiver, is_unbound_method, needing_instance
 from ._mismatch import Unsendable
 from ._options import checked
 from ._raised import Classes, Origin
+from ._rules import warn_once
 from ._seconds import Seconds, in_seconds
 from ._values import Message, nanoseconds
 
@@ -243,8 +244,16 @@ class Step(_Generic[P, Out]):
         step = copy.copy(self)
         options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
         options.update(present(recordInput=record_input))
+        if retry:
+            self._warn_of_dropped_limits(options.get("retry", {}))
         step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
+
+    def _warn_of_dropped_limits(self, retry: Message) -> None:
+        own = self._options.get("retry", {})
+        for field, option in (("attempts", "attempts"), ("nonRetryable", "non_retryable")):
+            if own.get(field) and not retry.get(field) and retry.get("attempts") != 1:
+                warn_once(f"retry replaces the whole policy of step {self.name}, so its {option} no longer applies")
 
     def _start_large(self, loop: Loop, text: str) -> Future[Out]:
         owner = cast(InputOwner, loop)

@@ -58,7 +58,7 @@ def doubt(error: Refused) -> None:
     """Warns once of a value that some programs pass on purpose. The strict mode refuses it."""
     if os.environ.get("EDRI_STRICT_VALUES") == "1":
         refuse_strictly(str(error))
-    _warn(error)
+    warn_once(error)
 
 
 def tolerate(rule: Rule, value: Any, name: str) -> Any:
@@ -66,11 +66,11 @@ def tolerate(rule: Rule, value: Any, name: str) -> Any:
     try:
         return value if value is None else rule(value, name)
     except Refused as error:
-        _warn(error)
+        warn_once(error)
         return value
 
 
-def _warn(error: Refused) -> None:
+def warn_once(error: Refused | str) -> None:
     if str(error) not in _warned and len(_warned) < _MAX_WARNINGS:
         _warned.add(str(error))
         logging.getLogger("edri").warning("%s", with_place(place_of_frame(sys._getframe()), str(error)))

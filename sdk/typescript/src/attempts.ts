@@ -15,11 +15,15 @@ import { executing } from "./traces.js";
 import { refusal } from "./unchanged.js";
 import { isUnsendable } from "./unsendable.js";
 import type { Message } from "./wire.js";
-import type { Attempt, Step, Write } from "./workflow.js";
+import { type Attempt, encodeRetry, type Step, type Write } from "./workflow.js";
 import { Writes } from "./writes.js";
 
 // A step may call heartbeat for each row. Only the last of this time is sent.
 const beatMs = 20;
+
+// The names, codes and classes with which Node, axios, got and generated API clients report an aborted signal.
+const abortNames = new Set<unknown>(["AbortError", "ABORT_ERR", "ERR_CANCELED", "ERR_ABORTED", "APIUserAbortError"]);
+const maxCauses = 10;
 
 class MissingInput extends Failure {}
 
@@ -192,12 +196,12 @@ export class Attempts {
     const cannotPass = !(error instanceof Failure) && isUnsendable(error);
     if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
     const { aborted, reason } = kept.controller.signal;
-    const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
+    const gaveUp = aborted && isAbort(error, reason);
     const expected = gaveUp || (error instanceof Failure && !String(error.type).startsWith("edri.")) || error === reason;
     kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
     // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
     const isRefused = error instanceof Failure && error.type === "edri.invalid";
-    const maxAttempts = message.maxAttempts ?? options?.retry?.attempts; // an older host sends no limit
+    const maxAttempts = message.maxAttempts ?? encodeRetry(options?.retry)?.attempts; // an older host sends no limit
     if ((isRefused && hasWorked) || (cannotPass && !maxAttempts) || error instanceof MissingInput) kept.result += ',"pause":true';
     if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
   }
@@ -224,6 +228,14 @@ export class Attempts {
     this.#byId.delete(kept.id);
     kept.id = undefined;
   }
+}
+
+/** Reports whether an error or one of its causes comes from an aborted signal. A step's own Failure keeps its meaning. */
+function isAbort(error: unknown, reason: unknown, depth = maxCauses): boolean {
+  if (!(error instanceof Error) || depth === 0) return false;
+  if (error instanceof Failure) return error === reason || error.name === "AbortError";
+  const names = [error.name, (error as { code?: unknown }).code, error.constructor.name];
+  return names.some((name) => abortNames.has(name)) || isAbort(error.cause, reason, depth - 1);
 }
 
 /** An older host sends no memo. Reading it then throws, because undefined would look like a run without a memo. */

@@ -1,5 +1,6 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
+import { checkRetry, tryParse } from "./advice.js";
 import type {
   BatchOptions,
   Cancelable,
@@ -30,6 +31,8 @@ import { takesAsIs } from "./unchanged.js";
 import { Waits } from "./waits.js";
 import type { Message } from "./wire.js";
 import { encodeOptions, encodeRetry, type Step, type StepOptions } from "./workflow.js";
+
+const yearMs = 365 * 24 * 3_600_000;
 
 function encodeStart(workflow: { name: string } | string, value: unknown, options: SpawnOptions): Message {
   const { id, conflict, attributes, memo, priority } = options;
@@ -83,6 +86,7 @@ export class Calls implements Record<keyof Context, unknown> {
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
     this.#copy.mustArrive(value, `input of step ${name}`);
     const given = withoutUndefined(options);
+    checkRetry(this.#copy, name, own.retry, given.retry);
     const all = { ...own, ...("queueTimeout" in given && { slotTimeout: undefined }), ...given };
     const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)) };
     return this.#waits.operation(command, options, undefined, own.throws);
@@ -90,6 +94,8 @@ export class Calls implements Record<keyof Context, unknown> {
 
   sleep(time: Duration | Date, options: Cancelable = {}) {
     const ms = time instanceof Date ? time.getTime() - this.now().getTime() : milliseconds(time);
+    if (typeof time === "number" && Math.abs(time - this.#copy.turn.now) < 5 * yearMs)
+      this.#copy.advise("sleep takes a number as a duration, so this timestamp means decades: pass new Date(timestamp)");
     return this.#waits.operation({ op: "timer", ms: Math.max(0, ms) }, options);
   }
 
@@ -119,7 +125,8 @@ export class Calls implements Record<keyof Context, unknown> {
     return this.#waits.operation({ op: "signal", id, name, value }, {});
   }
 
-  emitAt(time: Date, stream: string, { type, data }: NewEvent) {
+  emitAt(time: Date, stream: string, { type, data, schema }: NewEvent) {
+    tryParse(this.#copy, schema, data, `event ${type} of emitAt`);
     return this.#waits.operation({ op: "emit", name: type, value: data, stream, atMs: time.getTime() }, {});
   }
 
@@ -208,6 +215,8 @@ export class Calls implements Record<keyof Context, unknown> {
   compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOptions): void {
     this.#copy.mayChange();
     this.#copy.mustArrive(input, `input of step ${undo.name}`);
+    if (typeof undo === "function" && input !== undefined)
+      this.#copy.advise("compensate passes no input to a function: pass a step, or use the input inside the function");
     const ctx = this.withoutCancel();
     const value = input === undefined ? input : fromJSON(encodeValue(input));
     const call = async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options));
@@ -220,7 +229,11 @@ export class Calls implements Record<keyof Context, unknown> {
     const parent = this.#scope;
     if (parent.error) throw parent.error;
     const cancel = (error: Failure) => scope.cancel(error);
-    const stopTimer = this.#waits.timer(time, () => cancel(new Failure(timedOut, `the time of ${time} is over`)));
+    const stopTimer = this.#waits.timer(time, () => {
+      if (code.length === 0 && scope.listeners.size === 0)
+        this.#copy.advise("withTimeout cannot stop code that uses the outer context: write withTimeout(time, (ctx) => ...)");
+      cancel(new Failure(timedOut, `the time of ${time} is over`));
+    });
     parent.listeners.add(cancel);
     try {
       return await code(new Calls(this.#copy, scope));

@@ -14,7 +14,7 @@ import type { Link } from "./link.js";
 import { GlobalRandom, Random } from "./random.js";
 import type { Judge } from "./rules.js";
 import { Scope, type Waiter } from "./scope.js";
-import { checkSent, refusal } from "./unchanged.js";
+import { checkSent, refusal, warnOnce } from "./unchanged.js";
 import { Unfinished } from "./unfinished.js";
 import type { Message } from "./wire.js";
 
@@ -133,6 +133,8 @@ export class Copy implements Guarded {
       const handler = kind === "query" ? this.queries.get(name) : this.updates.get(name)?.validate;
       if (!handler) throw new Failure("edri.not_found", `the run has no handler of the ${kind} ${name}`);
       const value = await handler(input);
+      if (kind === "update" && value === false)
+        this.advise(`the validator of update ${name} returns false, which accepts the update: throw an error to reject it`);
       if (kind !== "query") return;
       checkSent(value, `result of query ${name}`);
       answer.value = fromJSON(encodeValue(value ?? null));
@@ -244,6 +246,10 @@ export class Copy implements Guarded {
     return error;
   }
 
+  advise(message: string): void {
+    warnOnce(`workflow ${this.start.workflow}: ${message}`, this.warn);
+  }
+
   /** Pauses the run if a value is refused. A replay lets it pass, and so does a run with earlier rules. */
   mustArrive(value: unknown, what: string): void {
     const message = this.start.rules && !this.turn.replay && refusal(value, what, this.warn);
@@ -258,7 +264,7 @@ export class Copy implements Guarded {
     if (this.#crashed || this.#ended) return;
     this.#crashed = true;
     const stack = error instanceof Error && typeof error.stack === "string" ? error.stack : undefined;
-    const message = shorten(`${placeOf({ stack }) || this.program.place}: ${text}`);
+    const message = shorten(`${placeOf({ stack }, this.program.place)}: ${text}`);
     const crash = { message, stack: stack && shorten(stack) };
     this.#last = toJSON({ op: "crash", ...crash, signal: error instanceof Error ? badSignals.get(error) : undefined });
     if (isPlaying(this)) return;

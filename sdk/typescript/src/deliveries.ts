@@ -1,18 +1,18 @@
 // Calls handlers for the deliveries of the host's socket. docs/worker-protocol.md has the messages.
 
+import { Answering } from "./answering.js";
 import { HandlerTunnel } from "./conversation.js";
 import { check, type Defined, parse, type RequestType } from "./definitions.js";
 import { milliseconds } from "./duration.js";
 import { givesUp, handle, reasonOf } from "./effects.js";
 import { Problem, Reject, Retry } from "./errors.js";
-import type { Asked, Subscriber } from "./handler.js";
+import type { Subscriber } from "./handler.js";
 import { toJSON } from "./json.js";
 import { checkLine, type Link } from "./link.js";
 import { type Middleware, wrapHandler } from "./middleware.js";
-import * as rules from "./options.js";
 import { decode } from "./reader.js";
-import { checked, optional } from "./rules.js";
-import type { Delivery, Effect, Handler, Reply } from "./types.js";
+import type { Delivery, Effect, Handler } from "./types.js";
+import type { Warn } from "./unchanged.js";
 import type { Message } from "./wire.js";
 import { onProgress } from "./uploads.js";
 import type { Write } from "./workflow.js";
@@ -71,7 +71,8 @@ export class Deliveries {
     if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
     if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send);
     try {
-      const handler = wrapHandler(this.around, subscription, handlerOf(this.#subscribers.get(subscription), running.tunnel));
+      const inner = handlerOf(this.#subscribers.get(subscription), this.warn, running.tunnel);
+      const handler = wrapHandler(this.around, subscription, inner);
       if (running.tunnel) {
         const writes = new Writes();
         writes.add(((await handler(delivery)) ?? []) as Write[]);
@@ -117,7 +118,7 @@ export function typesOf({ functions }: Subscriber): Defined[] {
 }
 
 /** Returns a handler that checks an event's data, and calls the function of its type. */
-export function handlerOf(subscriber: Subscriber | undefined, tunnel?: HandlerTunnel): Handler {
+export function handlerOf(subscriber: Subscriber | undefined, warn: Warn, tunnel?: HandlerTunnel): Handler {
   return async (delivery) => {
     const { event } = delivery;
     const found = subscriber?.functions.get(event.type) ?? subscriber?.functions.get("");
@@ -139,14 +140,16 @@ export function handlerOf(subscriber: Subscriber | undefined, tunnel?: HandlerTu
       return call(tunnel.typed(type));
     }
     if (type.kind === "notification") return call(event.data, delivery);
-    const effects: Effect[] = [];
-    let http: Reply | undefined;
-    const more: Pick<Asked, "commit" | "reply"> = {
-      commit: (...ops) => void effects.push(...checked(rules.effects, ops, "effects")),
-      reply: (given) => (http = checked(optional(rules.reply), given, "http of reply")),
-    };
-    const data: unknown = await call(event.data, Object.assign(delivery, more));
-    if (data !== undefined || !http) await check((type as AnyRequest).response, data, `the response to ${event.type}`);
+    const answering = new Answering(event.type, warn);
+    let data: unknown;
+    try {
+      data = await call(event.data, Object.assign(delivery, { commit: answering.commit, reply: answering.reply }));
+      if (data !== undefined || !answering.http) await check((type as AnyRequest).response, data, `the response to ${event.type}`);
+    } finally {
+      answering.ended = true;
+    }
+    answering.checkResponse(data);
+    const { effects, http } = answering;
     return asks ? [...effects, { op: "respond", data, http }] : effects;
   };
 }

@@ -5,6 +5,8 @@
 // stay, and pass every call on outside of turns.
 
 import nodeCrypto from "node:crypto";
+import http from "node:http";
+import https from "node:https";
 import { syncBuiltinESMExports } from "node:module";
 import process from "node:process";
 import timers from "node:timers/promises";
@@ -23,6 +25,8 @@ export interface Guarded {
   randomness(): Random | undefined;
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
+  /** Logs a warning once. */
+  advise(message: string): void;
   /** Takes the error of a promise or callback that the code has not handled in this turn. */
   unhandled(reason: unknown): void;
 }
@@ -67,6 +71,16 @@ function forbidden(owner: object, what: string, advice: string): Swap {
 function answered(owner: object, name: string, answer: Callable): Swap {
   const apply = (real: Callable, self: unknown, args: unknown[]) => answer(...args) ?? Reflect.apply(real, self, args);
   return swap(owner, name, (real) => new Proxy(real, { apply }));
+}
+
+/** Pauses the run, but lets the call pass. An error could break a library's pool of random bytes for the whole process. */
+function randomSource(owner: object, what: string): Swap {
+  return answered(owner, what.replace(/.*\./, ""), () => void guarded?.forbid(`workflow code must not call ${what}: ${random}`));
+}
+
+/** Only warns, because a logger may send requests that are safe to repeat. */
+function noticeRequest(): void {
+  guarded?.advise("the code sends an HTTP request, and each replay sends it again: send it in a step");
 }
 
 const now = () => guarded?.time();
@@ -132,7 +146,7 @@ const swaps = [
   answered(process, "hrtime", hrtime),
   answered(Math, "random", () => guarded?.randomness()?.fraction()),
   answered(crypto, "randomUUID", uuid),
-  forbidden(crypto, "crypto.getRandomValues", random),
+  randomSource(crypto, "crypto.getRandomValues"),
   forbidden(AbortSignal, "AbortSignal.timeout", "use ctx.withTimeout()"),
   ...["setTimeout", "setInterval", "setImmediate"].map((name) => forbidden(globalThis, name, timer)),
   forbidden(globalThis, "fetch", "call it in a step"),
@@ -213,16 +227,21 @@ export function unguarded(call: () => void): void {
 
 function guardModules(): void {
   installed = true;
-  const all = ["randomBytes", "randomInt"].map((name) => forbidden(nodeCrypto, name, random));
+  const all = ["randomBytes", "randomInt"].map((name) => randomSource(nodeCrypto, name));
+  for (const owner of [http, https]) all.push(answered(owner, "request", noticeRequest), answered(owner, "get", noticeRequest));
   for (const { owner, name, wrap } of [...all, answered(nodeCrypto, "randomUUID", uuid), forbidden(timers, "setTimeout", timer)])
     owner[name] = wrap(owner[name] as Callable);
   syncBuiltinESMExports();
 }
 
-/** Returns FILE:LINE of the program's innermost call in a stack. It prefers the program's own files to its packages. */
-export function placeOf({ stack = "" }: { stack?: string }): string {
+/**
+ * Returns FILE:LINE of the program's innermost call in a stack. It prefers the program's own files to its packages.
+ * It returns the fallback, if given, for a stack without a call of the program.
+ */
+export function placeOf({ stack = "" }: { stack?: string }, fallback?: string): string {
   const frames = [...stack.matchAll(/^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/gm)];
   const foreign = frames.filter(([, file]) => !isOwnFrame(file) && !/^(node:|eval at|<)/.test(file));
+  if (foreign.length === 0 && fallback !== undefined) return fallback;
   const [, file, line] = foreign.find(([, file]) => !file.includes("node_modules")) ?? foreign[0] ?? frames[0] ?? [];
   if (!file) return "";
   const path = file.startsWith("file://") ? decodeURI(file.slice("file://".length)) : file;

@@ -18,7 +18,7 @@ export interface HandlerOptions extends Omit<SubscribeOptions, "types" | "target
 
 /** A request that a handler is given. */
 export interface Asked<T = unknown> extends Delivery<T> {
-  /** Adds effects, which are committed with the response. An unrecorded request can have none. */
+  /** Adds effects, which are committed with the response, unless the handler throws. An unrecorded request can have none. */
   commit(...effects: Op[]): void;
   /** Sets the status, headers and cookies with which a gateway sends the response. */
   reply(http: Reply): void;

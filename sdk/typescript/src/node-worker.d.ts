@@ -33,3 +33,13 @@ declare module "node:url" {
 declare module "node:vm" {
   export function runInThisContext(code: string): unknown;
 }
+
+declare module "node:http" {
+  const all: object;
+  export default all;
+}
+
+declare module "node:https" {
+  const all: object;
+  export default all;
+}

@@ -224,7 +224,7 @@ const noQueue = is.having("limits", "the result of queue(name, limits)");
 const queue = optional((value, ...rest) => (is.has(value, "limits") ? declared : noQueue)(value, ...rest));
 
 const attempts: Rule = (value, name, judge) => {
-  if (value === Infinity) return undefined; // no limit
+  if (value === Infinity) return value; // no limit
   const count = integer(value, name, judge);
   if (typeof count === "number" && count < 1) is.doubt(judge, `${name} is ${count}, which means no limit: pass 1 for no retry`);
   return count;

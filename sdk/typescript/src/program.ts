@@ -1,5 +1,6 @@
 // Calls a workflow's function, and its compensations if it fails.
 
+import { checkNextInput } from "./advice.js";
 import { Calls } from "./calls.js";
 import type { Context } from "./context.js";
 import { accept, type Copy, type Program } from "./copy.js";
@@ -11,13 +12,18 @@ export function programOf({ code, options, place }: Workflow): Program {
   const run = async (copy: Copy): Promise<Message> => {
     const ctx = new Calls(copy, copy.root) as unknown as Context;
     const { input } = copy.start;
+    let parsedInput: unknown;
     try {
       const end = await new Promise<Message>((resolve, reject) => {
         copy.onContinue = resolve;
-        const call = (parsed: unknown) => code(ctx, parsed as never);
+        const call = (parsed: unknown) => {
+          parsedInput = parsed;
+          return code(ctx, parsed as never);
+        };
         const result = options.input ? accept(copy, options.input, input, "the input").then(call) : call(input);
         Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
       });
+      if (end.op === "continue" && !end.version) checkNextInput(copy, options.input, parsedInput, end.value);
       if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();
       return copy.compensations.length > 0 ? { ...end, undoable: true } : end;
     } catch (error) {

@@ -1,8 +1,8 @@
 // Values that JSON holds, but gives back as another type. Types do not exist at run time, so nothing restores them.
 
 import { env } from "node:process";
-import { unguarded } from "./guards.js";
-import { ExactNumber, fromJSON } from "./json.js";
+import { deepTypeError, placeOf, unguarded } from "./guards.js";
+import { ExactNumber, fromJSON, toJSON } from "./json.js";
 import { unsendable } from "./unsendable.js";
 
 interface Target {
@@ -10,10 +10,13 @@ interface Target {
   options?: { input?: unknown };
 }
 
-type Warn = (message: string, error: unknown) => void;
+export type Warn = (message: string, error: unknown) => void;
 
 /** Says why an object or a bigint would not arrive as it is, with the remedy, or returns "". */
 type Fault = (value: object | bigint) => string;
+
+// For an older target, TypeScript and esbuild replace the # with a call.
+const usesPrivateField = /this\.#|__classPrivateFieldGet|__privateGet/;
 
 const maxWarnings = 1000;
 const warned = new Set<string>();
@@ -34,6 +37,16 @@ const vanishes: Fault = (value) => {
   const isEmpty = typeof value === "object" && !hasToJSON(value) && Object.keys(value).length === 0;
   if (!isEmpty || !hasMethods(value)) return "";
   return `a ${value.constructor?.name} would arrive as {}, without its private fields: send its data as a plain value`;
+};
+
+/** The value's class has private fields, or none of its data is public. */
+const hidesFields: Fault = (value) => {
+  if (typeof value !== "object" || hasToJSON(value) || !hasMethods(value)) return "";
+  for (let type = value.constructor; typeof type === "function"; type = Object.getPrototypeOf(type)) {
+    if (usesPrivateField.test(Function.prototype.toString.call(type)))
+      return `a ${value.constructor.name} is stored without its private fields: give it a method toJSON, or send a plain value`;
+  }
+  return vanishes(value);
 };
 
 /** Returns the first fault with its path, or "". toJSON refuses what JSON cannot hold. */
@@ -68,6 +81,25 @@ export function refusal(value: unknown, what: string, warn: Warn = (message) => 
   return "";
 }
 
+/** Logs a message once, with the program's line. */
+export function warnOnce(message: string, warn: Warn = (text) => console.warn(text)): void {
+  if (warned.has(message) || warned.size >= maxWarnings) return;
+  warned.add(message);
+  unguarded(() => {
+    const error = deepTypeError(message);
+    const place = placeOf(error, "");
+    warn(`edri: ${place && place + ": "}${message}`, error);
+  });
+}
+
+/** Encodes the data of an event, response or key. Lost private fields only cause a warning, since they may be caches. */
+export function encodeStored(value: unknown): string {
+  const json = toJSON(value);
+  const found = find(hidesFields, value);
+  if (found) warnOnce(found.slice(found.indexOf(": ") + 2)); // without the path, which may differ in each value
+  return json;
+}
+
 /** Throws the refusal of a value as a TypeError. */
 export function checkSent(value: unknown, what: string): void {
   const message = refusal(value, what);
@@ -85,7 +117,7 @@ export function takesAsIs(workflow: string | Target): workflow is Required<Targe
   return typeof workflow !== "string" && workflow.options !== undefined && !workflow.options.input;
 }
 
-function hasToJSON(value: object): boolean {
+export function hasToJSON(value: object): boolean {
   return "toJSON" in value && typeof value.toJSON === "function";
 }
 

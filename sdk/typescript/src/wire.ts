@@ -6,7 +6,7 @@ import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import { encodePassSignal } from "./pass-signal.js";
 import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
-import { checkSent, checkStart } from "./unchanged.js";
+import { checkSent, checkStart, encodeStored } from "./unchanged.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
 export type Message = Record<string, any>;
@@ -184,7 +184,7 @@ export function encodeInput(input: unknown): string | undefined {
 export function encodeData(data: unknown, contentType: string): [string, string] {
   if (data instanceof Uint8Array) return [toBase64(data), contentType || "application/octet-stream"];
   contentType ||= "application/json";
-  const text = typeof data === "string" && !isJSON(contentType) ? data : toJSON(data);
+  const text = typeof data === "string" && !isJSON(contentType) ? data : encodeStored(data);
   if (/\p{Surrogate}/u.test(text)) throw new TypeError("the text has a lone surrogate, which UTF-8 cannot hold");
   return [Buffer.from(text, "utf8").toString("base64"), contentType];
 }

@@ -167,7 +167,7 @@ async function fetchAll(client: Client, { handlers = [], around = [] }: WorkOpti
   stop.addEventListener("abort", end);
   const consuming = handlers.map((each) => {
     const { concurrency, timeout } = each.options;
-    const handler = wrapHandler(around, each.name, handlerOf(each));
+    const handler = wrapHandler(around, each.name, handlerOf(each, settingsOf(client).warn));
     return client
       .consume(each.name, handler, { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
       .finally(end);

@@ -183,5 +183,6 @@ export function encodeOptions({
 export function encodeRetry(retry: RetryPolicy | undefined): Message | undefined {
   if (!retry) return undefined;
   const { initial, max, jitter, ...same } = retry;
+  if (same.attempts === Infinity) same.attempts = undefined;
   return { ...same, initialMs: milliseconds(initial), maxMs: milliseconds(max), jitter: jitter === 0 ? -1 : jitter };
 }

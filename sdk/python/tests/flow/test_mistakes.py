@@ -72,3 +72,11 @@ class Mistakes(unittest.TestCase):
             listed="^Listed: .*KeyError",
             details="^sold out: .*without its details.*total",
         )
+
+    def test_a_retry_policy_that_drops_limits_causes_warnings(self):
+        @edri.App().step(retry=edri.RetryPolicy(attempts=5, non_retryable=["Declined"]))
+        def pay() -> None: ...
+
+        with self.assertLogs("edri") as logs:
+            pay.with_(retry=edri.RetryPolicy(initial=20))
+        self.assertRegex(" ".join(logs.output), "its attempts .* its non_retryable ")

@@ -1,0 +1,78 @@
+// Collects the effects and the HTTP reply that a handler adds while it answers a request.
+
+import { placeOf } from "./guards.js";
+import type { Asked } from "./handler.js";
+import { fromJSON, toJSON } from "./json.js";
+import * as rules from "./options.js";
+import { checked, optional } from "./rules.js";
+import type { Effect, Reply } from "./types.js";
+import { hasToJSON, type Warn, warnOnce } from "./unchanged.js";
+import { refusing } from "./unsendable.js";
+import { encodeOp, type Message } from "./wire.js";
+
+/** The fields of effects and events that hold the program's data. */
+const dataFields = ["data", "value", "input", "attributes", "memo", "signal", "at"];
+
+export class Answering implements Pick<Asked, "commit" | "reply"> {
+  readonly effects: Effect[] = [];
+  http?: Reply;
+  ended = false;
+
+  constructor(
+    private readonly type: string,
+    private readonly warn: Warn,
+  ) {}
+
+  /** Copies the effects at once, since the handler may change the values afterwards. */
+  readonly commit = (...effects: Effect[]): void => {
+    if (this.ended) return this.#warnOfLateCall("commit");
+    effects = checked(rules.effects, effects, "effects");
+    // The copies have no classes, so the checks of values need the originals.
+    for (const effect of effects) if (effect.op !== "respond") refusing(() => encodeOp(effect, ""));
+    this.effects.push(...effects.map(copyFields));
+  };
+
+  readonly reply = (http: Reply): void => {
+    if (this.ended) return this.#warnOfLateCall("reply");
+    const earlier = this.http?.cookies;
+    this.http = checked(optional(rules.reply), http, "http of reply");
+    if (earlier?.length && !this.http?.cookies)
+      warnOnce(`a second reply to ${this.type} drops the cookies of the first reply: call reply once`, this.warn);
+  };
+
+  /** Warns of a response that looks like the effects that an event's handler returns. */
+  checkResponse(data: unknown): void {
+    const first: Message | undefined = Array.isArray(data) ? data[0] : undefined;
+    if ((first?.op === "append" && first.event) || (first?.op === "put" && first.key))
+      warnOnce(`the handler of ${this.type} returns effects, which only become its response: use request.commit`, this.warn);
+  }
+
+  /** Does not throw: nothing awaits the caller, so Node would exit. */
+  #warnOfLateCall(method: string): void {
+    const error = new Error(`the handler of ${this.type} has ended, so this ${method} is lost: await this code in the handler`);
+    this.warn(`edri: ${placeOf(error)}: ${error.message}`, error);
+  }
+}
+
+function copyFields<T extends Message>(given: T): T {
+  // An event may be an instance of a class, with getters.
+  const copy: Message = { ...given };
+  for (const name of ["type", "id", "source", "schema"]) if (name in given) copy[name] = given[name];
+  for (const name of dataFields) if (name in given) copy[name] = copyValue(given[name]);
+  if (given.event) copy.event = copyFields(given.event);
+  return copy as T;
+}
+
+/** Returns a deep copy that has the same encoding. */
+function copyValue(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  if (value instanceof Date && value.toJSON() === new Date(value).toJSON()) return new Date(value);
+  if (hasToJSON(value)) {
+    const json = toJSON(value);
+    return { toJSON: () => fromJSON(json) };
+  }
+  if (Array.isArray(value)) return Array.from(value, copyValue);
+  if (Object.prototype.toString.call(value) !== "[object Object]") return value;
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copyValue(item)]));
+}
