@@ -103,6 +103,9 @@ func (db *DB) Run(ctx context.Context, script string, out Output) (err error) {
 	if len(statements) == 0 {
 		return mistakeAt(script, 0, "there is no statement", "try: select * from events limit 10")
 	}
+	if err := db.repairIndexes(); err != nil {
+		return db.fileError(err)
+	}
 	writes := slices.ContainsFunc(statements, tokens.writes)
 	if err := db.begin(ctx, writes); err != nil {
 		return db.fileError(err)
