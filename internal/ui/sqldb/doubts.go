@@ -28,7 +28,12 @@ func sortsAmong(times form, text string) bool {
 
 // warnOfValues runs after the statement, when the sources have their examples.
 func (s *statement) warnOfValues() {
+	s.warnOfJSONColumns()
 	for _, c := range s.uses.Comparisons {
+		if c.Relation == flow.Equal && c.Collation == "" {
+			s.warnOfRunColumns(c.Left, c.Right)
+			s.warnOfRunColumns(c.Right, c.Left)
+		}
 		s.warnOfAbsentTimes(c.Left, c.Right)
 		right := s.examplesOf(c.Right)
 		for _, a := range s.examplesOf(c.Left) {

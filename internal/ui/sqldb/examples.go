@@ -196,6 +196,9 @@ type source struct {
 	// isEventTime is true for the column time of events, and for its copies.
 	isEventTime bool
 	hadNull     bool
+	// isJSON is true for a column of the cluster that may have JSON text. jsonWords has its first value of each type.
+	isJSON    bool
+	jsonWords [len(jsonStarts)]string
 }
 
 type bound struct {
@@ -218,10 +221,12 @@ func (s *source) meet(value any) {
 		}
 		s.keep(newExample(n, s))
 	case rawText:
+		meetJSON(s, v)
 		if v != nil && (s.words < maxWords || len(v) == 0 || v[0] != '{') {
 			s.keep(newExample(string(v), s))
 		}
 	case string:
+		meetJSON(s, v)
 		if s.mayBeNew(v) {
 			s.keep(newExample(value, s))
 		}

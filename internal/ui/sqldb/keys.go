@@ -58,12 +58,16 @@ func readKeys(s *statement, chosen selection) iter.Seq2[keyRow, error] {
 			}
 			bucket := s.db.client.Bucket(info.Name)
 			keys := bucket.List(s.ctx, given["key glob"], client.KeyReadOptions{})
-			if key, ok := given["key ="]; ok {
+			key, hasKey := given["key ="]
+			if hasKey {
 				keys = one(bucket.Get(s.ctx, key, client.KeyReadOptions{}))
 			}
 			begun := false
 			for entry, err := range keys {
 				if !begun && namesNothing(err) {
+					if !hasKey && event.CodeOf(err) == event.CodeNotFound {
+						s.warn("no bucket has the name %q", info.Name)
+					}
 					break
 				}
 				begun = true

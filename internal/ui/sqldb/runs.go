@@ -74,13 +74,16 @@ func encoded(value any) any {
 }
 
 func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
+	if s.withViews.has("open", `"open"`) {
+		s.warn("runs.open is always null; edri workflow show lists the open work of a run")
+	}
 	var parts []string
 	for _, c := range chosen.conditions {
 		text, ok := c.text()
 		switch {
 		case !ok:
 		case c.column == "status" && !slices.Contains(statuses, workflows.Status(text)):
-			s.warn("no run can have the status %q: the statuses are %v; paused and queued are columns", text, statuses)
+			s.warnOfStatus(text)
 		case event.CheckName(c.column, text) == nil:
 			parts = append(parts, c.column+" = "+explain.FilterText(text))
 		}
@@ -92,5 +95,12 @@ func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
 		}
 		filter = strings.Join(parts, " and ")
 	}
-	return s.db.client.ListRuns(s.ctx, filter, client.ListOptions{Page: runsPerCall, Consistency: client.Linearizable})
+	return func(yield func(client.Run, error) bool) {
+		for r, err := range s.db.client.ListRuns(s.ctx, filter, client.ListOptions{Page: runsPerCall, Consistency: client.Linearizable}) {
+			s.warnOfPausedFailure(r)
+			if !yield(r, err) {
+				return
+			}
+		}
+	}
 }

@@ -65,6 +65,7 @@ func (s *statement) analyze(sql string) (string, error) {
 		}
 	}
 	s.watch(s.uses.Rows...)
+	s.clusterColumns(slices.Concat(s.uses.Conditions, s.nullTests()))
 	return sql, nil
 }
 

@@ -82,6 +82,7 @@ func (t *table[R]) register(db *DB) error {
 		parts = append(parts, fmt.Sprintf("%q %s", c.name, c.declared))
 		db.columns[t.name] = append(db.columns[t.name], source{
 			name: t.name + "." + c.name, ownTimes: c.isTime(), isTimeColumn: c.isTime(), isEventTime: c.name == "time",
+			isJSON: c.declared == jsonType || c.name == "value",
 		})
 	}
 	end := ")"

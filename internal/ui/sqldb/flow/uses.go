@@ -33,6 +33,8 @@ type Uses struct {
 	Calls       []*Origin
 	// Rows has the inputs of all columns, for each place that writes a row to a table.
 	Rows []Operand
+	// These fields have the inputs that are used as booleans, tested for null, and passed to count.
+	Conditions, NullTests, Counted Operand
 }
 
 // affinityMask selects the affinity in the P5 of a comparison.
@@ -62,6 +64,15 @@ func Analyze(code []Instruction, orders int) Uses {
 				all := slices.Concat(call.Args...)
 				u.Comparisons = append(u.Comparisons, Comparison{Sorted, all, all, collation(p.get(at - 1).P4)})
 			}
+			if call.Name == "count" {
+				u.Counted = append(u.Counted, slices.Concat(call.Args...)...)
+			}
+		case in.is("If", "IfNot", "Not", "IsTrue"):
+			u.Conditions = append(u.Conditions, p.value(in.P1, at)...)
+		case in.is("And", "Or"):
+			u.Conditions = slices.Concat(u.Conditions, p.value(in.P1, at), p.value(in.P2, at))
+		case in.is("IsNull", "NotNull"):
+			u.NullTests = append(u.NullTests, p.value(in.P1, at)...)
 		case in.is("Insert") && p.opens[in.P1].is("OpenWrite"):
 			for _, w := range p.lastWrites(in.P2, at) {
 				if record := code[w.at]; record.is("MakeRecord") {
