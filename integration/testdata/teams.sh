@@ -37,6 +37,12 @@ both_runs_fail() {
 
 both_runs_complete() { as billing workflow wait billing-1 | grep north-shop && as shipping workflow wait shipping-1 | grep west-shop; }
 
+answers_a_request() {
+  as "$1" subscriptions create "$1.prices" --stream "$1/prices" || return
+  EDRI_TLS=certs/$1 python3 -c "import edri; edri.Client().consume('$1.prices', lambda _: [edri.Respond('ten')])" &
+  as "$1" request call --type price.asked --stream "$1/prices" --source "/$1" | grep ten
+}
+
 # lists TEAM prints the overviews that a team can get.
 lists() {
   for command in 'events query -o jsonl' 'streams ls' 'workflow ls' 'workflow failures' 'subscriptions ls' 'schedule ls' 'cluster status'; do
