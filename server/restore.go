@@ -64,6 +64,8 @@ type RestoreInfo struct {
 	Waiting *RestoreWaiting `json:"waiting,omitempty"`
 	// Archive is nil after a restore from a backup.
 	Archive *Replayed `json:"archive,omitempty"`
+	// NewerBackup is the newest file in RestoreOptions.Earlier, if that file is newer than the restored backup.
+	NewerBackup string `json:"newer_backup,omitempty"`
 }
 
 // Restore makes the data directory of one node from a backup or an archive. The node forms a new
@@ -92,6 +94,7 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 		return RestoreInfo{}, err
 	}
 	info.Backup = chain.ID
+	info.NewerBackup = chain.Newer()
 	return info, nil
 }
 

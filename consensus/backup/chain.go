@@ -111,6 +111,21 @@ func (c *Chain) find(i int) (*File, int, error) {
 	return nil, 0, damaged("%s does not hold segment %d with digest %s, which %s needs", e.path, s.First, s.Digest, c.path)
 }
 
+// Newer returns the path of the newest given backup if it is newer than the backup that Extract writes, and otherwise "".
+func (c *Chain) Newer() string {
+	newest := c.File
+	for _, e := range c.earlier {
+		sameEpoch := e.Epoch == newest.Epoch
+		if sameEpoch && e.Index > newest.Index || !sameEpoch && e.Created.After(newest.Created) {
+			newest = e
+		}
+	}
+	if newest == c.File {
+		return ""
+	}
+	return newest.path
+}
+
 // Close closes all files.
 func (c *Chain) Close() error {
 	errs := []error{c.File.Close()}

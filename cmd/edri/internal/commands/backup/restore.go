@@ -96,6 +96,11 @@ func restore(ctx context.Context, a *app.App, f restoreFlags) error {
 	if err != nil {
 		return app.KeepLines(err)
 	}
+	if info.NewerBackup != "" {
+		warning += fmt.Sprintf("\nWarning: %s was restored, but %s is newer. The later writes are NOT restored.\n"+
+			"To restore them, empty the data directory and restore again with %[2]s as the first argument.\n",
+			explain.Printable(f.options.Path), explain.Printable(info.NewerBackup))
+	}
 	defer fmt.Fprint(a.Stderr, warning) // last, where a person sees it
 	if a.Output != output.Text {
 		fmt.Fprint(a.Stderr, restoreNotes(info))
