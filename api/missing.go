@@ -139,7 +139,7 @@ func mayBeMissing(since string, deleted event.Position) string {
 }
 
 // warnOfStart adds a warning to a subscription that has just begun at a time or a position, if later events
-// are deleted. The change is committed, so a failed search only warns too.
+// are deleted, or if the position does not exist yet. The change is committed, so a failed search only warns too.
 func (s *service) warnOfStart(ctx context.Context, answer *edriv1.Subscription, start *edriv1.Start) {
 	if answer == nil || start.GetTime() == 0 && start.GetPosition() == 0 {
 		return
@@ -149,6 +149,9 @@ func (s *service) warnOfStart(ctx context.Context, answer *edriv1.Subscription, 
 	warning, err := startWarning(v, callerOf(ctx), answer.Name, start)
 	if err != nil {
 		warning = "the node could not check whether events are missing"
+	}
+	if p := event.Position(start.GetPosition()); p > v.Mark.Last+1 {
+		warning = fmt.Sprintf("position %d is beyond the end of the history; the subscription skips all new events before it", p)
 	}
 	if warning != "" {
 		answer.Warnings = append(answer.Warnings, warning)

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
@@ -49,9 +50,33 @@ func (s *service) seekSubscription(ctx context.Context, f *wire.Frame[edriv1.See
 	if err != nil {
 		return nil, err
 	}
+	before, _ := s.subscription(ctx, request.Name) // the result only decides about warnings
 	answer, err := s.changeSubscription(ctx, ops.SeekSubscription, body, request.Name)
+	if err != nil {
+		return nil, err
+	}
 	s.warnOfStart(ctx, answer, asked)
-	return answer, err
+	for _, warning := range seekWarnings(before, request.Start) {
+		answer.Warnings = append(answer.Warnings, warning)
+		s.cfg.Logger.Warn("a seek has dropped unfinished work", "subscription", request.Name, "warning", warning)
+	}
+	return answer, nil
+}
+
+// seekWarnings describes the unfinished work that a seek drops. A start at a time must be resolved to its position.
+func seekWarnings(before *edriv1.Subscription, start *edriv1.Start) (warnings []string) {
+	if start.GetFirst() {
+		return nil
+	}
+	oldest, to := before.GetOldestPosition(), start.GetPosition()
+	if oldest != 0 && (to == 0 || oldest < to) {
+		warnings = append(warnings, fmt.Sprintf("the seek has dropped unfinished events before the new position, and they will not be "+
+			"delivered; the oldest is at position %d, so seek to %[1]d to get them back", oldest))
+	}
+	if before.GetDead() > 0 && before.GetConfig().GetOnDead() == event.OnDeadHold {
+		warnings = append(warnings, "after a seek, the existing dead letters no longer hold back later events with their ordering keys")
+	}
+	return warnings
 }
 
 // executeOp executes a commit of one operation and returns the operation's result.

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -156,7 +157,7 @@ func (s *service) subscriptionMessage(ctx context.Context, v *core.View, i *rout
 		OldestPosition: uint64(i.Oldest), OldestStamp: i.OldestStamp,
 		Members: uint32(i.Live.Members), InFlight: uint32(i.Live.InFlight), Matched: uint64(i.Live.Matched),
 		Blocked:  i.Live.Blocked || i.Pending >= i.Config.MaxPending,
-		Warnings: append(i.Config.Filter.Warnings(), i.WhereWarnings(examplesFor(callerOf(ctx), v))...),
+		Warnings: slices.Concat(i.Config.Filter.Warnings(), i.WhereWarnings(examplesFor(callerOf(ctx), v)), i.DeliveryWarnings()),
 	}
 	if i.Config.Target != nil && s.cfg.TargetError != nil {
 		m.TargetError = s.cfg.TargetError(i.Config.Name)

@@ -1,8 +1,11 @@
 package router
 
 import (
+	"bytes"
+
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/reasons"
 )
 
 func (r *Router) admits(op uint32) bool {
@@ -69,6 +72,9 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 		return staleToken("position %d waits for another of its key", s.position)
 	case it.state != stateLeased && s.fails() && d.counted(it, t):
 		return staleToken("the lease of position %d is over: its attempt is counted, or it was given back", s.position)
+	}
+	if s.verb == verbNak && bytes.HasPrefix(s.reason, []byte(reasons.WorkerLost)) {
+		it.crashed = true
 	}
 	switch it.state {
 	case stateLeased:

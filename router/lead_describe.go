@@ -22,6 +22,7 @@ type Info struct {
 	LastFailed  event.Position
 
 	findings findings
+	warnings warningCounts
 }
 
 // Live is the part of a subscription's status that exists only in the leader's memory.
@@ -68,7 +69,7 @@ func (r *Router) List(v *core.View, prefix, after string, limit int) (list []Inf
 }
 
 func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
-	info := Info{Subscription: s, Live: r.live(s.Config.Name)}
+	info := Info{Subscription: s, Live: r.live(s.Config.Name), warnings: r.warningCountsOf(s.Generation)}
 	err := info.addPending(v)
 	if err == nil {
 		info.findings, err = r.findingsOf(v, &s)

@@ -11,6 +11,7 @@ import (
 // take adds a newly matched event to the queue, and delivers it at once if possible.
 func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
 	it := &item{position: rec.Position, key: q.order.hash(rec, h)}
+	d.countKeyless(q, it)
 	q.add(it)
 	q.fresh = append(q.fresh, it)
 	claimed, ok := q.claims[it.position]
@@ -45,6 +46,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 		}
 		if known && (request.State != RequestOpen || request.Deadline <= d.node.Now()) {
 			if !q.awaitsLate(v, &request) {
+				d.countSkippedRequest(q, it, &request)
 				d.skip(q, it) // The request no longer accepts responses.
 				return nil
 			}

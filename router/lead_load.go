@@ -126,6 +126,9 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 	}
 	if old != nil && old.Generation == s.Generation {
 		d.matcher.remove(old)
+		if old.Config.OrderingKey != s.Config.OrderingKey {
+			old.warnings.keyless = 0
+		}
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
 		old.where, old.Actor = s.where, s.Actor
 		old.meaning = s.meaning

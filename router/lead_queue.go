@@ -26,6 +26,7 @@ type queue struct {
 	ids      queueIDs
 	findings findings
 	saved    savedFindings
+	warnings warningCounts
 	// A link's subscription expects a member to connect until this time. The time is set when the leader loads the
 	// subscription, and when a member leaves.
 	expectedUntil int64

@@ -137,7 +137,11 @@ func seekSubscription(v *visit, a url.Values) (outcome, error) {
 		return outcome{}, err
 	}
 	s, err := v.client.SeekSubscription(v.ctx, a.Get("name"), start)
-	return outcome{Text: fmt.Sprintf("%s continues %s.", s.Name, explain.PlaceText(s.Cursor))}, err
+	sentences := []string{fmt.Sprintf("%s continues %s.", s.Name, explain.PlaceText(s.Cursor))}
+	for _, warning := range s.Warnings {
+		sentences = append(sentences, "Warning: "+warning+".")
+	}
+	return outcome{Text: strings.Join(sentences, " ")}, err
 }
 
 // changeDeadLetters changes the dead letters that the arguments name. It takes all only if they say so.

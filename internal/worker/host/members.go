@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/internal/worker/hosted"
@@ -48,7 +49,7 @@ func (c *conn) join() (err error) {
 			c.members.Lose(foreign.HostStopped{Reason: cause.Error()})
 			return
 		}
-		c.members.Lose(fmt.Errorf("the worker's connection has ended: %s", byeOf(cause).Message))
+		c.members.Lose(errors.New(reasons.WorkerLost + byeOf(cause).Message))
 	})
 	return nil
 }

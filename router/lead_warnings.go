@@ -1,0 +1,72 @@
+package router
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+)
+
+// warningCounts counts events that a subscription may treat differently than its owner expects. The counts exist only
+// in the leader's memory, so a new leader or a seek starts from zero.
+type warningCounts struct {
+	keyless  int // events that lack the subscription's ordering key
+	answered int // requests that were skipped because they already had their response
+	closed   int // requests that were skipped because they had expired or were given up
+}
+
+// countKeyless counts a newly matched event if it lacks the subscription's ordering key.
+func (d *dispatcher) countKeyless(q *queue, it *item) {
+	if it.key != 0 || q.Config.OrderingKey == "" || q.Linked {
+		return
+	}
+	q.warnings.keyless++
+	if q.warnings.keyless == 1 {
+		d.logger.Warn("an event lacks its subscription's ordering key, and is delivered in any order",
+			"subscription", q.Config.Name, "ordering_key", q.Config.OrderingKey, "position", uint64(it.position))
+	}
+}
+
+// countSkippedRequest counts a request that is skipped because it no longer accepts responses.
+func (d *dispatcher) countSkippedRequest(q *queue, it *item, r *Request) {
+	if q.Linked {
+		return
+	}
+	if r.State != RequestAnswered {
+		q.warnings.closed++
+		return
+	}
+	q.warnings.answered++
+	if q.warnings.answered == 1 {
+		d.logger.Warn("a subscription skips requests that are already answered", "subscription", q.Config.Name, "position", uint64(it.position))
+	}
+}
+
+func (r *Router) warningCountsOf(generation uint64) warningCounts {
+	d := r.leading.Load()
+	if d == nil {
+		return warningCounts{}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if q := d.byGeneration[generation]; q != nil {
+		return q.warnings
+	}
+	return warningCounts{}
+}
+
+// DeliveryWarnings returns warnings about events without an ordering key, and about skipped requests. Only the leader
+// has these warnings.
+func (i *Info) DeliveryWarnings() (list []string) {
+	if n := i.warnings.keyless; n > 0 {
+		list = append(list, fmt.Sprintf("the ordering key %q was missing from %s, and such events are delivered in any order; "+
+			"to order by the field id of the data, write /id", i.Config.OrderingKey, event.FormatCount(n, "event")))
+	}
+	if n := i.warnings.answered; n > 0 {
+		list = append(list, event.FormatCount(n, "request was", "requests were")+" already answered, and so not delivered; "+
+			"to see every request, read or follow the history instead")
+	}
+	if n := i.warnings.closed; n > 0 {
+		list = append(list, "the subscription skipped "+event.FormatCount(n, "request")+" that had expired or been given up")
+	}
+	return list
+}
