@@ -157,6 +157,8 @@ func (i *instance) answer(m workerMessage) error {
 	switch {
 	case m.Ack != nil:
 		id, a.ack = m.Ack.ID, m.Ack
+	case m.Nak != nil && m.Nak.Declined && i.pool.socket != nil:
+		id, a.err = m.Nak.ID, errDeclined
 	case m.Nak != nil:
 		id, a.err, a.nak = m.Nak.ID, m.Nak.why(), true
 		if ms := m.Nak.DelayMs; ms > 0 {

@@ -63,6 +63,8 @@ type deliverMessage struct {
 	Generation uint64 `json:"generation,omitempty,string"`
 	// Progress is only on a socket. It says that the host takes the message progress.
 	Progress bool `json:"progress,omitempty"`
+	// MayDecline is only on a socket. It says that the host takes a nak with Declined.
+	MayDecline bool `json:"mayDecline,omitempty"`
 	// Subscription is only on a socket.
 	Subscription string          `json:"subscription,omitempty"`
 	Tunnel       *tunnelMessage  `json:"tunnel,omitempty"`
@@ -169,6 +171,8 @@ type workerEnd struct {
 	ID      uint64 `json:"id"`
 	Reason  string `json:"reason"`
 	DelayMs int64  `json:"delayMs"`
+	// Declined is only for a nak on a socket. It says that the handler was not called, so the attempt does not count.
+	Declined bool `json:"declined"`
 }
 
 // name is a string by which something is found again. encoding/json replaces bytes that are

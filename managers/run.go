@@ -225,7 +225,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 		r.cfg.Logger.Debug("event handled", r.fields(&d, "took", time.Since(began))...)
 		return Settlement{Verb: Ack, Effects: effects}
 	}
-	if isHostStopping(err) {
+	if isHostStopping(err) || errors.Is(err, errDeclined) {
 		return Settlement{Verb: Nak, Hosted: hosted.GiveBack()}
 	}
 	s := settlementOf(ctx, err)

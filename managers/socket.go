@@ -19,6 +19,9 @@ import (
 // hostGrace is how long a stopping host goes on with the lines that an SDK has written to its tunnels.
 const hostGrace = 300 * time.Millisecond
 
+// errDeclined says that an SDK had no free thread for a delivery.
+var errDeclined = errors.New("the worker has declined the delivery")
+
 // socketMembers are the instances of one socket, by the index of their subscriptions.
 type socketMembers struct {
 	instances []*instance
@@ -161,6 +164,7 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 	defer socket.Keep(-len(d.Data))
 	m := newDeliver(id, d, timeLeft(ctx))
 	m.Deliver.Subscription = i.pool.subscription
+	m.Deliver.MayDecline = d.IsRecorded() // an unrecorded request cannot wait in the subscription
 	if d.EffectKey != "" {
 		m.Deliver.Generation = d.Generation
 	}

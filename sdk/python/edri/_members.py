@@ -37,6 +37,7 @@ from ._writes import worker_effects
 
 _CALL_SECONDS = 30
 _JOIN_SECONDS = 15
+_DECLINE_SECONDS = 0.2  # a declined event comes again at once
 
 
 class _Job(NamedTuple):
@@ -55,6 +56,7 @@ class Members(Part):
         self._waking = False
         self._jobs: dict[int, _Job] = {}  # of the current connection
         self._tasks: set[asyncio.Task[None]] = set()
+        self._declining: set[str] = set()  # subscriptions whose lack of threads was logged
         self._stopped = threading.Event()
         self._fetching: Future[None] | None = None
 
@@ -152,7 +154,7 @@ class Members(Part):
         if message.get("progress"):
             delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
         tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
-        task = asyncio.create_task(self._answer(message["id"], outbox, handler, delivery, tunnel))
+        task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
@@ -168,15 +170,19 @@ class Members(Part):
                 logger.warning("delivery %s: attempt %d: %s", job.delivery.effect_id, job.delivery.attempt, why)
 
     async def _answer(
-        self, id: int, outbox: Outbox, handler: Declared, delivery: Delivery, tunnel: HandlerTunnel | None
+        self, message: Message, outbox: Outbox, handler: Declared, delivery: Delivery, tunnel: HandlerTunnel | None
     ) -> None:
+        id = message["id"]
         try:
             if tunnel:
                 code = self._runners[handler.subscription].code
                 line = await _serve(id, await_within(code.middleware, code.work(delivery), lambda: handler.call(delivery, tunnel)))
             elif handler.tunnels:
                 raise Reject("the handler serves tunnels, but the event opens none")
+            elif message.get("mayDecline") and self._runners[handler.subscription].is_full():
+                line = await self._decline(id, handler)
             else:
+                self._declining.discard(handler.subscription)
                 ops = await self._runners[handler.subscription].run(delivery)
                 line = encode({"ack": {"id": id, "ops": ops} if ops else {"id": id}}) + b"\n"
             if len(line) > MAX_LINE_BYTES:
@@ -193,6 +199,13 @@ class Members(Part):
         if not delivery.lost.is_set():
             del self._jobs[id]
             outbox.put(line)
+
+    async def _decline(self, id: int, handler: Declared) -> bytes:
+        if handler.subscription not in self._declining:
+            self._declining.add(handler.subscription)
+            logger.warning("handler %s: events wait, because abandoned calls still occupy its threads", handler.subscription)
+        await asyncio.sleep(min(_DECLINE_SECONDS, handler.timeout / 4))
+        return encode_line("nak", {"id": id, "declined": True})
 
 
 async def await_members(transport: Transport, subscriptions: Iterable[str], serving: asyncio.Task[None]) -> None:

@@ -115,6 +115,10 @@ class Runner:
     def start(self) -> None:
         """Gets ready, and may block."""
 
+    def is_full(self) -> bool:
+        """Reports whether another delivery would have to wait for a thread."""
+        return False
+
     async def run(self, delivery: Delivery) -> list[Message]:
         return await self.code.end(delivery, self.code.begin(delivery))
 
@@ -131,6 +135,10 @@ class OnThreads(Runner):
         super().__init__(code)
         self._count, self._daemon = count, daemon
         self._jobs: SimpleQueue[Callable[[], None] | None] = SimpleQueue()
+        self._unfinished: set[object] = set()  # the threads remove their jobs
+
+    def is_full(self) -> bool:
+        return len(self._unfinished) >= self._count
 
     def start(self) -> None:
         for i in range(self._count):
@@ -145,10 +153,14 @@ class OnThreads(Runner):
 
     async def _submit(self, delivery: Delivery, job: Callable[[], Any]) -> Any:
         def unless_lost() -> Any:
-            if delivery.lost.is_set():
-                raise TimeoutError("all threads of the handler were busy with events whose time is over")
-            return job()
+            try:
+                if delivery.lost.is_set():
+                    raise TimeoutError("all threads of the handler were busy with events whose time is over")
+                return job()
+            finally:
+                self._unfinished.discard(job)
 
+        self._unfinished.add(job)
         outcome: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
         self._jobs.put(partial(complete, outcome, unless_lost))
         return await outcome

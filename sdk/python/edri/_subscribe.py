@@ -120,6 +120,23 @@ async def subscribe(
         break
     for warning in found.get("warnings", []):
         logger.warning("subscription %s has a warning: %s", name, warning)
+    for setting in _kept_selectors(config, named, selection):
+        logger.warning(
+            "subscription %s keeps its stored %s %s, and skips the events that do not match; "
+            "pass %s to confirm it, or pass an empty value to remove it",
+            name,
+            setting,
+            config[setting],
+            setting,
+        )
+
+
+def _kept_selectors(config: Message, named: Message, selection: Selection) -> Iterator[str]:
+    """Yields the stored settings that select fewer events than the program has asked for."""
+    yield from (setting for setting in ("stream", "where") if config.get(setting) and setting not in named)
+    from_types = 1 if selection.types or selection.prefixes else 0
+    if selection.filter is None and len(list(_conditions(json.loads(config["filter"] or "{}")))) > from_types:
+        yield "filter"
 
 
 def _with_types(stored: str, selection: Selection) -> str:

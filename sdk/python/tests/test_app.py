@@ -14,8 +14,10 @@ from decimal import Decimal
 from http.client import HTTPConnection
 from pathlib import Path
 from typing import Union
+from unittest.mock import patch
 
 import edri
+from edri._members import Members
 from harness import PROXY, AsyncCase, control
 
 
@@ -111,6 +113,19 @@ class Handlers(AppCase):
         calls = [self.aio.call(self.event(n), timeout=90) for n in (1, -1)]
         good, bad = await asyncio.gather(*calls, return_exceptions=True)
         self.assertEqual((good.data, bad.status), ([1], 422))
+
+    async def test_an_event_loses_no_attempt_while_all_threads_hang(self):
+        declined, decline = threading.Event(), Members._decline
+
+        @self.app.handler(self.name, types=self.name, timeout=2, backoff=[0.01])
+        def handle(number: int, delivery: edri.Delivery):
+            declined.wait(60)
+            return edri.Append(f"{self.name}/{number}", edri.Event("done", delivery.attempt))
+
+        with patch.object(Members, "_decline", lambda *args: declined.set() or decline(*args)):
+            await self.serve()
+            await self.aio.commit(*(edri.Append(self.name, self.event(n)) for n in (1, 2)))
+            self.assertEqual([(await self.done(1, f"/{n}"))[0].data for n in (1, 2)], [2, 1])
 
     async def test_an_async_handler_is_canceled_at_its_timeout(self):
         canceled = asyncio.Event()

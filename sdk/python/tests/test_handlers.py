@@ -55,6 +55,13 @@ class Handlers(Case):
         with self.assertRaises(SystemExit):
             self.client.consume(self.name, handle)
 
+    def test_a_stored_selector_that_the_program_omits_is_logged(self):
+        self.client.subscribe(self.name, type_prefix="x", stream="o/1", where="data.n > 5")
+        with self.assertLogs("edri") as logs:
+            self.client.subscribe(self.name, where="")
+            self.client.subscribe(self.name, types=["a", "b"], stream="")
+        self.assertEqual([record.args[1] for record in logs.records], ["stream", "filter"])
+
     def test_a_timeout_is_logged(self):
         with self.assertLogs("edri") as logs:
             self.handle_one(lambda d: d.lost.wait(60) and [], timeout=0.01)

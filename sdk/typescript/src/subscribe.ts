@@ -85,6 +85,16 @@ export async function subscribe(
     }
   }
   for (const warning of found.warnings ?? []) warn(`has a warning: ${warning}`);
+  const stored = found.config ?? {};
+  const fromTypes = types.length > 0 || typePrefix ? 1 : 0;
+  for (const setting of ["stream", "where", "filter"] as const) {
+    if (!stored[setting] || options[setting] !== undefined) continue;
+    if (setting === "filter" && conditions(JSON.parse(stored.filter ?? "{}") as Filter).length <= fromTypes) continue;
+    warn(
+      `keeps its stored ${setting} ${stored[setting] as string}, and skips the events that do not match; ` +
+        `pass ${setting} to confirm it, or pass an empty value to remove it`,
+    );
+  }
 }
 
 export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {

@@ -66,3 +66,12 @@ test("a handler gets only events that match where, until it is removed", async (
   await order(t, 0, 5);
   deepEqual(await handled(3), [3, 4, 0]);
 });
+
+test("a stored selector that the program omits warns", async (t) => {
+  const warnings: string[] = [];
+  const client = t.connect({ warn: (w) => warnings.push(w) });
+  await client.subscribe(t.name, { typePrefix: "x", stream: "o/1", where: "data.n > 5" });
+  await client.subscribe(t.name, { where: "" });
+  await client.subscribe(t.name, { types: ["a", "b"], stream: "" });
+  deepEqual(warnings.join().match(/stored \w+/g), ["stored stream", "stored filter"]);
+});
