@@ -69,7 +69,7 @@ func (d *tlsDialer) dial(ctx context.Context, network, address string) (net.Conn
 	}
 	within, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn := tls.Client(silence.Wrap(&quietWriter{Conn: raw}), cfg)
+	conn := tls.Client(silence.Wrap(&quietWriter{Conn: &certifiedConn{raw, certificateOf(cfg)}}), cfg)
 	if err := conn.HandshakeContext(within); err != nil {
 		_ = raw.Close()
 		if ctx.Err() != nil {

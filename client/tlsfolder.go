@@ -6,13 +6,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/edri-io/edri/internal/pki"
 )
 
 // TLSFolder returns a [Config.TLS] with the certificates of a folder that `edri certs` made. The folder has ca.crt, and
-// either client.crt and client.key or a node's certificate and key. A client with a token needs only ca.crt. Changed
-// files are read again within a second. If the new files do not match each other, the previous certificates stay in
+// either client.crt and client.key or a node's certificate and key. A client with a token needs only ca.crt. The
+// files are read again for each connection. If the new files do not match each other, the previous certificates stay in
 // use.
 func TLSFolder(dir string) (func() (*tls.Config, error), error) {
 	files, err := pki.In(dir)
@@ -29,5 +30,14 @@ func TLSFolder(dir string) (func() (*tls.Config, error), error) {
 	if err != nil {
 		return nil, err
 	}
-	return func() (*tls.Config, error) { return credentials.ClientConfig(""), nil }, nil
+	var mu sync.Mutex
+	return func() (*tls.Config, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		// Do not wait for the periodic reload: the old key may already be revoked.
+		if now, err := pki.Open(files, slog.New(slog.DiscardHandler)); err == nil {
+			credentials = now
+		}
+		return credentials.ClientConfig(""), nil
+	}, nil
 }

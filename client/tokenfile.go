@@ -13,11 +13,11 @@ import (
 	"github.com/edri-io/edri/internal/base/textfile"
 )
 
-// tokenCacheTime is how long a token is cached before its file is read again.
+// tokenCacheTime is how long a token is cached if its file looks unchanged.
 const tokenCacheTime = time.Second
 
 // TokenFile returns a [Config.Token] that reads the token from a file. The file may be in UTF-8 or UTF-16, and may end
-// with a newline. It is read again within a second of a change. If the file then is unreadable or has no token, the
+// with a newline. It is read again as soon as it changes. If the file then is unreadable or has no token, the
 // previous token stays in use.
 func TokenFile(path string) (func(context.Context) (string, error), error) {
 	token, err := readToken(path)
@@ -26,11 +26,15 @@ func TokenFile(path string) (func(context.Context) (string, error), error) {
 	}
 	var mu sync.Mutex
 	read := time.Now()
+	var seen os.FileInfo
 	return func(context.Context) (string, error) {
+		info, err := os.Stat(path)
 		mu.Lock()
 		defer mu.Unlock()
-		if time.Since(read) >= tokenCacheTime {
-			read = time.Now()
+		changed := err == nil && info.Mode().IsRegular() &&
+			(!os.SameFile(info, seen) || !info.ModTime().Equal(seen.ModTime()) || info.Size() != seen.Size())
+		if changed || time.Since(read) >= tokenCacheTime {
+			read, seen = time.Now(), info
 			if now, err := readToken(path); err == nil {
 				token = now
 			}

@@ -51,7 +51,7 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 		// Behind a proxy, net/http would use one fixed TLS configuration instead of the source callback.
 		transport.Proxy = nil
 	}
-	return &http.Client{Transport: &ownTransport{Transport: transport, refusals: refusals}}
+	return &http.Client{Transport: &ownTransport{Transport: transport, refusals: refusals, source: source}}
 }
 
 // bulkFrameBytes is the largest HTTP/2 frame on the separate connection for files and tunnels. With the default of 16
@@ -84,6 +84,7 @@ func limitSilence(conn net.Conn) {
 type ownTransport struct {
 	*http.Transport
 	refusals *refusals
+	source   func() (*tls.Config, error)    // may be nil
 	bulk     atomic.Pointer[http.Transport] // the transport for large transfers; nil until a call needs it
 }
 
@@ -121,6 +122,11 @@ func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}}
 	response, err := t.of(r).RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
 	if err == nil {
+		if response.StatusCode == http.StatusUnauthorized && r.Header.Get("Authorization") == "" && t.hasOldCertificate(conn) {
+			// The old key was probably revoked. The call had no effect, and can be retried on a new connection.
+			_, _ = response.Body.Close(), conn.Close()
+			return nil, &unsentError{errReplaced}
+		}
 		return response, nil
 	}
 	before := strings.HasSuffix(err.Error(), endedBeforeCall)
