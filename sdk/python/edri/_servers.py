@@ -48,6 +48,7 @@ class Server:
         """The value of the header Host."""
         self._tls, self._token = tls, token
         self._last_context = _context(tls) if tls else None  # reports a wrong folder now
+        self._first_certificate = _certificate(tls)
 
     def __getstate__(self) -> dict[str, object]:
         return {**vars(self), "_last_context": None}  # pickle refuses an SSLContext
@@ -63,6 +64,10 @@ class Server:
             failure = NoToken if callable(self._token) else Error
             raise failure("unauthenticated", f"get the token: {error}") from error
         return {"Authorization": "Bearer " + token}
+
+    def has_new_certificate(self) -> bool:
+        """Reports whether the client's certificate was replaced, so open connections may use an old key."""
+        return _certificate(self._tls) != self._first_certificate
 
     def context(self, http2: bool = False) -> ssl.SSLContext | None:
         """Returns the settings for a new connection, or None without TLS."""
@@ -151,6 +156,17 @@ def _context(tls: TLS | None) -> ssl.SSLContext:
             context.load_cert_chain(folder / f"{holder}.crt", folder / f"{holder}.key")
             break
     return context
+
+
+def _certificate(tls: TLS | None) -> bytes:
+    if not tls or isinstance(tls, ssl.SSLContext):
+        return b""
+    for holder in ("node", "client"):
+        try:
+            return Path(tls, f"{holder}.crt").read_bytes()
+        except OSError:
+            continue
+    return b""
 
 
 def _is_loopback(host: str) -> bool:

@@ -71,7 +71,7 @@ class Tries:
         self.reasons: dict[str, str] = {}
         """Why each node failed last. One may refuse connections, while another says that there is no leader."""
         self.renewed = False
-        """An attempt was repeated because its token was replaced meanwhile."""
+        """An attempt was repeated because its token or certificate was replaced meanwhile."""
         self._deadline = time.monotonic() + timeout
         self._stopping = stopping
         self._failures = 0
@@ -222,6 +222,11 @@ class Attempt:
         refusal = _refusal(response, await response.read(), tries)
         if refusal.code == "unauthenticated" and not tries.renewed and server.headers() != credentials:
             tries.renewed = True  # a call may wait for longer than its token lasts
+            raise Error("unavailable", refusal.message)
+        if refusal.code == "unauthenticated" and not tries.renewed and not credentials and server.has_new_certificate():
+            tries.renewed = True
+            self._response = None  # closes this connection too
+            self._transport.close(server)
             raise Error("unavailable", refusal.message)
         raise refusal
 

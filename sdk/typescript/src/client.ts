@@ -3,6 +3,7 @@ import type { Arrived } from "./arrived.js";
 import { Batcher } from "./batcher.js";
 import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { Consumer } from "./consumer.js";
+import { tokenFile } from "./credentials.js";
 import * as definitions from "./definitions.js";
 import { hasCode } from "./errors.js";
 import { uniqueId } from "./guards.js";
@@ -18,7 +19,7 @@ import { call } from "./requests.js";
 import { checked, lenientShape, throwing, withoutUndefined } from "./rules.js";
 import * as runs from "./runs.js";
 import { setSchedule, triggerSchedule } from "./schedules.js";
-import { readToken, rereading, Server } from "./server.js";
+import { Server } from "./server.js";
 import { Sessions } from "./sessions.js";
 import { checkMethods, iterators, ofClient } from "./signatures.js";
 import { subscribe, waitHandled, warnOfMembers } from "./subscribe.js";
@@ -79,7 +80,7 @@ export class Client {
     // Under `edri workflow check`, a program must not reach its real cluster.
     const checkUrl = env.EDRI_WORKFLOW_CHECK_URL;
     const anonymous = checkUrl || options.token === null;
-    const token = anonymous ? undefined : options.token || env.EDRI_TOKEN || (file && rereading(() => readToken(file)));
+    const token = anonymous ? undefined : options.token || env.EDRI_TOKEN || (file && tokenFile(file));
     const connect = (urls: string | readonly string[]) => {
       if (checkUrl) return [new Server(checkUrl, undefined, undefined)];
       return (typeof urls === "string" ? urls.split(",") : urls).map((url) => new Server(url.trim(), tls, token));

@@ -57,6 +57,7 @@ declare module "node:buffer" {
 
 declare module "node:fs" {
   export function writeSync(descriptor: number, text: string): void;
+  export function statSync(path: string): { ino: number; mtimeMs: number; size: number; isFile(): boolean };
   export function existsSync(path: string): boolean;
   export function readFileSync(path: string, encoding: "utf8"): string;
   export function readFileSync(path: string): Uint8Array;

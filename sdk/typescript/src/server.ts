@@ -1,10 +1,9 @@
 // One node: its address, the credentials for it, and single requests to it.
 
-import { existsSync, readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
 import { clearTimeout, setTimeout as setTimer } from "node:timers";
-import { createSecureContext } from "node:tls";
+import { readFolder, rereading } from "./credentials.js";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Certificates, ClientOptions } from "./types.js";
 import type { Message } from "./wire.js";
@@ -62,7 +61,7 @@ export class Server {
   readonly url: string;
   readonly #protocol: typeof http;
   readonly #agent: http.Agent;
-  readonly #certificates: () => Certificates | undefined;
+  readonly #certificates: (fresh?: boolean) => Certificates | undefined;
   readonly #token: ClientOptions["token"];
 
   constructor(address: string, tls: ClientOptions["tls"], token: ClientOptions["token"]) {
@@ -91,9 +90,10 @@ export class Server {
     const watch = () =>
       setTimer(() => request?.destroy(new Error("no answer in time")), Math.min(silenceMs, maxTimerMs)).unref();
     let timer = watch();
+    const certificates = this.#certificates();
     try {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
-        const options = { method: body ? "POST" : "GET", headers, agent: this.#agent, signal, ...this.#certificates() };
+        const options = { method: body ? "POST" : "GET", headers, agent: this.#agent, signal, ...certificates };
         request = this.#protocol
           .request(this.url + path, { ...options, ...trust })
           .on("response", resolve)
@@ -111,9 +111,12 @@ export class Server {
       response.setEncoding(typeof body === "object" && response.statusCode === 200 ? "latin1" : "utf8");
       if (response.statusCode !== 200) {
         const refused = await refusal(response, onDoubt);
-        // A call may wait for longer than its token lasts.
+        // A call may wait for longer than its token or its key lasts.
         const ended = refused.code === "unauthenticated" && mayRenew();
-        const replaced = ended && (await this.#authorization()).Authorization !== credentials.Authorization;
+        const replaced =
+          ended &&
+          ((await this.#authorization()).Authorization !== credentials.Authorization ||
+            this.#certificates(true)?.cert !== certificates?.cert);
         throw replaced ? new EdriError("unavailable", refused.detail) : refused;
       }
       for await (const text of response) {
@@ -162,38 +165,6 @@ export async function join(pieces: AsyncIterable<string>): Promise<string> {
   let text = "";
   for await (const piece of pieces) text += piece;
   return text;
-}
-
-/** Reads now, and then at most once a second. So renewed credentials need no restart. */
-export function rereading<T>(read: () => T): () => T {
-  let [value, since] = [read(), performance.now()];
-  return () => {
-    try {
-      if (performance.now() - since > 1000) [value, since] = [read(), performance.now()];
-    } catch {
-      // During a renewal, files may be missing or not match each other. The last ones stay in use.
-    }
-    return value;
-  };
-}
-
-export function readToken(file: string): string {
-  // The error of a missing file would repeat a token of edri or of an OpenID issuer.
-  if (/^\s*(edri_[\w-]{43}|eyJ[\w-]+\.[\w-]+\.[\w-]*)\s*$/.test(file) && !existsSync(file)) {
-    throw new TypeError("EDRI_TOKEN_FILE has a token, and not the name of a file; put the token in EDRI_TOKEN");
-  }
-  const bytes = readFileSync(file); // Windows may put a byte order mark first
-  return new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
-}
-
-/** Takes the same folders as client.TLSFolder in Go. */
-function readFolder(folder: string): Certificates {
-  const read = (name: string) => readFileSync(`${folder}/${name}`, "utf8");
-  const ca = read("ca.crt");
-  const holder = ["node", "client"].find((name) => existsSync(`${folder}/${name}.crt`));
-  const certificates = holder ? { ca, cert: read(`${holder}.crt`), key: read(`${holder}.key`) } : { ca };
-  createSecureContext(certificates); // throws if the key is not the certificate's
-  return certificates;
 }
 
 async function refusal(response: http.IncomingMessage, onDoubt: () => void): Promise<EdriError> {

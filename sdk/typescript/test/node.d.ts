@@ -13,6 +13,8 @@ declare module "node:assert/strict" {
 }
 
 declare module "node:fs" {
+  export function rmSync(path: string): void;
+  export function writeFileSync(path: string, data: string | Uint8Array): void;
   export function appendFileSync(path: string, text: string): void;
 }
 
