@@ -48,11 +48,16 @@ are named after this command's flags, such as "ack-wait".`,
 				if ensure {
 					create = c.EnsureSubscription
 				}
+				var before client.SubscriptionInfo
+				if ensure && s.Target != nil {
+					before, _ = c.Subscription(ctx, s.Name, client.Linearizable) // the result only decides about warnings
+				}
 				made, err := create(ctx, s, start)
 				if err != nil {
 					return err
 				}
 				a.Warn(made.Warnings)
+				a.Warn(targetWarnings(before.Target, made.Target))
 				return writeChanged(a, made, fmt.Sprintf("subscription %s begins %s", explain.Printable(made.Name), explain.PlaceText(made.Cursor)))
 			})
 		}),

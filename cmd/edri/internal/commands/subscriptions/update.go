@@ -45,6 +45,7 @@ handle the subscription's events from then on. An empty --push, --start-workflow
 			if err != nil {
 				return err
 			}
+			before := there.Target
 			if err := f.merge(cmd.Flags(), &there.Subscription); err != nil {
 				return err
 			}
@@ -53,6 +54,7 @@ handle the subscription's events from then on. An empty --push, --start-workflow
 				return err
 			}
 			a.Warn(s.Warnings)
+			a.Warn(targetWarnings(before, s.Target))
 			return writeChanged(a, s, fmt.Sprintf("subscription %s is changed", explain.Printable(s.Name)))
 		})
 	})
