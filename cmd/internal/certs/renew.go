@@ -21,6 +21,8 @@ type Renewal struct {
 	OldKey string // the hash of the key before
 	// ExpiresEarly says that the authority's own expiry has shortened the certificate's life.
 	ExpiresEarly bool
+	// AddedAuthority says that the folder did not trust the signing authority before.
+	AddedAuthority bool
 
 	files []pki.File
 }
@@ -88,6 +90,7 @@ func renew(authority *pki.Authority, dir string, cfg RenewConfig) (Renewal, erro
 		trusted = all
 		files = append(files, pki.PublicFile(at.CA, trusted...))
 	}
+	added := len(files) > 0
 	pair, err := renewPair(authority, at, h, hosts, cfg.NewKey)
 	if err != nil {
 		return Renewal{}, err
@@ -103,7 +106,7 @@ func renew(authority *pki.Authority, dir string, cfg RenewConfig) (Renewal, erro
 	}
 	return Renewal{
 		Info: infoOf(dir, pair.Certificate, trusted), OldKey: infoOf(dir, old, nil).Key,
-		ExpiresEarly: pair.Certificate.NotAfter.Equal(authority.Certificate.NotAfter), files: files,
+		ExpiresEarly: pair.Certificate.NotAfter.Equal(authority.Certificate.NotAfter), AddedAuthority: added, files: files,
 	}, nil
 }
 

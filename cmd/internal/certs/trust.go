@@ -2,8 +2,10 @@ package certs
 
 import (
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/edri-io/edri/internal/pki"
@@ -22,7 +24,7 @@ func Trust(ca string, only bool, paths []string) ([]Info, error) {
 	if i := slices.IndexFunc(added, func(c *x509.Certificate) bool { return !c.IsCA }); i >= 0 {
 		return nil, fmt.Errorf("%s has the certificate of %s, which is not an authority", ca, nameOf(added[i]))
 	}
-	dirs, err := holderFolders(paths)
+	dirs, err := holderFolders(slices.DeleteFunc(slices.Clone(paths), isTokenFolder))
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +52,47 @@ func Trust(ca string, only bool, paths []string) ([]Info, error) {
 		files = append(files, pki.PublicFile(at.CA, trusted...))
 		shown[i] = infoOf(dir, certs[0], trusted)
 	}
+	for _, dir := range paths {
+		dir = filepath.Clean(dir)
+		if !isTokenFolder(dir) || slices.ContainsFunc(shown, func(c Info) bool { return c.Path == dir }) {
+			continue
+		}
+		file, trusted := pki.AuthorityFiles(dir).Cert, added
+		if !only {
+			before, err := pki.ReadCertificates(file)
+			if err != nil {
+				return nil, err
+			}
+			trusted = withAuthorities(before, added...)
+		}
+		files = append(files, pki.PublicFile(file, trusted...))
+		shown = append(shown, infoOf(dir, trusted[0], trusted))
+	}
 	return shown, pki.ReplaceFiles(nil, files)
+}
+
+// isTokenFolder reports whether a folder has ca.crt, but no authority's key and no node or client.
+func isTokenFolder(dir string) bool {
+	at := pki.AuthorityFiles(dir)
+	_, certErr := os.Stat(at.Cert)
+	_, keyErr := os.Stat(at.Key)
+	_, holderErr := holderFolders([]string{dir})
+	return certErr == nil && errors.Is(keyErr, os.ErrNotExist) && errors.Is(holderErr, pki.ErrNoCertificate)
+}
+
+// SkippedByTrust returns the subfolders that have only ca.crt, and are not among the changed folders. Trust changes
+// such a folder only if it is named, because it may belong to an authority whose key is kept elsewhere.
+func SkippedByTrust(paths []string, changed []Info) (skipped []string) {
+	for _, path := range paths {
+		entries, _ := os.ReadDir(path) // the result only decides about a warning
+		for _, entry := range entries {
+			dir := filepath.Join(path, entry.Name())
+			if isTokenFolder(dir) && !slices.ContainsFunc(changed, func(c Info) bool { return c.Path == dir }) {
+				skipped = append(skipped, dir)
+			}
+		}
+	}
+	return skipped
 }
 
 // isSignedBy reports whether one of the authorities signed the first certificate, perhaps by
