@@ -6,10 +6,14 @@ import type { Certificates } from "./types.js";
 
 /** Reads now, and then once a second or if `fresh` is set. So renewed credentials need no restart. */
 export function rereading<T>(read: () => T): (fresh?: boolean) => T {
-  let [value, since] = [read(), performance.now()];
+  let value = read();
+  let since = performance.now();
   return (fresh) => {
     try {
-      if (fresh || performance.now() - since > 1000) [value, since] = [read(), performance.now()];
+      if (fresh || performance.now() - since > 1000) {
+        value = read();
+        since = performance.now();
+      }
     } catch {
       // During a renewal, files may be missing or not match each other. The last ones stay in use.
     }
