@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -88,11 +89,12 @@ func (c *Connector) receiveByDemand(ctx context.Context) error {
 	shares := func(l *links.Link) bool { return !l.Accepted && len(l.Config.Share) > 0 }
 	return c.each(ctx, shares, func(ctx context.Context, l *links.Link) {
 		c.follow(ctx, l, func(d demand, next *forward.Change) {
-			if len(l.Config.Receive)+len(d.receive) > maxWants {
-				d.receive = l.Config.Share
-			}
 			old := c.demandOf(l.Name)
-			c.setDemand(l.Name, renew(old.wants, d.receive, old.nextChange.Load().Applied()))
+			wants := renew(old.wants, d.receive, old.nextChange.Load().Applied())
+			if len(l.Config.Receive)+len(wants) > maxWants {
+				wants = widen(wants, l.Config.Share)
+			}
+			c.setDemand(l.Name, wants)
 			c.demandOf(l.Name).nextChange.Store(next)
 		})
 	})
@@ -120,21 +122,42 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 	})
 }
 
-// renew builds the list of type patterns that a link receives, each with a start time. A pattern that shares a type
-// with the old list keeps the earliest such start time, because the link may still have a backlog of that type. Any
-// other pattern starts at the given time.
+// renew builds the list of type patterns that a link receives, each with a start time. A pattern that the old list
+// covers keeps its start time. A new pattern starts at the given time.
+//
+// An old pattern stays in the list while a wider pattern with a later start time replaces it, because the link may
+// still have a backlog of the old pattern's types.
 func renew(old []want, patterns []string, since int64) (wants []want) {
 	for _, p := range patterns {
-		w, known := want{p, since}, false
-		for _, o := range old {
-			overlaps := forward.Covers(o.pattern, p) || forward.Covers(p, o.pattern)
-			if overlaps && (!known || o.since < w.since) {
-				w.since, known = o.since, true
-			}
+		start, covered := startOf(old, p)
+		if !covered {
+			start = since
 		}
-		wants = append(wants, w)
+		wants = append(wants, want{p, start})
+	}
+	for _, o := range old {
+		if start, covered := startOf(wants, o.pattern); covered && o.since < start {
+			wants = append(wants, o)
+		}
 	}
 	return wants
+}
+
+// startOf returns the earliest start time of the wants that cover a pattern.
+func startOf(wants []want, pattern string) (start int64, covered bool) {
+	for _, w := range wants {
+		if forward.Covers(w.pattern, pattern) && (!covered || w.since < start) {
+			start, covered = w.since, true
+		}
+	}
+	return start, covered
+}
+
+// widen replaces a list that is too long by a link's shared patterns. They get the list's earliest start time, so
+// that no backlog is skipped.
+func widen(wants []want, share []string) []want {
+	earliest := slices.MinFunc(wants, func(a, b want) int { return cmp.Compare(a.since, b.since) })
+	return renew(nil, share, earliest.since)
 }
 
 // adjustForClockSkew keeps a link from missing the first events of a newly subscribed type. Each type pattern has a

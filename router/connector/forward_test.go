@@ -144,7 +144,14 @@ func TestADemandKeepsItsTimeAndFollowsTheOtherClock(t *testing.T) {
 
 func TestAWiderDemandKeepsTheBacklogOfItsOldTypes(t *testing.T) {
 	t.Parallel()
-	if got, want := renew([]want{{"a.b", 1}, {"c", 0}}, []string{"a.*"}, 2), []want{{"a.*", 1}}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+	got := []want{{"a.b", 1}, {"c", 0}}
+	for _, since := range []int64{2, 3} {
+		got = renew(got, []string{"a.*"}, since)
+		if want := []want{{"a.*", 2}, {"a.b", 1}}; !slices.Equal(got, want) {
+			t.Errorf("at %d: got %v, want %v", since, got, want)
+		}
+	}
+	if got, want := widen(got, []string{"*"}), []want{{"*", 1}}; !slices.Equal(got, want) {
+		t.Errorf("widened: got %v, want %v", got, want)
 	}
 }
