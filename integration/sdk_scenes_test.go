@@ -182,7 +182,10 @@ func (s sdkScene) keepsSettings(t *testing.T) {
 		out := d.call(t, append([]string{"subscribe", "billing"}, step.args...)...)
 		got, err := operator.Subscription(t.Context(), "billing", client.Linearizable)
 		must(t, err)
-		if step.change(); out != "" || !reflect.DeepEqual(got.Subscription, chosen) {
+		step.change()
+		// The program names neither the stream nor the source that the operator has chosen.
+		warned := strings.Contains(out, "keeps its stored stream orders") && strings.Contains(out, "keeps its stored filter")
+		if !warned || strings.Count(out, "warning:") != 2 || !reflect.DeepEqual(got.Subscription, chosen) {
 			t.Errorf("subscribe %q printed %q\ngot  %+v\nwant %+v", step.args, out, got.Subscription, chosen)
 		}
 		if wrote := got.Actor != before.Actor; wrote != (i > 0) {
