@@ -76,6 +76,8 @@ type node struct {
 	timers  *timers.Table
 	router  *router.Router
 	tunnels *Tunnels
+	// staysBehind makes Await return without catching up.
+	staysBehind atomic.Bool
 	// Guarded by the cluster's mu.
 	index   int
 	lags    bool
@@ -253,7 +255,9 @@ func (n *node) Applied() <-chan struct{} {
 }
 
 func (n *node) Await(context.Context, bool, event.Position) error {
-	n.lag(false)
+	if !n.staysBehind.Load() {
+		n.lag(false)
+	}
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package tunnels
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -36,6 +37,8 @@ func TestAHandlerDoesNotReturnToAReplacedCaller(t *testing.T) {
 		t.Run(fmt.Sprint("the successor has taken ", taken), func(t *testing.T) {
 			withPair(t, frames.Config{}, func(p *pair) {
 				p.nodes[1].lag(true) // it keeps the first caller
+				// An older node does not catch up when a handler reconnects.
+				p.nodes[1].staysBehind.Store(true)
 				successor, _ := p.newClient(0).open("key", frames.Config{})
 				for range taken {
 					p.passes(p.handler, successor, "a")
@@ -54,4 +57,19 @@ func TestAHandlerDoesNotReturnToAReplacedCaller(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestANodeDropsAReplacedCallerBeforeAHandlerReconnects(t *testing.T) {
+	t.Parallel()
+	withPair(t, frames.Config{}, func(p *pair) {
+		p.nodes[1].lag(true) // it keeps the first caller
+		successor, _ := p.newClient(0).open("key", frames.Config{})
+		p.passes(p.handler, successor, "a")
+		p.to.moveTo(1)
+		time.Sleep(time.Second)
+		if err := context.Cause(p.caller.Context()); event.CodeOf(err) != event.CodeStaleToken {
+			p.Fatalf("the replaced caller ended with %v, want stale_token", err)
+		}
+		p.passes(p.handler, successor, "b")
+	})
 }

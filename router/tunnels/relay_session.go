@@ -135,6 +135,10 @@ func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
 		}
 	}
 	switch code := event.CodeOf(err); {
+	case err == nil && !caughtUp && !t.Kept && side == handler && p.Join.Serial > 1:
+		// The handler is reconnecting, and its previous node may have known a newer caller than this node does. Clients
+		// below feature level 5 would send their messages to the replaced caller.
+		return errBehind
 	case err == nil:
 		e := &end{session: s, channel: p.Channel, id: t.ID, side: side, attachment: t.sides[side].attachment, serial: p.Join.Serial}
 		s.ends[p.Channel] = e
