@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/router"
 )
 
 func init() {
@@ -97,25 +96,8 @@ func (s *service) executeOp(ctx context.Context, op int32, body []byte) (*edriv1
 
 // changeSubscription executes an operation and returns how the subscription is then.
 func (s *service) changeSubscription(ctx context.Context, op int32, body []byte, name string) (*edriv1.Subscription, error) {
-	headers := s.pushHeaders(name)
 	if _, err := s.execute(ctx, wire.AppendOp(nil, op, body, nil)); err != nil {
 		return nil, err
 	}
-	answer, err := s.subscription(ctx, name)
-	if target := answer.GetConfig().GetTarget(); headers != "" && target.GetPush() != "" && target.GetHeaders() == "" {
-		s.cfg.Logger.Warn("an update has removed a push's custom headers; programs below feature level 5 do that unintentionally",
-			"subscription", name, "headers", headers, "principal", callerOf(ctx).principal)
-	}
-	return answer, err
-}
-
-// pushHeaders returns the name of the secret that holds a push's custom headers, or "".
-func (s *service) pushHeaders(name string) string {
-	v := s.cfg.Node.View()
-	defer v.Close()
-	sub, found, _ := router.SubscriptionOf(v, name) // the result only decides about a warning
-	if !found || sub.Config.Target == nil {
-		return ""
-	}
-	return sub.Config.Target.Headers
+	return s.subscription(ctx, name)
 }

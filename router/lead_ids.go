@@ -125,6 +125,7 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
 	}
 	if !q.hasForms() {
+		d.warnOfAttemptID(m, p, c)
 		return nil
 	}
 	r := q.ids.forms.at(q.Generation, p)
@@ -136,6 +137,9 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		}
 	}
 	q.ids.handed = max(q.ids.handed, p)
+	if m.computesIDs || r.form != formHashed {
+		d.warnOfAttemptID(m, p, c)
+	}
 	if m.computesIDs {
 		out.Generation = d.effectKeys.number(r, p)
 		if r.form == formHashed {

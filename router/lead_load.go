@@ -129,6 +129,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		if old.Config.OrderingKey != s.Config.OrderingKey {
 			old.warnings.keyless = 0
 		}
+		d.warnOfRemovedHeaders(old.Config.Target, &s)
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
 		old.where, old.Actor = s.where, s.Actor
 		old.meaning = s.meaning

@@ -66,6 +66,8 @@ type Member struct {
 	name        string
 	version     uint32
 	computesIDs bool
+	// warnedOfID is true once the leader has logged that this member got a repeated request with a new effect id.
+	warnedOfID  bool
 	encode      func(dst []byte, d *Delivery) []byte
 	ready       chan struct{}
 	answers     map[string]bool // the types of in-memory (unrecorded) requests that the member answers

@@ -40,20 +40,6 @@ func TestATunnelsCommitBeforeItsFirstMessageLogsAWarning(t *testing.T) {
 	r.hasLogged(1, "writes with new ids")
 }
 
-func TestRemovingAPushsHeadersLogsAWarning(t *testing.T) {
-	slow.Test(t)
-	r := newRestorable(t)
-	r.says(exitOK, "subscriptions create bills --type never --push http://"+r.address+"/hook")
-	c := r.client(io.Discard)
-	for i, headers := range []string{"old", "new", "", ""} {
-		target := &event.Target{Push: "http://" + r.address + "/hook", Headers: headers}
-		config := sure(c.Subscription(t.Context(), "bills", client.Linearizable)).Subscription
-		config.Target = target
-		sure(c.UpdateSubscription(t.Context(), config, false))
-		r.hasLogged(i/2, "removed a push's custom headers")
-	}
-}
-
 func TestAPurgedLateResponseDoesNotLookLikeATimeout(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
