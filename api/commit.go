@@ -22,6 +22,7 @@ func (s *service) commit(ctx context.Context, f *wire.Frame[edriv1.Commit]) (*co
 	if f.Err != nil {
 		return nil, invalid(f.Err)
 	}
+	s.warnOfRepeatedSteps(ctx, f.Bytes)
 	result, err := s.execute(ctx, f.Bytes)
 	if err != nil {
 		return nil, err

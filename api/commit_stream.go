@@ -87,6 +87,7 @@ func (c *commitStream) submit(ctx context.Context, frame []byte) error {
 		}
 		identities[i] = identity{session, sequence, len(b)}
 		size += len(b)
+		c.service.warnOfRepeatedSteps(ctx, b)
 	}
 	c.mu.Lock()
 	c.bytes += size

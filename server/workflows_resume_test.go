@@ -2,12 +2,14 @@ package server
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
@@ -18,7 +20,8 @@ import (
 
 func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 	t.Parallel()
-	s := start(t, single(t))
+	var logged lockedBuffer
+	s := startWith(t, single(t), Options{Logger: slog.New(slog.NewTextHandler(&logged, nil))})
 	c := clientOf(t, s)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
@@ -40,10 +43,11 @@ func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 		_, _, err := c.StartRun(ctx, workflows.Start{ID: run.ID, Type: "pay"})
 		return err == nil
 	})
-	await(ctx, t, "the step pauses the run", func() bool {
+	isPaused := func() bool {
 		r, err := c.Run(ctx, run, client.Linearizable)
 		return err == nil && r.Paused
-	})
+	}
+	await(ctx, t, "the step pauses the run", isPaused)
 	_, overHTTP := edriv1connect.NewWorkflowsClient(http.DefaultClient, s.URL()).Pause(ctx, connect.NewRequest(&edriv1.PauseRun{Id: run.ID}))
 	for call, err := range map[string]error{"Pause": overHTTP, "ResumeRun": c.ResumeRun(ctx, run, ""), "RetryRun": c.RetryRun(ctx, run, "")} {
 		if err == nil || !strings.Contains(err.Error(), "step wire runs at most once") {
@@ -55,5 +59,19 @@ func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 	}
 	if err := c.RetryRunRepeating(ctx, run, []string{"wire"}, ""); err != nil {
 		t.Error(err)
+	}
+
+	// Older Go clients commit the operation without asking first. The node logs each repeat, but not a pause.
+	events := edriv1connect.NewEventsClient(http.DefaultClient, s.URL())
+	for i, op := range []string{`"pauseRun":{"id":"p","paused":true}`, `"pauseRun":{"id":"p"}`, `"retryRun":{"id":"p"}`} {
+		await(ctx, t, "the step pauses the run again", isPaused)
+		var commit edriv1.Commit
+		if err := protojson.Unmarshal([]byte(`{"ops":[{`+op+`}]}`), &commit); err != nil {
+			t.Fatal(err)
+		}
+		_, err := events.Commit(ctx, connect.NewRequest(&commit))
+		if got := strings.Count(logged.String(), "asks to repeat an at-most-once step"); err != nil || got != i+1 {
+			t.Errorf("%s: got %d warnings and %v, want %d warnings", op, got, err, i+1)
+		}
 	}
 }

@@ -1,0 +1,56 @@
+package api
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// commitOpsField is the number of the field ops in edri.v1.Commit.
+const commitOpsField = 7
+
+// warnOfRepeatedSteps logs each operation of a client's commit that would repeat an at-most-once step. The node cannot
+// refuse such a commit, because the operation does not say whether a person has confirmed the repeat. A malformed
+// commit is refused later, when it is submitted.
+func (s *service) warnOfRepeatedSteps(ctx context.Context, commit []byte) {
+	fields := wire.Walk(commit)
+	for fields.Next() {
+		if fields.Number != commitOpsField {
+			continue
+		}
+		run := resumedRun(fields.Bytes)
+		if run == nil {
+			continue
+		}
+		if err := s.checkResume(ctx, run); event.CodeOf(err) == event.CodeCheckFailed {
+			s.cfg.Logger.Warn("a commit asks to repeat an at-most-once step; Go programs below feature level 5 do that without a confirmation",
+				"run", run.Id, "principal", callerOf(ctx).principal, "why", err)
+		}
+	}
+}
+
+// resumedRun returns the run that an encoded edri.v1.Op resumes or retries, or nil.
+func resumedRun(op []byte) *edriv1.PauseRun {
+	field := wire.Walk(op)
+	if !field.Next() {
+		return nil
+	}
+	switch field.Number {
+	case ops.PauseRun:
+		var m edriv1.PauseRun
+		if proto.Unmarshal(field.Bytes, &m) == nil && !m.Paused {
+			return &m
+		}
+	case ops.RetryRun:
+		var m edriv1.RetryRun
+		if proto.Unmarshal(field.Bytes, &m) == nil {
+			return &edriv1.PauseRun{Id: m.Id, Number: m.Number}
+		}
+	}
+	return nil
+}
