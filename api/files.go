@@ -55,6 +55,7 @@ func (s *service) offerFiles(ctx context.Context, f *wire.Frame[edriv1.OfferFile
 		return nil, err
 	}
 	defer s.files.leave(meeting, fileHolder)
+	s.files.offers.record(request.Key)
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	select {
@@ -83,7 +84,11 @@ func (s *service) readFile(ctx context.Context, request *edriv1.ReadFileRequest)
 	defer s.files.forget(meeting, id)
 	// The holder's next call must fit this node's limit for messages.
 	wish := &edriv1.OfferFilesResponse{Id: id, Sha256: request.Sha256, Offset: request.Offset, Length: min(request.Length, uint32(s.maxMessage()/2))}
-	for wishes, timeout := meeting.wishes, time.After(fileWait(request.Wait)); ; {
+	wait := fileWait(request.Wait)
+	if s.files.offers.isLost(request.Key) {
+		wait = min(wait, lostFileWait)
+	}
+	for wishes, timeout := meeting.wishes, time.After(wait); ; {
 		select {
 		case wishes <- wish:
 			wishes, timeout = nil, time.After(pieceWait)
@@ -93,6 +98,9 @@ func (s *service) readFile(ctx context.Context, request *edriv1.ReadFileRequest)
 			}
 			return &pieceFrame{Bytes: p.encoded}, nil
 		case <-timeout:
+			if s.files.offers.isLost(request.Key) {
+				return nil, event.Errorf(event.CodeNotFound, "no gateway has offered the file for %v; the client must send it again", lostFileAfter)
+			}
 			return &pieceFrame{}, nil
 		case <-ctx.Done():
 			return nil, s.whyEnded(ctx.Err())
@@ -128,9 +136,11 @@ const (
 	fileReader
 )
 
-// fileRelay brings the holders and the readers of files together. It has no state beyond the calls that
-// are waiting, so a new leader needs nothing from the old one. The zero value is ready.
+// fileRelay brings the holders and the readers of files together. A new leader needs nothing from the old
+// leader's relay. The zero value is ready.
 type fileRelay struct {
+	offers fileOffers
+
 	mu       sync.Mutex
 	meetings map[string]*fileMeeting // by key
 	calls    [2]int                  // by side

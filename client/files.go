@@ -136,7 +136,7 @@ func callForFile[Req, Res any](ctx context.Context, l *fileTransfer, p unary[Req
 // calls OpenFile and checks the digest. Close the reader when done.
 //
 // Pass the subscription that delivered the request, and the value of the request's httpfiles attribute as the key. The
-// reader reads 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
+// reader reads 4 MiB ahead. It fails with not_found or unavailable if nobody offers the file for a minute.
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
 	r := &fileReader{line: fileTransfer{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)

@@ -75,7 +75,7 @@ func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan 
 		defer context.AfterFunc(s.tasks.ctx, func() { time.AfterFunc(drainTime, cancel) })()
 		err := await(ctx)
 		if err != nil && ctx.Err() != nil {
-			s.logger.Warn("dropped the files of an unanswered upload: each delivery attempt waits for them until the client resends them with the same idempotency key", "request", id, "stream", u.stream)
+			s.logger.Warn("dropped the files of an unanswered upload: delivery attempts fail until the client resends them with the same idempotency key", "request", id, "stream", u.stream)
 		}
 		ended <- err
 	}()
