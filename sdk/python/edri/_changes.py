@@ -87,6 +87,10 @@ def find_uncompared(sent: Any, got: Any, path: str = "") -> str:
     if isinstance(sent, (set, frozenset)) and isinstance(got, (set, frozenset)):
         arrived = {item: item for item in got}
         return next(filter(None, (find_uncompared(item, arrived.get(item), f"{path}/*") for item in sent)), "")
+    if isinstance(sent, Mapping) and isinstance(got, Mapping):
+        keys = {key for key in sent if type(key) not in (str, int)}
+        if keys and (change := find_uncompared(keys, set(got), path)):
+            return change
     after = parts(got) or {}
     declared = getattr(sent, "__dataclass_fields__", {}) if type(sent) is type(got) else {}
     for key, item in (parts(sent) or {}).items():

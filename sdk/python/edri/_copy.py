@@ -150,7 +150,7 @@ class Copy(Loop):
     def _close_left_generators(self) -> bool:
         """Gives each a task, as asyncio does. Reports whether there were any."""
         left = self.generators.take_left()
-        if not left or not self.adopts(CLOSES):
+        if not left or not self._may_close_generators():
             return False
         self._closing = [task for task in self._closing if not task.done()]
         for generator in left:
@@ -162,7 +162,18 @@ class Copy(Loop):
         """Reports whether the end of the run must wait for generators."""
         if not self.generators.looped and not self.generators.others and not self._closing:
             return False
-        return bool(self._closing or self.generators.first_unused(self.current_task())) and self.adopts(CLOSES)
+        return bool(self._closing or self.generators.first_unused(self.current_task())) and self._may_close_generators()
+
+    def _may_close_generators(self) -> bool:
+        """Call it only if a generator needs closing. It warns if the run's history does not allow that."""
+        if self.adopts(CLOSES):
+            return True
+        if self.is_playing():
+            warn_once(
+                f"workflow {self.start['workflow']}: runs from an earlier release skip the steps in the finally block "
+                "of an unfinished async generator; check whether these runs need a manual cleanup"
+            )
+        return False
 
     async def _close_generators(self) -> None:
         while self.is_playing() and self._has_generators():

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from decimal import Decimal
 from enum import Enum
-from typing import Optional, Union
+from typing import Annotated, Optional, Union
 from unittest.mock import patch
 from uuid import UUID
 from zoneinfo import ZoneInfo
@@ -96,6 +96,13 @@ class Lossy(unittest.TestCase):
     def test_an_uncompared_field_is_checked_in_models(self):
         model = pydantic.create_model("Model", noted=(Noted, ...))
         self.checks_outcome(lambda outcome: model(noted=Noted(outcome)), model)
+
+    @unittest.skipUnless(pydantic, "needs Pydantic")
+    def test_an_uncompared_field_is_checked_in_keys(self):
+        write = pydantic.PlainSerializer(lambda key: key.outcome.reason)
+        read = pydantic.BeforeValidator(lambda key: Noted(Declined(key)) if isinstance(key, str) else key)
+        model = pydantic.create_model("Model", counts=(dict[Annotated[Noted, write, read], int], ...))
+        self.checks_outcome(lambda outcome: model(counts={Noted(outcome): 1}), model)
 
     def test_its_json_has_all_fields(self):
         self.assertEqual({to_json(BAD), encode_as(BAD, Case, "it")}, {'{"outcomes":[{"reason":"stolen","score":9}]}'})

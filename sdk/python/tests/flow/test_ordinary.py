@@ -7,6 +7,7 @@ from contextlib import asynccontextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
+from unittest.mock import patch
 
 import edri
 from edri import flow
@@ -119,6 +120,21 @@ class Generators(Case):
             return await prices.__anext__()
 
         self.assertEqual([self.start(code), self.news(1), self.news(2)], [["book ask"], [MARK, "book release"], ["return 5"]])
+
+    def test_an_old_run_warns_that_it_skips_the_cleanup(self):
+        async def looped():
+            async for price in offers():
+                return price
+
+        async def kept():
+            return await offers().__anext__()
+
+        for code in looped, kept:
+            with patch("edri._rules._warned", set()) as warned, self.assertLogs("edri") as logs:
+                self.start(code)
+                self.assertFalse(warned)
+                self.assertEqual(brief(self.player.start()), ["return 9"])
+            self.assertRegex(logs.output[0], "workflow it: .* skip the steps in the finally block")
 
     def test_the_outer_generator_is_closed_first(self):
         async def outer():
