@@ -277,7 +277,8 @@ class App(Handlers):
             while not worker.connected.is_set() and not serving.done() and time.monotonic() < deadline:
                 await asyncio.wait([serving], timeout=0.01)
             if worker.connected.is_set():
-                await await_members(self.client._transport, self._handlers, serving)
+                names = [name for part in worker._parts if isinstance(part, Members) for name in part.subscriptions()]
+                await await_members(self.client._transport, names, serving)
             if serving.done():
                 serving.result()
             serving.add_done_callback(report)
@@ -340,7 +341,7 @@ class App(Handlers):
             parts.append(Copies(self._workflows, self._steps, self._stuck_after))
             parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers)))
         if self._handlers:
-            parts.append(Members(self._handlers, self._servers, self._middleware))
+            parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows)))
         if not parts:
             raise ValueError("the App has nothing to do: declare a workflow or a handler before it runs")
         worker = Worker(self._hosts, parts, loop, self._hello)

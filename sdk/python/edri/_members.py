@@ -30,6 +30,7 @@ from ._reader import decode_structured
 from ._runners import Code, Runner, runner_for
 from ._served import HandlerTunnel
 from ._servers import Server
+from ._subscribe import OrderingKeyBlocked
 from ._transport import Transport, Tries, encode, logger
 from ._types import type_of
 from ._values import Message
@@ -49,7 +50,10 @@ class _Job(NamedTuple):
 class Members(Part):
     kinds = ("deliver", "abort", "frame", "end", "window")
 
-    def __init__(self, handlers: dict[str, Declared], servers: list[Server], middleware: tuple[Middleware, ...] = ()) -> None:
+    def __init__(
+        self, handlers: dict[str, Declared], servers: list[Server], middleware: tuple[Middleware, ...], has_workflows: bool
+    ) -> None:
+        self._has_workflows = has_workflows
         self._handlers, self._servers = dict(handlers), servers
         self._runners = {name: _runner(handler, middleware) for name, handler in handlers.items()}
         self._inbox: deque[tuple[str, Message, Outbox]] = deque()  # the host limits its open messages
@@ -68,11 +72,25 @@ class Members(Part):
             runner.start()
         calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking()), "")
         try:
-            for handler in self._handlers.values():
-                while not self._stopped.is_set() and not _subscribe(calls, handler):
-                    self._stopped.wait(1)
+            for handler in list(self._handlers.values()):
+                self._define(calls, handler)
         finally:
             finish(calls.close())
+
+    def _define(self, calls: Calls, handler: Declared) -> None:
+        """Defines a handler's subscription. If its ordering key is blocked, the rest of the App runs without it."""
+        try:
+            while not self._stopped.is_set() and not _subscribe(calls, handler):
+                self._stopped.wait(1)
+        except OrderingKeyBlocked as error:
+            if len(self._handlers) == 1 and not self._has_workflows:
+                raise
+            logger.error("handler %s does not run: %s", handler.subscription, error)
+            del self._handlers[handler.subscription]
+
+    def subscriptions(self) -> list[str]:
+        """Returns the names of the subscriptions whose handlers run."""
+        return list(self._handlers)
 
     def hello(self) -> Message:
         return {"subscriptions": [_greeting(handler) for handler in self._handlers.values()]}

@@ -57,6 +57,10 @@ class Selection:
     filter: Mapping[str, Any] | None
 
 
+class OrderingKeyBlocked(Error):
+    """Unfinished events prevent a new ordering key, and no consumer is connected that could finish them."""
+
+
 def target_settings(target: Target, ordering_key: str) -> Message:
     """Returns the settings that a target stands for, as the cluster shows them."""
     fields = {
@@ -107,6 +111,12 @@ async def subscribe(
             else:
                 await sessions.commit([encode({"createSubscription": create})])
         except Error as error:
+            if error.code == "check_failed" and "the ordering key of" in error.message and not found.get("members"):
+                advice = (
+                    f"run the handler with its previous ordering key {was.get('orderingKey', '')!r} until its pending "
+                    "and held events are finished, and then deploy the new key"
+                )
+                raise OrderingKeyBlocked(error.code, f"{error.message}: {advice}") from None
             if error.code != "exists":
                 raise
             if hidden:

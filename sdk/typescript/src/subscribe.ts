@@ -16,7 +16,11 @@ type Config = Record<string, unknown> & { filter?: string; target?: Target };
 interface Subscription {
   config?: Config;
   warnings?: string[];
+  members?: unknown;
 }
+
+/** Unfinished events prevent a new ordering key, and no consumer is connected that could finish them. */
+export class OrderingKeyBlocked extends EdriError {}
 
 // The cluster shows these in the place of missing settings. If they were wrong, each call would write.
 const defaults: Config = {
@@ -79,6 +83,14 @@ export async function subscribe(
       found = await get().catch(() => ({})); // the write has taken effect
       break;
     } catch (error) {
+      const refusal = error instanceof EdriError && error.code === "check_failed" ? error.detail : "";
+      if (refusal.includes("the ordering key of") && !found.members) {
+        throw new OrderingKeyBlocked(
+          "check_failed",
+          `${refusal}: run the handler with its previous ordering key ${toJSON(was?.orderingKey ?? "")} ` +
+            "until its pending and held events are finished, and then deploy the new key",
+        );
+      }
       if (!hasCode(error, "exists")) throw error;
       if (hidden) return warn("keeps its settings: the caller needs the right to read them");
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));

@@ -16,6 +16,7 @@ import * as rules from "./options.js";
 import { declared } from "./queues.js";
 import { checked, only, shape } from "./rules.js";
 import { checkRuntime } from "./runtime.js";
+import { OrderingKeyBlocked } from "./subscribe.js";
 import type { ClientOptions } from "./types.js";
 import { VERSION } from "./version.js";
 import type { Message } from "./wire.js";
@@ -60,19 +61,21 @@ export async function work(options: WorkOptions): Promise<void> {
   const client = options.client ?? new Client(only(rules.client, options));
   const signals = options.signal ? undefined : onSignals();
   const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
+  const blocked = new Set<string>();
   try {
-    await serve(client, options, stop);
+    await serve(client, options, blocked, stop);
   } catch (error) {
     if (!(error instanceof NoHost) || workflows.length > 0) throw error;
     settingsOf(client).warn(`edri: the handlers fetch their events: ${error.detail}`, error);
-    await fetchAll(client, options, stop);
+    await fetchAll(client, { ...options, handlers: handlers.filter(({ name }) => !blocked.has(name)) }, stop);
   } finally {
     signals?.remove();
     if (!options.client) await client.close();
   }
 }
 
-async function serve(client: Client, options: WorkOptions, stop: AbortSignal): Promise<void> {
+/** Works on a host. A handler whose new ordering key is blocked does not run, and its name is added to `blocked`. */
+async function serve(client: Client, options: WorkOptions, blocked: Set<string>, stop: AbortSignal): Promise<void> {
   const { workflows = [], steps = [], handlers = [], around, inherit } = options;
   const settings = settingsOf(client);
   const link = new Link(settings);
@@ -121,7 +124,17 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   };
   const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
 
-  for (const each of handlers) await subscribe(client, each, stop);
+  for (const each of handlers) {
+    try {
+      await subscribe(client, each, stop);
+    } catch (error) {
+      if (!(error instanceof OrderingKeyBlocked)) throw error;
+      blocked.add(each.name);
+      if (blocked.size === handlers.length && workflows.length === 0) throw error;
+      settings.warn(`edri: handler ${each.name} does not run: ${error.detail}`, error);
+    }
+  }
+  hello.subscriptions = hello.subscriptions.filter(({ name }) => !blocked.has(name));
   if (stop.aborted) return;
   const abort = new AbortController();
   let deadline: number | undefined;

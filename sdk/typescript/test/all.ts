@@ -8,6 +8,7 @@ import "./values.js";
 import "./waits.js";
 import "./features.js";
 import "./handlers.js";
+import "./ordering-key.js";
 import "./check-stream.js";
 import "./where.js";
 import "./repairs.js";
