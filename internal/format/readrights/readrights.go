@@ -25,3 +25,12 @@ func SetHeader(ctx context.Context, header http.Header) {
 		header.Set(Header, value)
 	}
 }
+
+// Warning returns a warning if the context's required permissions are too long to be sent, and otherwise "".
+func Warning(ctx context.Context) string {
+	if value, _ := ctx.Value(contextKey{}).(string); len(value) <= maxBytes {
+		return ""
+	}
+	return "the names in your read permissions exceed 6 kB, so a brief revocation could omit events without an error; " +
+		"select fewer streams, or grant a prefix instead of many names"
+}

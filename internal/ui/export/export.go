@@ -73,7 +73,8 @@ type run struct {
 	spool  *spool         // nil without such events
 	news   bool           // the spool has an event that the export itself has not caused
 
-	identity client.Identity // the result of the last check of permissions
+	identity       client.Identity // the result of the last check of permissions
+	warnedOfRights bool            // the user was told that the permissions are too long for a read to require
 
 	flushed, checked time.Time
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/ui/rights"
 )
 
@@ -42,7 +43,12 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 	q.Consistency = client.Linearizable
 	q.StrictWhere = r.state.Version != convertingVersion
 	q.Cursor = r.search.cursor
-	reader := r.client.OpenRead(rights.Require(ctx, r.identity, q), q)
+	requiring := rights.Require(ctx, r.identity, q)
+	if warning := readrights.Warning(requiring); warning != "" && !r.warnedOfRights {
+		r.warnedOfRights = true
+		r.Warn(warning)
+	}
+	reader := r.client.OpenRead(requiring, q)
 	defer reader.Close()
 	var gap error
 	reader.OnWarning(func(warning string) {

@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -63,6 +64,29 @@ func TestAPermissionThatIsRevokedOnlyDuringReadsStopsAnExport(t *testing.T) {
 		l.wantExport(Config{Query: q}, nil)
 		if len(l.exported()) != 1 {
 			t.Errorf("exported %v, want 1 event", l.exported())
+		}
+	}
+}
+
+func TestAnExportWarnsOfPermissionsThatAreTooLongToRequire(t *testing.T) {
+	slow.Test(t)
+	l := setup(t)
+	check(l.BindRole(l.ctx, "token/admin", "admin"))
+	admin := l.connect(l.Servers()[0], must(l.CreateToken(l.ctx, "admin", time.Time{})))
+	check(admin.UnbindRole(l.ctx, "anonymous", "admin"))
+	for want, count := range []int{30, 40} {
+		var names []string
+		for i := range count {
+			names = append(names, fmt.Sprintf("order/%0150d", i))
+		}
+		check(admin.SetRole(l.ctx, client.Role{Name: "lake", Grants: []client.Grant{
+			{May: []string{"read"}, Names: map[string][]string{"streams": names}},
+		}}))
+		check(admin.BindRole(l.ctx, "anonymous", "lake"))
+		got := 0
+		l.empty().wantExport(Config{Warn: func(text string) { got += strings.Count(text, "exceed 6 kB") }}, nil)
+		if got != want {
+			t.Errorf("%d names: got %d warnings, want %d", count, got, want)
 		}
 	}
 }

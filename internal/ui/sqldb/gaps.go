@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/ui/rights"
 )
 
@@ -104,7 +105,11 @@ func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
 
 // readUntilGap returns a reason if the node ends the read because its next position is deleted.
 func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, failure error) {
-	r := s.db.client.OpenRead(rights.Require(s.ctx, s.db.identity, p.Query), p.Query)
+	requiring := rights.Require(s.ctx, s.db.identity, p.Query)
+	if warning := readrights.Warning(requiring); warning != "" {
+		s.warn("the result may be incomplete: %s", warning)
+	}
+	r := s.db.client.OpenRead(requiring, p.Query)
 	defer r.Close()
 	ended := s.watchWhere(p.Query, r)
 	defer func() { ended(failure == nil) }()

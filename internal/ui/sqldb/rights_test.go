@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -63,4 +64,13 @@ func TestOtherRightsToReadStopAReadModel(t *testing.T) {
 		f.onRow = func() { grant("*") }
 	}
 	f.wantCode("select 1; select stream from events where stream glob 'order/*'", event.CodeDenied)
+
+	// These permissions are too long for a read to require.
+	f.onRow = nil
+	var names []string
+	for i := range 40 {
+		names = append(names, fmt.Sprintf("order/%0150d", i))
+	}
+	grant(names...)
+	f.wantWarning("select count(*) from events where stream glob 'order/*'", "exceed 6 kB")
 }
