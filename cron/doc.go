@@ -40,8 +40,8 @@
 // A row of the table of timers could fire a schedule in apply, but not work out the next
 // time, nor, after an outage, the times to make up for: that takes expressions. The leader
 // would have to propose a second operation for each fire, and decide about missed times in
-// a third. So its loop has the due times in memory, ordered, and makes one operation of
-// all that are due. Delayed events, which have one time each, are rows of the table.
+// a third. So its loop has the due times in memory, ordered, and proposes all due fires
+// in the order of their nominal times. Delayed events, which have one time each, are rows of the table.
 //
 // # Rows
 //

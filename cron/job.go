@@ -23,6 +23,8 @@ type job struct {
 	at int
 	// busy: an advance of it is on its way.
 	busy bool
+	// proposed is the value that through will have when all advances on their way are applied.
+	proposed int64
 
 	// Of a schedule.
 	through, next, due int64

@@ -1,7 +1,6 @@
 package cron
 
 import (
-	"container/heap"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -10,7 +9,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
-	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -114,35 +112,6 @@ func (l *leader) run(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// advance proposes all advances that are due, in one operation, and reports whether there
-// were any.
-func (l *leader) advance() bool {
-	now := l.node.Now()
-	var list []advance
-	var jobs []*job
-	for changes := 0; len(l.queue) > 0 && l.queue[0].wake <= now && len(list) < maxAdvanced; {
-		j := l.queue[0]
-		a := j.advance(now)
-		changes += len(a.fires) * j.changes()
-		if changes > maxFires && len(list) > 0 {
-			break // the next operation has it
-		}
-		heap.Pop(&l.queue)
-		j.busy = true
-		list, jobs = append(list, a), append(jobs, j)
-	}
-	if len(list) == 0 {
-		return false
-	}
-	l.node.Enqueue(ops.AdvanceSchedules, encodeAdvances(list), func(err *event.Error) {
-		if err != nil && err.Code != event.CodeNotLeader {
-			l.logger.Warn("schedules that are due wait", "count", len(jobs), "error", err)
-		}
-		l.inbox.Add(outcome{jobs})
-	})
-	return true
 }
 
 // wait returns when there may be something to do.

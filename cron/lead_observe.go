@@ -138,6 +138,9 @@ func (l *leader) advanced(n noteAdvanced) {
 	if j == nil || j.revision != n.revision || j.through > n.through {
 		return
 	}
+	if j.busy && n.next != 0 && n.through < j.proposed {
+		return // More advances follow. If they have no effect, ended reloads the job.
+	}
 	j.through, j.next, j.due, j.left, j.busy, j.outdated = n.through, n.next, n.due, n.left, false, false
 	if n.next == 0 {
 		l.queue.remove(j)
@@ -170,6 +173,7 @@ func (l *leader) backfilled(n noteBackfilled) {
 // ended takes up again the jobs whose advance had no effect: no note of it came before
 // the outcome.
 func (l *leader) ended(jobs []*job) error {
+	wake := l.node.Now() + int64(retryPause) // the same for all jobs, so that their fires are sorted together again
 	for _, j := range jobs {
 		if !j.busy || !l.current(j) {
 			continue
@@ -178,7 +182,6 @@ func (l *leader) ended(jobs []*job) error {
 			return err
 		}
 		if again := l.byName[j.name]; again != nil {
-			wake := l.node.Now() + int64(retryPause)
 			if again.at >= 0 {
 				l.queue.put(again, max(again.wake, wake))
 			}
