@@ -126,6 +126,8 @@ func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, er
 			s.alarm(tx, problemDenied, refused.Message)
 		} else if refused.Code == event.CodeNotFound && f.kind == kindScheduled {
 			s.alarm(tx, problemNotFound, refused.Message)
+		} else if refused.Code == event.CodeQuotaExceeded && f.kind != kindTrigger {
+			s.alarm(tx, problemFull, refused.Message)
 		}
 		return fired{id: f.id(), reason: refused.Error()}, tellFailed(tx, s, f, refused.Error())
 	}

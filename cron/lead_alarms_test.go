@@ -71,3 +71,13 @@ func TestAnActionWithoutItsBucketIsAnAlarm(t *testing.T) {
 		})
 	})
 }
+
+func TestAnActionWithAFullBucketIsAnAlarm(t *testing.T) {
+	bubbled(t, func(t *testing.T, s *shop) {
+		s.Must(&edriv1.Op{Op: &edriv1.Op_CreateBucket{CreateBucket: &edriv1.CreateBucket{Name: "b", Config: &edriv1.BucketConfig{MaxKeys: 1}}}})
+		spec := every(time.Minute)
+		spec.Action = transact(&edriv1.KeyTransaction{Then: []*edriv1.KeyOp{putKey("b", "k", "v"), putKey("b", "l", "v")}})
+		s.Must(create("a", spec))
+		s.run(func() { wantAlarmAfter(t, s, 90*time.Second, problemFull) })
+	})
+}

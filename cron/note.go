@@ -50,6 +50,7 @@ type noteBlocked struct{ name string }
 const (
 	problemDenied   = "is blocked by a missing permission: its last action was refused"
 	problemNotFound = "does not fire because its action needs something that does not exist"
+	problemFull     = "does not fire because its queue or bucket is full"
 	problemCatchUp  = "does not fire for all missed times: its overlap policy has skipped some"
 	problemBlocked  = "does not fire because its previous run or request has not ended"
 )

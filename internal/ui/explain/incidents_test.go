@@ -49,6 +49,7 @@ var alarmsByIncident = map[string][]string{
 		`workflow w is blocked by a missing permission: runs wait`,
 		`schedule s is blocked by a missing permission: [its last action was refused]`,
 		`schedule s does not fire because its previous run or request has not ended; [the request is at position] 7`,
+		`schedule s does not fire because its queue or bucket is full`,
 		`queue q: 2 runs and steps wait; [edri queues show names]`,
 		`schedule s [does not fire as long as] its run is paused`,
 		`1 schedule has waited 5m0s [for a canceled run to end]; the first schedule is s, its run goes on`,
