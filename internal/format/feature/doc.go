@@ -263,6 +263,11 @@ const (
 	SpawnsPassSignals = 6
 	// RunLineage makes a run remember its original run and the revisions that resets have undone.
 	RunLineage = 6
+	// LateQueueLimits gives the code's limits to a queue that was created before its first use, without a
+	// concurrency limit or rate limit.
+	LateQueueLimits = 6
+	// ExpiryIDs derives the id of a key's expiry event, and its effect ids, from the put that expires.
+	ExpiryIDs = 6
 	// DroppedSignals reports a signal with pass_signal as unfinished work if no run will read it.
 	DroppedSignals = 6
 	// WhereConverts makes a new where of a subscription or an export convert strings to numbers and times, and

@@ -54,7 +54,13 @@ const (
 	KeyLimitCount
 )
 
-// Queue is the row of a queue. The stored layout is: version | paused | the fields in numbers(), as uvarints | text:
+// The flags in the row of a queue.
+const (
+	flagPaused = 1 << iota
+	flagAwaitsLimits
+)
+
+// Queue is the row of a queue. The stored layout is: version | flags | the fields in numbers(), as uvarints | text:
 // sweep.
 type Queue struct {
 	Name   []byte
@@ -63,6 +69,8 @@ type Queue struct {
 	Paused bool
 	// PausedBy names who paused the queue. It is stored as a prefix of the row; see wire.AppendActor.
 	PausedBy string
+	// AwaitsLimits is true if no code has used the queue yet, and nobody has set a concurrency limit or rate limit.
+	AwaitsLimits bool
 
 	Held, Waiting, Suspended uint64 // how many runs and steps are admitted, wait, or are paused
 	Granted                  uint64
@@ -105,8 +113,9 @@ func (q *Queue) numbers() []*uint64 {
 
 // Append appends the encoded row to dst.
 func (q *Queue) Append(dst []byte) []byte {
+	flags := rows.BoolByte(q.Paused)*flagPaused | rows.BoolByte(q.AwaitsLimits)*flagAwaitsLimits
 	dst = wire.AppendActor(dst, []byte(q.PausedBy))
-	return wire.AppendText(appendNumbers(append(dst, rows.Version, rows.BoolByte(q.Paused)), q.numbers()), q.Sweep)
+	return wire.AppendText(appendNumbers(append(dst, rows.Version, flags), q.numbers()), q.Sweep)
 }
 
 // ParseQueue decodes the row of a queue.
@@ -114,7 +123,8 @@ func ParseQueue(name, row []byte) (*Queue, error) {
 	pausedBy, row := wire.CutActor(row)
 	b := wire.ReadRow(row)
 	b.Version(rows.Version)
-	q := &Queue{Name: rows.Clone(name), Paused: b.Byte() != 0, PausedBy: string(pausedBy)}
+	flags := b.Byte()
+	q := &Queue{Name: rows.Clone(name), Paused: flags&flagPaused != 0, AwaitsLimits: flags&flagAwaitsLimits != 0, PausedBy: string(pausedBy)}
 	readNumbers(&b, q.numbers())
 	q.Sweep = rows.Clone(b.Text())
 	return q, b.Done(rows.ErrCorrupt, "queue")

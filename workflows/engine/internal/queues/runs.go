@@ -82,7 +82,7 @@ func (p *Permits) BeginQueued(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	q, err := p.queue(d.Queue.Name)
+	q, err := p.queueForCode(&d.Queue)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,10 @@
 package queues
 
 import (
+	"cmp"
+
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
@@ -16,7 +19,7 @@ const maxQueues = 1000
 // Declared returns the queue that o names. If the queue does not exist, Declared creates it with the limits of o. It
 // returns an *event.Error if there are too many queues.
 func (p *Permits) Declared(o *runop.Queue) (*queuerows.Queue, error) {
-	if q, err := p.queue(o.Name); q != nil || err != nil {
+	if q, err := p.queueForCode(o); q != nil || err != nil {
 		return q, err
 	}
 	all, err := rows.KeysIn(p.tx, []byte{rows.KindQueue}, []byte{rows.KindQueue + 1}, maxQueues)
@@ -27,6 +30,20 @@ func (p *Permits) Declared(o *runop.Queue) (*queuerows.Queue, error) {
 		return nil, event.Errorf(event.CodeQuotaExceeded, "there are %d queues, the most there may be: use keys within one queue", maxQueues)
 	}
 	return p.newQueue(o), nil
+}
+
+// queueForCode returns the queue that workflow code declares, or nil if the queue does not exist. A queue that still
+// awaits its limits takes them from the declaration.
+func (p *Permits) queueForCode(o *runop.Queue) (*queuerows.Queue, error) {
+	q, err := p.queue(o.Name)
+	if err != nil || q == nil || !q.AwaitsLimits {
+		return q, err
+	}
+	q.AwaitsLimits = false
+	for i, declared := range o.Limits.Values {
+		q.Limits[i] = cmp.Or(q.Limits[i], declared)
+	}
+	return q, nil
 }
 
 func (p *Permits) newQueue(o *runop.Queue) *queuerows.Queue {
@@ -53,9 +70,19 @@ func noQueue(name []byte) error {
 
 // SetQueue executes the operation set_queue.
 func (p *Permits) SetQueue(o runop.Queue) ([]byte, error) {
-	q, err := p.Declared(&o)
+	q, err := p.queue(o.Name)
 	if err != nil {
 		return nil, err
+	}
+	if q == nil {
+		q, err = p.Declared(&o)
+		if err != nil {
+			return nil, err
+		}
+		q.AwaitsLimits = p.tx.Feature() >= feature.LateQueueLimits
+	}
+	if o.Limits.SetsThroughput() {
+		q.AwaitsLimits = false
 	}
 	p.tx.Note(note.Queue{})
 	was := q.Limits

@@ -49,6 +49,9 @@ func (s *Settings) ApplyTo(limits []uint64) {
 	}
 }
 
+// SetsThroughput reports whether the message sets or removes a queue's concurrency limit or rate limit.
+func (s *Settings) SetsThroughput() bool { return slices.Contains(s.given[:queuerows.LimitPer], true) }
+
 func (s *Settings) check() error {
 	switch per := s.Values[queuerows.LimitPer]; {
 	case per != 0 && (per < minPer || per > maxPer):
