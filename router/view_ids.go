@@ -72,6 +72,11 @@ func countedKey(number uint64, p event.Position) string {
 
 // This method returns the effect id of a journal event, without the subscription's name.
 func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header) (string, error) {
+	if r.form == formHashed && isRepeatableExpiry(h) {
+		// The content is left out, because it names the commit, which differs after a restore.
+		e := ids.Event{Source: h.Source, ID: h.ID, Stream: rec.Stream, From: origin.First(rec.Origin)}
+		return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
+	}
 	if r.form != formHashed || strings.HasPrefix(string(h.Type), event.OwnTypePrefix) {
 		return k.at(r, rec.Position), nil
 	}
@@ -82,6 +87,16 @@ func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header
 	e := ids.Event{Source: h.Source, ID: h.ID, Content: content, Stream: rec.Stream, From: origin.First(rec.Origin)}
 	e.Time, _ = h.Attribute("time")
 	return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
+}
+
+// isRepeatableExpiry reports whether an event is the expiry of a key, and has an id that a restore does not change.
+// See feature.ExpiryIDs.
+func isRepeatableExpiry(h *event.Header) bool {
+	if string(h.Type) != event.OwnTypePrefix+"kv.expired" {
+		return false
+	}
+	_, hashed := ids.Parse(string(h.ID))
+	return hashed
 }
 
 // Maker finds the subscription whose handler appended the event with the given id. It needs the position of the event

@@ -5,6 +5,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // Attributes of the events that changes are.
@@ -24,9 +26,10 @@ const (
 	attrKey     = "kvkey" // of a key that is too long for a subject
 )
 
-// announce appends the event of a change of a key and returns where it stands.
-func (p *place) announce(typ string, key []byte, e *entry) (event.Position, error) {
-	ev := event.Event{Type: typ, Extensions: map[string]event.Value{}}
+// announce appends the event of a change of a key and returns where it stands. If id is empty, the event gets a
+// new id.
+func (p *place) announce(typ, id string, key []byte, e *entry) (event.Position, error) {
+	ev := event.Event{ID: id, Type: typ, Extensions: map[string]event.Value{}}
 	if len(key) <= event.MaxNameBytes {
 		ev.Subject = string(key)
 	} else {
@@ -42,6 +45,16 @@ func (p *place) announce(typ string, key []byte, e *entry) (event.Position, erro
 		}
 	}
 	return appendEvent(p.tx, p.name, &ev)
+}
+
+// expiryID returns the id of the event with which a put expires, or "" below feature.ExpiryIDs. The id is the same if
+// the put expires again after a restore. The stamp distinguishes puts that get the same revision in different epochs.
+func expiryID(tx *core.Tx, put *entry) (string, error) {
+	if tx.Feature() < feature.ExpiryIDs {
+		return "", nil
+	}
+	cluster, err := tx.Cluster()
+	return ids.Sum("expiry", cluster, ids.Number(uint64(put.revision)), ids.Number(uint64(put.stamp))).String(), err
 }
 
 // announceBucket appends the event of a change of a bucket.
@@ -66,8 +79,10 @@ func appendEvent(tx *core.Tx, bucket []byte, ev *event.Event) (event.Position, e
 	ev.Source = Source
 	ev.Extensions[attrCommit] = event.String(tx.Begin().String())
 	stream := StreamPrefix + string(bucket)
-	for range appendTries {
-		ev.ID = tx.EventID()
+	for try := range appendTries {
+		if try > 0 || ev.ID == "" {
+			ev.ID = tx.EventID()
+		}
 		position, revision, err := tx.Append(stream, event.ExpectAny, event.AppendEvent(nil, ev))
 		if err == nil && revision != 0 {
 			return position, nil

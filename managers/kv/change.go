@@ -40,7 +40,7 @@ func (m *Machine) put(tx *core.Tx, o putOp) (changed, error) {
 	if ttl > 0 {
 		is.due = max(tx.Now(), 0) + ttl
 	}
-	if is.revision, err = p.announce(typePut, o.key, &is); err != nil {
+	if is.revision, err = p.announce(typePut, "", o.key, &is); err != nil {
 		return changed{}, err
 	}
 	if !ok {
@@ -114,12 +114,16 @@ func (m *Machine) delete(tx *core.Tx, o deleteOp) (changed, error) {
 // saves the place.
 func (m *Machine) remove(p *place, key []byte, was *entry, kind Kind) (event.Position, error) {
 	is := entry{kind: kind, created: was.created, stamp: p.tx.Stamp()}
-	typ := typeDeleted
+	typ, id := typeDeleted, ""
+	var err error
 	if kind == KindExpired {
 		typ = typeExpired
+		id, err = expiryID(p.tx, was)
+		if err != nil {
+			return 0, err
+		}
 	}
-	var err error
-	if is.revision, err = p.announce(typ, key, &is); err != nil {
+	if is.revision, err = p.announce(typ, id, key, &is); err != nil {
 		return 0, err
 	}
 	p.keys--

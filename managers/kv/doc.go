@@ -35,7 +35,8 @@
 // A key that is longer than a subject may be stands in the extension kvkey. kvcommit is
 // the same for the events of one commit and of no other, so that a watch can keep a
 // commit whole; kvexpires is when the put expires. Their ids are incarnations: no two
-// changes are ever taken for one event, whatever is put again.
+// changes are ever taken for one event, whatever is put again. The id of an expiry is a hash
+// that identifies the expired put, so that a restore does not change it.
 //
 // # Rows
 //
