@@ -2,6 +2,8 @@ package cron
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/edri-io/edri/core"
 )
@@ -64,4 +66,51 @@ func HeldBy(v *core.View, chain uint64, scheduled int64) (Held, error) {
 		held.Fires = held.Next <= s.Through
 	}
 	return held, nil
+}
+
+// WouldOverlap reports whether a retry or reset of an ended run would break the overlap policy of the run's schedule,
+// because another run of that schedule is in progress. It ignores backfills, and runs with a fixed id, which cannot
+// overlap.
+func WouldOverlap(v *core.View, id string, chain uint64) (bool, error) {
+	if inProgress, err := IsOfSchedule(v, chain); inProgress || err != nil {
+		return false, err
+	}
+	for part := range strings.SplitSeq(id, "/") { // a default id has the schedule's incarnation
+		incarnation, err := strconv.ParseUint(part, 10, 64)
+		if err != nil {
+			continue
+		}
+		row, err := v.Get(machineName, numberKey(kindState, incarnation))
+		if err != nil {
+			return false, err
+		}
+		if row == nil {
+			continue
+		}
+		state, err := parseState(row)
+		if err != nil {
+			return false, err
+		}
+		rest, ok := strings.CutPrefix(id, runPrefix(string(state.name))+part+"/")
+		if !ok || strings.HasPrefix(rest, kindBackfilled.String()) {
+			continue
+		}
+		s, err := ScheduleOf(v, string(state.name))
+		if err != nil || s.spec.overlap == overlapAllow {
+			return false, err
+		}
+		open, err := firstRunning(v, incarnation)
+		return open != run{}, err
+	}
+	return false, nil
+}
+
+// firstRunning returns the first of the runs of a schedule that have not ended.
+func firstRunning(v *core.View, incarnation uint64) (r run, err error) {
+	it := v.Scan(machineName, numberKey(kindRunning, incarnation), numberKey(kindRunning, incarnation+1), false)
+	defer it.Close()
+	if it.Next() {
+		r = runOf(it.Key())
+	}
+	return r, it.Err()
 }

@@ -91,13 +91,3 @@ func (l *leader) watch(v *core.View, name string, now int64) (Schedule, error) {
 	l.replacing[name] = a
 	return s, err
 }
-
-// firstRunning returns the first of the runs of a schedule that have not ended.
-func firstRunning(v *core.View, incarnation uint64) (r run, err error) {
-	it := v.Scan(machineName, numberKey(kindRunning, incarnation), numberKey(kindRunning, incarnation+1), false)
-	defer it.Close()
-	if it.Next() {
-		r = runOf(it.Key())
-	}
-	return r, it.Err()
-}

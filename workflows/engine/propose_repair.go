@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/repair"
@@ -97,7 +98,7 @@ type Retry struct {
 // PlanRetry plans the retry of a failed or paused run, on the leader. It returns check_failed if the run cannot be
 // retried.
 func (e *Engine) PlanRetry(ctx context.Context, view func() *core.View, ask Retry) (Plan, error) {
-	plan, err := repair.PlanRetry(ctx, view, e.Query, repair.Retry(ask))
+	plan, err := repair.PlanRetry(ctx, view, e.Query, cron.WouldOverlap, repair.Retry(ask))
 	return publicPlan(plan), err
 }
 
@@ -122,7 +123,7 @@ type Reset struct {
 
 // Plan plans the reset. It returns the same errors as ResetInfoOf.
 func (ask Reset) Plan(v *core.View) (Plan, error) {
-	plan, err := repair.PlanReset(v, repair.Reset(ask))
+	plan, err := repair.PlanReset(v, cron.WouldOverlap, repair.Reset(ask))
 	return publicPlan(plan), err
 }
 

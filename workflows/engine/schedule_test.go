@@ -254,3 +254,21 @@ func TestScheduleTellsOfRunsThatCannotBeStarted(t *testing.T) {
 		t.Errorf("a start whose input is no JSON: %v", err)
 	}
 }
+
+func TestARetryBesideAnotherRunOfItsScheduleIsARisk(t *testing.T) {
+	t.Parallel()
+	for overlap, want := range map[edriv1.ScheduleSpec_Overlap]int{edriv1.ScheduleSpec_SKIP: 1, edriv1.ScheduleSpec_ALLOW: 0} {
+		o := setupKeptFailures(t)
+		trigger := o.scheduled(overlap, &edriv1.StartRun{Type: "order"})
+		id := "nightly/" + trigger().Id
+		o.failByStep(id)
+		risks := func() int {
+			plan, err := new(Engine).PlanRetry(t.Context(), o.Core.View, Retry{Run: id})
+			equal(t, "the error", err, nil)
+			return len(plan.Risks)
+		}
+		equal(t, "the risks alone", risks(), 0)
+		trigger()
+		equal(t, "the risks beside another run", risks(), want)
+	}
+}

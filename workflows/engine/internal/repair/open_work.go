@@ -26,13 +26,14 @@ const (
 	sortWait    = "wait"
 	sortChild   = "child"
 	sortSpawn   = "spawned run"
+	sortDelayed = "delayed event"
 )
 
 // openings maps each kind of history event that begins an operation to the sort of that operation.
 var openings = map[string]string{
 	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
 	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
-	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: "signal", workflows.KindEventDelayed: "delayed event",
+	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: "signal", workflows.KindEventDelayed: sortDelayed,
 }
 
 // outcomes are the kinds of events that end an operation or an attempt.

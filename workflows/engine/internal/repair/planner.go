@@ -64,14 +64,17 @@ const trialTimeout = 5 * time.Second
 // Query sends a query to a worker that has the code of a run.
 type Query func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error)
 
+// Overlaps reports whether continuing a run would break the overlap policy of the run's schedule.
+type Overlaps func(v *core.View, id string, chain uint64) (bool, error)
+
 // PlanRetry plans the retry of a failed or paused run, on the leader. It returns check_failed if the run cannot be
 // retried.
-func PlanRetry(ctx context.Context, view func() *core.View, query Query, ask Retry) (Plan, error) {
+func PlanRetry(ctx context.Context, view func() *core.View, query Query, overlaps Overlaps, ask Retry) (Plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
 	verdicts := map[uint64]verdict{}
 	for {
-		p := planner{v: view(), ask: ask, verdicts: verdicts, counts: map[string]int{}}
+		p := planner{v: view(), overlaps: overlaps, ask: ask, verdicts: verdicts, counts: map[string]int{}}
 		err := p.planRetry()
 		p.v.Close()
 		if len(p.trials) == 0 {
@@ -100,6 +103,7 @@ type verdict struct {
 // planner plans a retry or reset from one consistent view of the state.
 type planner struct {
 	v        *core.View
+	overlaps Overlaps // nil if the plan only resumes a paused run
 	ask      Retry
 	verdicts map[uint64]verdict // the results of workers' trial replays, by run number
 	trials   []trial            // replays that workers must still try; planning then starts again
@@ -151,8 +155,8 @@ type Reset struct {
 }
 
 // PlanReset plans a reset. It returns the same errors as ResetInfoOf.
-func PlanReset(v *core.View, ask Reset) (Plan, error) {
-	p := planner{v: v, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
+func PlanReset(v *core.View, overlaps Overlaps, ask Reset) (Plan, error) {
+	p := planner{v: v, overlaps: overlaps, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(ask.Run), Number: ask.Number})
 	if err != nil {
 		return Plan{}, err
@@ -203,6 +207,9 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 		}
 		if work.sort == sortSpawn && len(o.Spawns) > 0 {
 			state = "is left as it is; a new spawn that finds this id taken gets that run"
+		}
+		if work.sort == sortDelayed && !work.failed {
+			state = "is not canceled, so both copies may be appended"
 		}
 		if work.once {
 			state += " and is meant to run at most once"

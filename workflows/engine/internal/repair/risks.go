@@ -125,7 +125,19 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
 		p.riskCancel(r)
 	}
-	return p.checkDecisions(r, carriesCancel)
+	return cmp.Or(p.checkDecisions(r, carriesCancel), p.checkOverlap(r))
+}
+
+// checkOverlap adds a risk if an ended run of a schedule would execute beside another run of that schedule.
+func (p *planner) checkOverlap(r *rows.Run) error {
+	if p.overlaps == nil {
+		return nil
+	}
+	overlaps, err := p.overlaps(p.v, string(r.ID), r.First)
+	if overlaps {
+		p.risk(workflows.RiskReplaced, r, "run %s would execute at the same time as another run of its schedule, despite the overlap policy; wait until that run has ended", r.ID)
+	}
+	return err
 }
 
 func (c *cutCheck) add(at event.Revision, e *event.Event) error {
