@@ -199,16 +199,17 @@ func (f *scheduleFlags) changeAction(a *app.App, cmd *cobra.Command, action *cli
 	if err != nil {
 		return err
 	}
-	start, err := f.runFlags.parse(a)
+	old := action.Start
+	if keys != nil || event != "" {
+		old = nil
+	}
+	start, err := f.runFlags.parse(a, cmd, old)
 	switch {
 	case err != nil:
 		return err
 	case start != nil && (keys != nil || event != ""):
 		return cli.Usagef("--start-workflow cannot be combined with flags for events or keys")
 	case start != nil:
-		if old := action.Start; old != nil && old.Type == start.Type { // its runs keep their place in a queue
-			start.Priority, start.Attributes = old.Priority, old.Attributes
-		}
 		*action = client.ScheduleAction{Start: start}
 		return f.changePriority(cmd, start)
 	case changed("priority") && (keys != nil || event != ""):
@@ -286,16 +287,29 @@ func (f *runFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&f.priority, "priority", 0, "priority of the runs in queues, from 1, the highest, to 5; default 3")
 }
 
-// parse returns the run that the flags describe, nil if they were not given.
-func (f *runFlags) parse(a *app.App) (*workflows.Start, error) {
+// parse returns the run that the flags describe, nil if they were not given. The run keeps the other settings of old,
+// which may be nil, unless the flags name a different workflow.
+func (f *runFlags) parse(a *app.App, cmd *cobra.Command, old *workflows.Start) (*workflows.Start, error) {
+	changed := cmd.Flags().Changed
+	start := workflows.Start{Type: f.workflow}
 	switch {
-	case f.workflow != "":
-		input, err := payload.JSONFrom(a, "input", f.input)
-		return &workflows.Start{ID: f.id, Type: f.workflow, Input: input}, err
-	case f.id != "" || f.input != "":
+	case f.workflow == "" && !changed("run-id") && !changed("input"):
+		return nil, nil
+	case old != nil && (f.workflow == "" || f.workflow == old.Type):
+		start = *old
+	case f.workflow == "" && (f.id != "" || f.input != ""):
 		return nil, cli.Usagef("--run-id and --input need --start-workflow")
+	case f.workflow == "":
+		return nil, nil
 	}
-	return nil, nil
+	if changed("run-id") {
+		start.ID = f.id
+	}
+	var err error
+	if changed("input") {
+		start.Input, err = payload.JSONFrom(a, "input", f.input)
+	}
+	return &start, err
 }
 
 // changePriority sets the priority of a schedule's runs if its flag was given. start is nil if it starts none.

@@ -22,6 +22,8 @@ func updateCommand(a *app.App) *cobra.Command {
 		Long: `Change the given settings and keep the others. An empty value clears a setting:
 --zone ''.
 
+--put, --txn, and --start-workflow with a different workflow replace the whole action.
+
 The exit code is 4 if someone else changes the schedule at the same time, or if you give
 --revision and the schedule has a different revision.
 
@@ -44,7 +46,7 @@ the update.`,
 			if err != nil {
 				return err
 			}
-			oldLimit := s.Spec.Limit
+			oldLimit, oldAction := s.Spec.Limit, s.Spec.Action
 			if err := f.change(a, cmd, &s.Spec); err != nil {
 				return err
 			}
@@ -52,6 +54,7 @@ the update.`,
 			if s, err = c.UpdateSchedule(ctx, args[0], revision, s.Spec); err != nil {
 				return err
 			}
+			a.Warn(replacedWarnings(oldAction, s.Spec.Action, cmd.Flags().Changed("put")))
 			if s.Spec.Limit != oldLimit && s.Spec.Limit != 0 && s.Fired > 0 {
 				a.Warn([]string{fmt.Sprintf("a new --limit counts from now: the schedule may fire %d more, in addition to the %d so far", s.Spec.Limit, s.Fired)})
 			}

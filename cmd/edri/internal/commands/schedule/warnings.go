@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 // lastDayWarnings warns if the end of a range is a date without a time, which leaves out most of that day.
@@ -70,4 +71,16 @@ func stepWarnings(expression string) (found []string) {
 // warnings returns the warnings about flags that probably select other times than intended.
 func (f *timesFlags) warnings() []string {
 	return append(lastDayWarnings("end", f.end), stepWarnings(f.spec.Cron)...)
+}
+
+// replacedWarnings warns if an update has replaced a whole action, although its flags name only a part of the action.
+func replacedWarnings(was, is client.ScheduleAction, put bool) []string {
+	switch {
+	case was.Start != nil && is.Start != nil && was.Start.Type != is.Start.Type:
+		return []string{"a different workflow replaces the whole action: the previous input, run id, priority, timeout and other run settings are not kept"}
+	case put && was.Keys != nil && is.Keys != nil:
+		return []string{explain.Printable(fmt.Sprintf(
+			"--put replaces the whole action, including its bucket, TTL and conditions: it was %v, and is now %v", was.Keys.Then, is.Keys.Then))}
+	}
+	return nil
 }
