@@ -55,7 +55,8 @@ type Config struct {
 	// certificates, so do not set TLS too. Default: a client with connect timeouts and pings.
 	HTTPClient *http.Client
 	// Logger gets a debug line for each reconnect, and warnings, for example if no server has been available for 3 s.
-	// If Logger is nil, slog.Default still gets the warnings about missing events, starts of runs and restores.
+	// If Logger is nil, slog.Default still gets the warnings about missing events, starts of runs, schedules and
+	// restores.
 	Logger *slog.Logger
 	// GiveUpAfter is how long a call retries while no server is available. The call then fails as if its context had
 	// ended. It fails at once if TLS fails with all servers for a permanent reason, such as an unknown authority. If

@@ -1,0 +1,30 @@
+package client
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+)
+
+func TestSurprisingSchedulesAreLogged(t *testing.T) {
+	request := ScheduleAction{Request: true}
+	was := &edriv1.Schedule{Fired: 2, Spec: &edriv1.ScheduleSpec{Limit: 2}}
+	for want, spec := range map[string]ScheduleSpec{
+		"":            {Action: request, CatchUp: CatchUpAll, Overlap: OverlapBufferAll},
+		"skips most":  {Action: request, CatchUp: CatchUpAll},
+		"Jitter":      {Action: request, Every: time.Second, Jitter: time.Minute},
+		"new Limit":   {Limit: 3},
+		"has reached": {Limit: 2},
+		"has passed":  {End: time.Unix(1, 0)},
+	} {
+		var logged strings.Builder
+		c := &Client{urgent: slog.New(slog.NewTextHandler(&logged, nil))}
+		c.warnOfSchedule("s", spec, was)
+		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
