@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -29,6 +30,7 @@ type members struct {
 	addresses     *addresses
 	roster        []string                // the other nodes' addresses, as last saved to the disk
 	introductions map[string]Introduction // the peers' answers during findCluster, by node name
+	strayOnce     sync.Once               // several members may call at once
 }
 
 func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes executor, succession *succession) *members {

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -61,33 +60,6 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 		ms.detectEmptiedDisk(caller)
 	}
 	return in, nil
-}
-
-// detectEmptiedDisk stops this node if it has lost its data and created a second cluster. In that case, the caller's
-// cluster has a member with this node's name and address, but with another id.
-//
-// This happens if a cluster began with one node, and that node's disk is emptied later. The node knows nothing of the
-// members that joined, so it creates a new cluster. These members still call its address.
-//
-// Introduce skips this check if the caller was removed from the cluster. After a restore, for example, the members of
-// the original cluster count as removed.
-func (ms *members) detectEmptiedDisk(caller Introduction) {
-	if caller.knows(ms.serverID) {
-		return
-	}
-	for _, m := range caller.Members {
-		if nodeName(raft.ServerID(m.ServerID)) == ms.self.name && m.Address == ms.self.address && ms.isSoleMember() {
-			ms.failWith(ExitError, fmt.Errorf("%w: %s knows %s at this address, this is %s, with an emptied disk and a cluster of its own. "+
-				"Empty the data directory again, run 'edri cluster replace %s', and start this node with --join and the API URL of another",
-				ErrForeignDisk, caller.ServerID, m.ServerID, ms.serverID, ms.self.name))
-		}
-	}
-}
-
-// isSoleMember reports whether this node is a cluster of one.
-func (ms *members) isSoleMember() bool {
-	r := ms.raft.Load()
-	return r != nil && len(r.GetConfiguration().Configuration().Servers) == 1 && ms.votes()
 }
 
 // introduction builds the message that tells other nodes this node's id, address and view of the cluster.

@@ -353,7 +353,13 @@ func TestEmptiedFirstNodeDoesNotGoOnAlone(t *testing.T) {
 		if _, err := c.startToFail("n1"); !errors.Is(err, consensus.ErrForeignDisk) {
 			t.Errorf("got %v", err)
 		}
-		c.names = c.others("n1")
+		// After a restart, the node refuses without waiting for a call.
+		c.end("n2", true)
+		c.end("n3", true)
+		if _, err := c.startToFail("n1"); !errors.Is(err, consensus.ErrForeignDisk) {
+			t.Errorf("after a restart: got %v", err)
+		}
+		c.names = nil
 	})
 }
 

@@ -1,0 +1,73 @@
+package consensus
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/store"
+)
+
+// strayFile marks the data directory of a cluster that was created by mistake. Without the mark, the node would accept
+// writes after each restart, until a member of the real cluster calls it again.
+const strayFile = "stray.json"
+
+// stray is the content of strayFile.
+type stray struct {
+	Caller string `json:"caller"` // the member of the real cluster that has called
+	Member string `json:"member"` // the server id that the caller expected at this node's address
+}
+
+// detectEmptiedDisk stops this node if it has lost its data and created a second cluster. In that case, the caller's
+// cluster has a member with this node's name and address, but with another id.
+//
+// This happens if a cluster began with one node, and that node's disk is emptied later. The node knows nothing of the
+// members that joined, so it creates a new cluster. These members still call its address.
+//
+// Introduce skips this check if the caller was removed from the cluster. After a restore, for example, the members of
+// the original cluster count as removed.
+func (ms *members) detectEmptiedDisk(caller Introduction) {
+	if caller.knows(ms.serverID) {
+		return
+	}
+	for _, m := range caller.Members {
+		if nodeName(raft.ServerID(m.ServerID)) == ms.self.name && m.Address == ms.self.address && ms.isSoleMember() {
+			ms.strayOnce.Do(func() { ms.stopAsStray(stray{Caller: caller.ServerID, Member: m.ServerID}) })
+		}
+	}
+}
+
+// isSoleMember reports whether this node is a cluster of one.
+func (ms *members) isSoleMember() bool {
+	r := ms.raft.Load()
+	return r != nil && len(r.GetConfiguration().Configuration().Servers) == 1 && ms.votes()
+}
+
+// stopAsStray marks the data directory, and stops the node.
+func (ms *members) stopAsStray(s stray) {
+	data, err := json.Marshal(s)
+	if err == nil {
+		err = store.WriteChecked(ms.gens.seam, filepath.Join(ms.gens.dir, strayFile), data)
+	}
+	ms.failWith(ExitError, errors.Join(ms.strayError(s), err))
+}
+
+// refuseStray returns an error if stopAsStray has marked the data directory.
+func (ms *members) refuseStray() error {
+	var s stray
+	if text, err := ms.loadNote(strayFile, &s); err != nil || text == nil {
+		return err
+	}
+	return ms.strayError(s)
+}
+
+func (ms *members) strayError(s stray) error {
+	return fmt.Errorf("%w: %s knows %s at this address, but this node is %s, with an emptied disk and a cluster of its own. "+
+		"Any write that this node has accepted is missing from the real cluster. Move the data directory aside, "+
+		"run 'edri cluster replace %s', and start this node with --join and the API URL of another node. "+
+		"To read those writes, or to keep this second cluster, delete %s from the old directory, and start it on other addresses",
+		ErrForeignDisk, s.Caller, s.Member, ms.serverID, ms.self.name, strayFile)
+}
