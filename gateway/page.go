@@ -74,6 +74,8 @@ type page struct {
 	personal bool
 	// paged and hasMessage: the page may use .Paging, and .Message.
 	paged, hasMessage bool
+
+	checkboxes checkboxes
 }
 
 // parsePage returns a page that may use the templates of parts, whose text is common.
@@ -90,6 +92,7 @@ func parsePage(parts *template.Template, name, text, common string) (*page, erro
 	if made.blocks, err = live.FindBlocks(made.Template); err != nil {
 		return nil, err
 	}
+	made.checkboxes = findCheckboxes(made.Template)
 	// Whether all values stand where they can be escaped is known when the page begins to write.
 	if err := made.Execute(nowhere{}, nil); errors.As(err, new(*template.Error)) {
 		return nil, err

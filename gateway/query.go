@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -29,7 +28,7 @@ func (g *received) addQuery(r *http.Request) error {
 		text, badText := url.QueryUnescape(text)
 		switch err := cmp.Or(badName, badText); {
 		case pair == "" || g.fields.has(name) || slices.Contains(own, name):
-		case g.route.checkboxes[name] && inheritsQuery(r): // the box is unchecked
+		case slices.Contains(g.route.checkboxes.certain, name) && inheritsQuery(r): // the box is unchecked
 		case !isAllData && !g.route.uses(name):
 			if err == nil && utf8.ValidString(name) && utf8.ValidString(text) {
 				stray.Add(name, text)
@@ -54,24 +53,4 @@ func (rt *route) uses(name string) bool {
 	return name == keyField || rt.sends().declares(name) ||
 		rt.stream != nil && slices.Contains(rt.stream.names, name) ||
 		slices.ContainsFunc(rt.with, func(r read) bool { return r.request.declares(name) })
-}
-
-// inheritsQuery reports whether a browser has posted a form with the query of the form's page.
-func inheritsQuery(r *http.Request) bool {
-	_, query, _ := strings.Cut(r.Referer(), "?")
-	return !isRead(r) && isForm(r) && query == r.URL.RawQuery
-}
-
-var (
-	checkboxTag   = regexp.MustCompile(`(?i)<input\b[^>]*\stype=["']?checkbox[^>]*|<select\b[^>]*\smultiple[^>]*`)
-	nameAttribute = regexp.MustCompile(`(?i)\sname=["']?([^"'\s]+)`)
-)
-
-// noteCheckboxes records the names of a template's inputs for which a browser may send nothing.
-func (l *loader) noteCheckboxes(template []byte) {
-	for _, tag := range checkboxTag.FindAll(template, -1) {
-		if name := nameAttribute.FindSubmatch(tag); name != nil {
-			l.checkboxes[string(name[1])] = true
-		}
-	}
 }

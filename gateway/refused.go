@@ -3,9 +3,11 @@ package gateway
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"html/template"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -82,7 +84,8 @@ func pinBlocks(html []byte, of *route, dot map[string]any, given fields) []byte 
 	fresh, _ := of.page.blocks.Render(dot)
 	for name := range refused {
 		if refused[name] != fresh[name] {
-			html = bytes.ReplaceAll(html, []byte(`data-live="`+name+`"`), []byte(`data-pinned="`+name+`"`))
+			attribute := regexp.MustCompile(fmt.Sprintf(`(?i:data-live)\s*=\s*("%[1]s"|'%[1]s'|%[1]s[\s>])`, regexp.QuoteMeta(name)))
+			html = attribute.ReplaceAll(html, []byte("data-pinned=$1"))
 		}
 	}
 	return html

@@ -55,7 +55,7 @@ type route struct {
 	open  bool       // exempt from the guard
 	allow *eventType // asked after the guard; nil: nobody
 
-	checkboxes map[string]bool // the names of the checkboxes in the site's pages
+	checkboxes checkboxes // of the page at the same path
 }
 
 // pattern returns the route's pattern for http.ServeMux.

@@ -82,6 +82,7 @@ func (x *exchange) receive(rt *route) (wrong invalid, err error) {
 	if err := x.beginUpload(rt); err != nil {
 		return nil, err
 	}
+	x.warnOfCheckboxes(rt)
 	x.fields, wrong, err = rt.receive(x.r, x.user, x.upload)
 	if x.upload != nil {
 		x.restartTimer() // the guard has started it

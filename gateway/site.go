@@ -84,15 +84,12 @@ func Load(dir string) (*Site, error) {
 }
 
 func load(files fs.FS) (*Site, error) {
-	l := &loader{site: &Site{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New(), checkboxes: map[string]bool{}}
+	l := &loader{site: &Site{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New()}
 	l.loadTypes()
 	l.loadPages()
 	l.loadSite()
 	if err := l.faults.err(); err != nil {
 		return nil, err
-	}
-	for _, rt := range l.site.routes {
-		rt.checkboxes = l.checkboxes
 	}
 	l.site.version = hex.EncodeToString(l.digest.Sum(nil))
 	return l.site, nil
@@ -105,8 +102,6 @@ type loader struct {
 	digest hash.Hash // of the names and contents of all files
 	kept   int64     // bytes of static files
 	faults Faults
-
-	checkboxes map[string]bool // see noteCheckboxes
 }
 
 // read returns a file, which counts for the site's version.
@@ -119,9 +114,6 @@ func (l *loader) read(name string) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err == nil && len(text) > maxFileBytes {
 		err = fmt.Errorf("has more than %d bytes", maxFileBytes)
-	}
-	if strings.HasPrefix(name, pageFolder+"/") {
-		l.noteCheckboxes(text)
 	}
 	fmt.Fprintf(l.digest, "%d %s %d ", len(name), name, len(text))
 	l.digest.Write(text)
@@ -199,6 +191,7 @@ func (l *loader) loadSite() {
 	l.completeAccounts(r)
 	for _, route := range l.site.routes {
 		l.findForm(r, route)
+		route.checkboxes = l.site.checkboxesAt(route.path)
 		l.site.hasFormMethods = l.site.hasFormMethods || slices.Contains(formMethods, route.method)
 	}
 	l.findLoginPage(r)

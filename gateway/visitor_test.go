@@ -75,7 +75,7 @@ func TestVisitorsGetTheSitesOwnWords(t *testing.T) {
 			"  counted: {data: {properties: {id: {}, n: {type: integer}}}}",
 		"pages/rules.html": `{{range .Errors}}[{{.}}]{{end}}`,
 		"pages/note.html": `({{.Message}})<p data-live="note">{{block "note" .}}{{.note}} {{.Values.tab}}{{end}}</p>` +
-			`<p data-live="form">{{block "form" .}}{{.Values.n}} {{.Errors.n}}{{end}}</p>{{edri}}`,
+			`<p data-live=form>{{block "form" .}}{{.Values.n}} {{.Errors.n}}{{end}}</p>{{edri}}`,
 		"pages/missing.html": `Missing: {{.Problem}}{{.User}}{{.Values.x}} {{prefix}}/ {{key}}{{edri}}`,
 		"pages/error.html":   `Error {{.Status}}: {{.Problem}}.`,
 		"pages/broken.html":  `secret {{method "GET"}}`,
@@ -184,7 +184,7 @@ func formMethods(t *testing.T, s *shop) {
 func refusedLivePage(t *testing.T, s *shop) {
 	s.put(t, "notes/l", `"tea"`)
 	a := s.do(t, "POST", "/notes/l/count?tab=2", "n=x", browser...)
-	a.want(t, 422, `<p data-live="note">tea 2</p>`, `<p data-pinned="form">x must be an integer</p>`)
+	a.want(t, 422, `<p data-live="note">tea 2</p>`, `<p data-pinned=form>x must be an integer</p>`)
 	script := regexp.MustCompile(`data-events="(/notes/l\?tab=2)" data-refused data-last="([^"]+)"`).FindStringSubmatch(a.text)
 	if script == nil {
 		t.Fatalf("the page has no script for its own URL: %s", a.text)

@@ -27,6 +27,11 @@ func FindBlocks(page *template.Template) (Blocks, error) {
 			return Blocks{}, fmt.Errorf("live block %q: put {{block %q .}} into its element, outside of with and range", name, name)
 		}
 	}
+	for _, name := range f.candidates {
+		if slices.Contains(f.whole, name) {
+			f.live = append(f.live, name)
+		}
+	}
 	slices.Sort(f.live)
 	return Blocks{page, slices.Compact(f.live)}, nil
 }
@@ -49,12 +54,18 @@ func (b Blocks) Render(dot any) (map[string]string, error) {
 
 var liveElement = regexp.MustCompile(`\sdata-live="([^"]+)"`)
 
+// anyLiveElement also matches the other spellings that HTML allows, such as data-live=status. If such an attribute
+// names no block, it is not an error, because it may belong to another script.
+var anyLiveElement = regexp.MustCompile(`(?i)\sdata-live\s*=\s*("[^"]+"|'[^']+'|[^\s"'>]+)`)
+
 // finder goes through a template and those that it uses.
 type finder struct {
 	page  *template.Template
 	seen  map[string]bool
 	live  []string // names in elements
 	whole []string // templates that get the page's data
+
+	candidates []string // names that anyLiveElement has matched
 }
 
 func (f *finder) template(t *template.Template, whole bool) {
@@ -77,6 +88,9 @@ func (f *finder) walk(n parse.Node, whole bool) {
 	case *parse.TextNode:
 		for _, found := range liveElement.FindAllSubmatch(n.Text, -1) {
 			f.live = append(f.live, string(found[1]))
+		}
+		for _, found := range anyLiveElement.FindAllSubmatch(n.Text, -1) {
+			f.candidates = append(f.candidates, strings.Trim(string(found[1]), `"'`))
 		}
 	case *parse.IfNode:
 		f.walk(n.List, whole)

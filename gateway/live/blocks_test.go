@@ -10,8 +10,8 @@ import (
 
 func TestBlocksAreRenderedAlone(t *testing.T) {
 	t.Parallel()
-	page := template.Must(template.New("page").Parse(`{{define "part"}}<i data-live="count">{{block "count" .}}{{len .orders}}{{end}}</i>{{end -}}
-		<h1>{{.title}}</h1>{{if .orders}}<p class="x" data-live="status">{{block "status" .}}<b>{{.status}}</b>{{end}}</p>{{end}}
+	page := template.Must(template.New("page").Parse(`{{define "part"}}<b data-live=other></b><i data-live=count>{{block "count" .}}{{len .orders}}{{end}}</i>{{end -}}
+		<h1>{{.title}}</h1>{{if .orders}}<p class="x" data-live='status'>{{block "status" .}}<b>{{.status}}</b>{{end}}</p>{{end}}
 		{{template "part" .}}{{range .orders}}{{template "row" .}}{{end}}{{define "row"}}{{.}}{{end}}`))
 	data := map[string]any{"title": "t", "status": "<new>", "orders": []int{1, 2}}
 	for range 2 { // the first execution changes the templates

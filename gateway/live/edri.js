@@ -7,6 +7,7 @@
   let stream, timer;
   let submitted; // the event of the last form
   let answeredBefore; // the result of answered() when that form was submitted
+  let sending; // that form, if its answer is loaded into this window
   let pressed; // the element on which a mouse button or a finger is down
 
   // Turbo and htmx show another page without unloading this script.
@@ -72,21 +73,40 @@
   const keyInput = 'input[name="Idempotency-Key"]';
   const isBox = (field) => field.type === "checkbox" || field.type === "radio";
 
-  // Groups the fields of a block by a name that is the same in each rendering. The action and the hidden inputs tell
-  // forms apart, so that input never moves to the form of another item.
+  const buttons = "button, input:is([type=submit], [type=button], [type=image])";
+
+  // Returns the attributes that can name the item of a form, so that input never moves to the form of another item.
+  const itemOf = (form, block) => {
+    const elements = [...form.querySelectorAll(`input[type=hidden]:not(${keyInput}), ${buttons}`)];
+    for (let outer = form; outer && outer !== block; outer = outer.parentElement) elements.push(outer);
+    return elements.flatMap((element) => element.getAttributeNames()
+      .filter((name) => /^(id|name|value|action|formaction|data-.*|hx-.*|on.*)$/.test(name))
+      .map((name) => element.getAttribute(name)));
+  };
+
+  // Only ordinary forms keep their input. A script may send any other form without an event that would tell us.
+  const isOrdinary = (form) => form?.matches("[method=post], [hx-post]") &&
+    [...form.querySelectorAll(buttons)].some((button) => button.type === "submit");
+
+  // Groups the fields of a block's ordinary forms by a name that is the same in each rendering.
   const fieldsOf = (block) => {
     const groups = new Map();
     for (const field of block.querySelectorAll("input:not([type=hidden]), textarea, select")) {
-      const hidden = [...field.form?.querySelectorAll(`input[type=hidden]:not(${keyInput})`) ?? []];
-      const form = field.form?.getAttribute("id") ?? hidden.map((input) => input.value);
-      const target = ["action", "hx-post"].map((name) => field.form?.getAttribute(name));
-      const name = JSON.stringify([form, target, field.id, field.name, field.type, isBox(field) && field.value]);
+      if (!isOrdinary(field.form)) continue;
+      const name = JSON.stringify([itemOf(field.form, block), field.id, field.name, field.type, isBox(field) && field.value]);
       groups.set(name, [...groups.get(name) ?? [], field]);
     }
     return groups;
   };
 
   const edited = new WeakSet(); // fields of forms with input that the user has not submitted
+  const forgetInput = (element) => {
+    const form = element?.form ?? element?.closest("form");
+    if (!form) return;
+    for (const field of document.querySelectorAll("input, textarea, select")) {
+      if (field.form === form) edited.delete(field);
+    }
+  };
   const copyInput = (from, to) => {
     edited.add(to);
     if (isBox(from)) to.checked = from.checked;
@@ -113,10 +133,16 @@
 
   // A form keeps its idempotency key until it has an answer, so that a second click has no effect.
   const isSending = (block) => {
-    if (block.querySelector(`form:is(.htmx-request, [aria-busy=true]) ${keyInput}`)) return true;
-    const form = submitted?.target;
-    return isLeaving() && block.contains(form) && form.querySelector(keyInput) && !form.hasAttribute("target") &&
-      (answered() ?? answeredBefore) === answeredBefore;
+    if (block.querySelector(`form.htmx-request ${keyInput}`)) return true;
+    if (!sending || !block.contains(sending) || !sending.querySelector(keyInput)) return false;
+    if (submitted?.defaultPrevented) return Boolean(window.Turbo) && sending.matches("[aria-busy=true]");
+    return isLeaving() && (answered() ?? answeredBefore) === answeredBefore;
+  };
+
+  const postsInThisWindow = ({target: form, submitter}) => {
+    const setting = (name) => submitter?.getAttribute(`form${name}`) ?? form.getAttribute(name);
+    const target = setting("target") ?? document.querySelector("base[target]")?.target;
+    return setting("method")?.toLowerCase() === "post" && (!target || target === "_self");
   };
 
   const isTyping = (block) => block.contains(document.activeElement) &&
@@ -149,17 +175,30 @@
     clearTimeout(release);
     pressed = event.target;
   });
-  for (const type of ["pointerup", "pointercancel", "contextmenu"]) {
+  for (const type of ["pointerup", "pointercancel", "contextmenu", "keyup"]) {
     on(type, () => {
       clearTimeout(release);
       release = setTimeout(() => (pressed = undefined), 350); // on a touch screen the click may come 300 ms later
     });
   }
-  on("input", (event) => event.target.form && edited.add(event.target));
+  on("click", (event) => {
+    pressed = undefined;
+    forgetInput(event.target.closest?.(`${buttons}, a, [role=button], [onclick]`)); // its script may send the form
+  });
+  for (const type of ["submit", "formdata", "htmx:beforeRequest"]) on(type, (event) => forgetInput(event.target));
+  on("input", ({target: field}) => {
+    edited.add(field);
+    if (!sending || field.form !== sending) return;
+    // New input begins another entry, also if no answer was noticed. The entry gets the waiting update's new key.
+    if ([...waiting.keys()].some((block) => isSending(block) && block.contains(field))) {
+      for (const key of sending.querySelectorAll(keyInput)) key.value = newKey();
+    }
+    sending = undefined;
+  });
   on("submit", (event) => {
     submitted = event;
+    sending = postsInThisWindow(event) ? event.target : undefined;
     answeredBefore = answered();
-    for (const field of event.target.querySelectorAll("*")) edited.delete(field);
   });
   on("visibilitychange", () => (document.hidden ? close() : open()));
   on("pagehide", () => {
