@@ -16,6 +16,7 @@ from typing import Any
 from . import _traces
 from ._corrections import with_rules
 from ._define import Step
+from ._effects import warn_of_handler_outcome
 from ._errors import Failure
 from ._failure import describe, encode_failure
 from ._function import Function
@@ -174,6 +175,7 @@ class Attempt:
 
     def _succeed(self, value: Any) -> None:
         what = "result of step " + self._name
+        warn_of_handler_outcome(self._name, value)
         with self._lock:
             self._has_returned = True
         try:
@@ -222,7 +224,7 @@ class Attempt:
     def _encode_error(self, error: BaseException) -> bytes:
         stack = describe(stack_of_error(error))
         if isinstance(error, self._raises):
-            error = as_failure(error)
+            error = as_failure(error, self._raises)
         pause = ""
         if not isinstance(error, Failure) and (refusal := refusal_in(error)):
             error = Failure("edri.invalid", f"step {self._name}: {describe(refusal)}", final=True)
@@ -231,6 +233,7 @@ class Attempt:
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             logger.warning("step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
+            warn_of_handler_outcome(self._name, error)
         return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{pause}'.encode()
 
     def _finish(self, result: bytes) -> None:

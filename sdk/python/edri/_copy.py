@@ -229,7 +229,7 @@ class Copy(Loop):
     async def _run(self) -> None:
         code = self.workflow._code
         try:
-            arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
+            arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name, is_shared=True)
             result = self.workflow._encode_result(await self.call(code.call, *arguments))
             undoable = ',"undoable":true' if self.compensations else ""
             self._finish(f'{{"op":"return","value":{result}{undoable}}}')

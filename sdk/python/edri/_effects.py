@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Hashable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
@@ -14,8 +14,9 @@ from ._digest import with_event
 from ._errors import Problem
 from ._ids import Keys
 from ._json import to_json
+from ._losses import warn
 from ._mismatch import Unsendable, refusal_in, refusing
-from ._ops import CheckStream, Op, Respond, Start, encode_op
+from ._ops import Append, CheckStream, Op, Respond, Start, encode_op
 from ._options import checked
 from ._seconds import Seconds
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
@@ -79,15 +80,25 @@ class Effects:
         effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
         if not isinstance(effects, Iterable):
             raise Unsendable(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
-        # Checks of streams come first and have no index, so a new check changes no id.
+        if isinstance(effects, Generator):
+            effects = self._with_returned(effects)
+        elif isinstance(effects, (list, tuple)) and len(effects) > 1:
+            self._warn_of_shared_data(effects)
         checks: list[Message] = []
         others: list[Message] = []
         for effect in effects:  # a generator runs the handler's code here
-            with refusing():
-                if isinstance(effect, CheckStream):
-                    checks.append(encode_op(effect, self._source))
-                else:
-                    others.append(self._encode(len(others), effect))
+            self._add(effect, checks, others)
+        return checks + others
+
+    async def encode_yielded(self, effects: AsyncGenerator[Any, Any]) -> list[Message]:
+        """Encodes each effect before the handler goes on, since the handler may then change the effect's data."""
+        checks: list[Message] = []
+        others: list[Message] = []
+        try:
+            async for effect in effects:
+                self._add(effect, checks, others)
+        finally:
+            await effects.aclose()
         return checks + others
 
     def refuse(self, problem: Problem) -> list[Message]:
@@ -95,6 +106,42 @@ class Effects:
         if not self._may_respond():
             raise problem
         return [self._respond(Respond(vars(problem), content_type=PROBLEM_TYPE))]
+
+    def _add(self, effect: Op | Respond, checks: list[Message], others: list[Message]) -> None:
+        """Checks of streams come first and have no index, so a new check changes no id."""
+        with refusing():
+            if isinstance(effect, CheckStream):
+                checks.append(encode_op(effect, self._source))
+            else:
+                others.append(self._encode(len(others), effect))
+
+    def _with_returned(self, generator: Generator[Any, None, Any]) -> Iterator[Any]:
+        """Yields a generator's effects, and then the effects that it returns and has not yielded."""
+        yielded = {}
+        while True:
+            try:
+                effect = next(generator)
+            except StopIteration as stop:
+                returned = stop.value
+                break
+            yielded[id(effect)] = effect
+            yield effect
+        for effect in returned if isinstance(returned, (list, tuple, Iterator)) else [returned]:
+            if effect is None or id(effect) in yielded:
+                continue
+            if isinstance(effect, _EFFECTS):
+                yield effect
+            else:
+                warn(self._source, "the data that a generator returns is ignored: to answer, yield edri.Respond(data)")
+
+    def _warn_of_shared_data(self, effects: Iterable[Any]) -> None:
+        first: dict[tuple[str, str, int], Append] = {}
+        for effect in effects:
+            if isinstance(effect, Append):
+                event = effect.event
+                name, data = (event.type, event.data) if isinstance(event, Event) else ("", event)
+                if not isinstance(data, Hashable) and first.setdefault((effect.stream, name, id(data)), effect) is not effect:
+                    warn(self._source, "several events share one object, so all get its last value: copy it, or yield each effect")
 
     def _encode(self, index: int, effect: Op | Respond) -> Message:
         if isinstance(effect, Respond):
@@ -150,6 +197,16 @@ def encode_failure(error: BaseException) -> Message:
     is_refused = not isinstance(error, Retry) and refusal_in(error) is not None
     verb = "PARK" if isinstance(error, Reject) or is_refused else "NAK"
     return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
+
+
+def warn_of_handler_outcome(step: str, outcome: object) -> None:
+    """Warns if a step returns or raises something that has its meaning only in a handler."""
+    if isinstance(outcome, (list, tuple)):
+        outcome = next((item for item in outcome if type(item) in _EFFECTS), None)
+    if isinstance(outcome, _EFFECTS):
+        warn("step " + step, "the effects that a step returns are not committed: pass them to edri.attempt().commit")
+    elif isinstance(outcome, (Reject, Problem)):
+        warn("step " + step, f"{type(outcome).__name__} does not end a step's retries: raise edri.Failure with final=True")
 
 
 @lru_cache(maxsize=256)

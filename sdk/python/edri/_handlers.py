@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, Union
 
 from ._effects import Delivery, Reject
 from ._hints import UNIONS, hints, signature, split
+from ._losses import warn
 from ._methods import needing_instance
+from ._mismatch import Ambiguous
 from ._options import checked
 from ._runners import is_async
 from ._seconds import Seconds, in_seconds
@@ -78,7 +80,10 @@ class Bound:
                 raise TypeError(f"the parameter {parameter.name} of {function!r} must be an edri.{second.__name__}")
         converter(self._data)  # refuses a class without a JSON form
         form, choices = split(self._data)
-        self.classes = {type_name(c): c for c in (choices if form in UNIONS else [self._data]) if is_event_class(c)}
+        classes = [cls for cls in (choices if form in UNIONS else [self._data]) if is_event_class(cls)]
+        self.classes = {type_name(cls): cls for cls in classes}
+        union: Any = Union  # several classes may be versions of one event type
+        self._hints = {name: union[tuple(cls for cls in classes if type_name(cls) == name)] for name in self.classes}
         self._typed_by_class = by_class and bool(self.classes)
 
     def __call__(self, delivery: Delivery, tunnel: HandlerTunnel | None = None) -> Any:
@@ -89,9 +94,17 @@ class Bound:
         if self._typed_by_class and event.type not in self.classes:  # a newer program may have changed the filter
             raise LookupError(f"the handler has no class for the type {event.type}")
         try:
-            return from_plain(event.data, self.classes.get(event.type, self._data))
+            return self._convert(event)
         except (TypeError, ValueError) as error:  # TypeError: the annotation of a field has no JSON form
             raise Reject(f"the data of {event.type} does not fit the handler: {error}") from None
+
+    def _convert(self, event: Recorded) -> Any:
+        try:
+            return from_plain(event.data, self._hints.get(event.type, self._data))
+        except Ambiguous as error:
+            data = from_plain(event.data, self.classes.get(event.type, self._data))
+            warn(f"the data of {event.type}, which the handler gets as {type(data).__name__}", str(error))
+            return data
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from collections import abc
 from typing import Annotated, Any, NamedTuple, TypeVar, Union, get_args, get_origin
 
 from ._late_imports import class_hints
+from ._losses import warn_of_constraints, warn_of_reading_unset
 
 if sys.version_info >= (3, 14):
     import annotationlib
@@ -87,6 +88,9 @@ def _annotations(cls: Any) -> dict[str, Any]:
     try:
         names = {**getattr(sys.modules.get(cls.__module__), "__dict__", {}), cls.__name__: cls}
         found = class_hints(cls)
+        if not hasattr(cls, "__pydantic_validator__"):
+            for name, hint in found.items():
+                warn_of_constraints(f"field {name} of {cls.__qualname__}", hint)
         return {name: _evaluate(hint, names) for name, hint in found.items()}
     except (NameError, TypeError, ImportError) as error:
         raise TypeError(
@@ -119,18 +123,26 @@ def fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
 
 def hints(function: Any) -> dict[str, Any]:
     """Returns the annotations of a function's parameters, and of "return". An unknown name gives Any."""
+    validates = hasattr(function, "raw_function")  # pydantic.validate_call wraps it
     function = inspect.unwrap(function)
     while isinstance(function, functools.partial):
         function = inspect.unwrap(function.func)
     if not inspect.isroutine(function):
         function = type(function).__call__
+    names = getattr(function, "__globals__", {})
     found = {}
     for name, hint in _written_annotations(function).items():
         single = types.SimpleNamespace(__annotations__={name: hint})
         try:
-            found[name] = typing.get_type_hints(single, getattr(function, "__globals__", {}))[name]
+            found[name] = typing.get_type_hints(single, names)[name]
         except (NameError, TypeError):
             found[name] = Any
+            continue
+        if name != "return":
+            warn_of_reading_unset(function, found[name])
+        if found[name] is not hint and not validates:
+            whole = typing.get_type_hints(single, names, include_extras=True)[name]
+            warn_of_constraints(f"{name} of {function.__qualname__}", whole)
     return found
 
 

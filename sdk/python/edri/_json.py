@@ -6,8 +6,6 @@ It warns of other changes, and refuses them in the strict mode. Each message has
 
 from __future__ import annotations
 
-import logging
-import os
 import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -15,8 +13,9 @@ from functools import partial
 from typing import Any
 
 from ._changes import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
-from ._corrections import corrects, has_earlier_rules, outside_workflow, refuse_strictly, replays_refusals, with_rules
+from ._corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals, with_rules
 from ._hints import alternatives, name_of
+from ._losses import is_strict, report, report_repeated_keys, warn
 from ._mismatch import Ambiguous, Unsendable
 from ._plain import is_model, to_plain
 from ._simple import SCALARS, write_simple
@@ -27,10 +26,7 @@ from ._zones import describe_lost_zone, find_lost_zone, has_zone
 __all__ = ["ExactFloat", "encode_as", "encode_input", "encode_public", "from_json", "to_json"]
 
 _MAX_PATH_PARTS = 20
-_MAX_WARNINGS = 1000
 _TIME = re.compile(r":\d\d:\d\d")
-
-_warned: set[tuple[str, str]] = set()
 
 
 def to_json(value: Any) -> str:
@@ -72,10 +68,10 @@ def encode_as(value: Any, hint: Any, what: str, *, is_public: bool = False, must
             refusal = outside_workflow(_refusal_of, trial, is_public, has_earlier_rules(), replays_refusals())
         if refusal and corrects():
             raise Unsendable(f"{what}: {refusal.partition(LOSES)[0]}")  # a history may have this text
-        _report(what, change)
-        _warn(what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # a worse change may follow
+        report(what, change)
+        warn(what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # a worse change may follow
     if _TIME.search(text) and (change := outside_workflow(_try_zones, value, text, hint)):
-        _report(what, change)
+        report(what, change)
     return Written(text)
 
 
@@ -86,7 +82,7 @@ def encode_public(value: Any, hint: Any, what: str) -> Written:
 
 def _refusal_of(trial: Callable[[Lenience | None], str], is_public: bool, is_earlier: bool, as_recorded: bool) -> str:
     """Returns why a changed value is refused, or "". as_recorded: lost data is refused too, as earlier in the run."""
-    if as_recorded and _is_strict():
+    if as_recorded and is_strict():
         return trial(_PUBLIC if is_public else None)
     if as_recorded:
         lenience = _HIDING if is_public else _JSON_FORM
@@ -98,28 +94,10 @@ def _refusal_of(trial: Callable[[Lenience | None], str], is_public: bool, is_ear
     return refusal
 
 
-def _is_strict() -> bool:
-    return os.environ.get("EDRI_STRICT_VALUES") == "1"
-
-
-def _report(what: str, change: str) -> None:
-    if _is_strict():
-        refuse_strictly(f"{what}: {change}")
-    _warn(what, change)
-
-
-def _warn(what: str, change: str) -> None:
-    """Warns once of each kind of change at a place. A path does not count, since it may have any index or key."""
-    key = what, change.partition(": ")[2] if change.startswith("/") else change
-    if change and key not in _warned and len(_warned) < _MAX_WARNINGS:
-        _warned.add(key)
-        outside_workflow(logging.getLogger("edri").warning, "%s: %s", what, change)
-
-
 def encode_input(workflow: Any, value: Any) -> Written:
     """Is for a run's input. The annotation is unknown if the workflow is given by its name."""
     code = getattr(workflow, "_code", None)
-    if code is None or not code.signature.parameters:
+    if code is None or not code.signature.parameters or (value is None and code.default is not None):
         return Written(to_json(value))
     return encode_as(value, code.input_type, "input of workflow " + workflow.name)
 
@@ -133,8 +111,11 @@ def _write_other(value: Any) -> str:
     if hasattr(cls, "__dataclass_fields__") or is_model(cls):
         return write_simple(value, cls) or encode_public(value, cls, cls.__name__)
     if has_zone(value):  # its reader may want only the instant, so the strict mode lets it pass too
-        _warn("a value without an annotation", describe_lost_zone(value))
-    return write(dict(value), _write_other) if isinstance(value, Mapping) else write(to_plain(value))
+        warn("a value without an annotation", describe_lost_zone(value))
+    if isinstance(value, Mapping):
+        report_repeated_keys(value)
+        return write(dict(value), _write_other)
+    return write(to_plain(value))
 
 
 def _write_annotated(value: Any) -> str:
@@ -157,7 +138,7 @@ def _try_reading(value: Any, text: str, hint: Any, must_fit: bool, lenience: Len
     change = find_change(value, got, alternatives(hint), lenience, path)
     if not change:  # the class itself calls the values equal, so even the strict mode only warns
         with suppress(Exception):  # an annotation that only Pydantic understands
-            _warn(type(value).__name__, find_uncompared(value, got, path))
+            warn(type(value).__name__, find_uncompared(value, got, path))
     return change
 
 

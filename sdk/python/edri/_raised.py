@@ -25,6 +25,8 @@ Classes = tuple[type[Exception], ...]
 
 _MAX_FIELD_CHARACTERS = 64 << 10
 _DECLARED = "edri.declared"
+_NAMESAKES = "edri.namesakes"
+"""The version mark of a run that tells exception classes with one name apart."""
 
 # By the host's message.
 _OPTIONS = {
@@ -60,7 +62,7 @@ class Origin(NamedTuple):
     def exception(self, error: Message, loop: TurnLoop) -> Exception:
         details = error["details"] if isinstance(error.get("details"), dict) else {}
         if isinstance(declared := details.get(_DECLARED), dict):
-            return _rebuild({**error, "details": declared.get("details")}, declared, self.raises)
+            return _rebuild({**error, "details": declared.get("details")}, declared, self.raises, loop)
         if error["type"] != "edri.timeout" or not loop.adopts("edri.timeouts"):  # older runs took another except
             return decode_failure(error)
         message = error.get("message", "")
@@ -83,12 +85,12 @@ def checked_classes(raises: Sequence[type[Exception]]) -> Classes:
         if not (isinstance(cls, type) and issubclass(cls, Exception)) or cls in (Exception, Failure):
             raise TypeError(f"raises has {cls!r}: list specific exception classes")
         _with_failure(cast(Any, cls))
-    if len({cls.__name__ for cls in raises}) < len(set(raises)):
+    if len({cls.__qualname__ for cls in raises}) < len(set(raises)):
         raise TypeError("raises has two classes with one name, which a history cannot tell apart")
     return tuple(raises)
 
 
-def as_failure(error: BaseException) -> Failure:
+def as_failure(error: BaseException, raises: Classes) -> Failure:
     """Returns the final failure that records a declared exception."""
     cls: Any = type(error)
     fields = {}
@@ -96,10 +98,14 @@ def as_failure(error: BaseException) -> Failure:
         if _comes_back(value, _hints(cls).get(name, Any)):
             fields[name] = value
         else:
-            logger.warning("the workflow gets %s without its field %s: annotate it, or use JSON", cls.__name__, name)
+            remedy = "annotate it, or catch the exception in the step and raise your own class with JSON fields"
+            logger.warning("the workflow gets %s without its field %s: %s", cls.__name__, name, remedy)
     encoded = encode_failure(error)
+    bases = cls.__mro__[: cls.__mro__.index(Exception)]
     declared = {
-        "classes": [base.__name__ for base in cls.__mro__[: cls.__mro__.index(Exception)]],
+        "classes": [base.__name__ for base in bases],
+        "paths": [_path(base) for base in bases],
+        "listed": [listed.__qualname__ for listed in raises if isinstance(error, listed)],
         "args": list(error.args) if _comes_back(list(error.args), Any) else [describe(error)],
         "fields": fields,
         "details": encoded.get("details"),
@@ -135,21 +141,60 @@ def _hints(cls: Any) -> dict[str, Any]:
     return found
 
 
-def _rebuild(error: Message, declared: Message, raises: Classes) -> Exception:
+def _rebuild(error: Message, declared: Message, raises: Classes, loop: TurnLoop) -> Exception:
     """Calls no code of the class, since its constructor may take anything."""
-    failure, names = decode_failure(error), declared.get("classes", ())
-    known = [found for cls in raises for found in _named(cls, names)]
-    if not known:
+    failure = decode_failure(error)
+    cls = _recorded_class(declared, raises, loop)
+    if cls is None:
         return failure
-    cls: Any = min(known, key=lambda cls: names.index(cls.__name__))
-    builtin: Any = next(base for base in _layouts(cls) if base.__module__ == "builtins")
-    rebuilt: Exception = builtin.__new__(_with_failure(cls))
+    rebuilt = _allocate(cls)
     vars(rebuilt).update(vars(failure), **{RECORDED: failure})
     object.__setattr__(rebuilt, "args", tuple(declared.get("args", ())))
     for name, value in declared.get("fields", {}).items():
         # If the class has changed, ValueError pauses the run.
         object.__setattr__(rebuilt, name, from_plain(value, _hints(cls).get(name, Any)))
     return rebuilt
+
+
+def _recorded_class(declared: Message, raises: Classes, loop: TurnLoop) -> Any:
+    """Returns the most specific class of a failure, or None. A deploy may move a class, so a path only breaks a tie."""
+    names = declared.get("classes", ())
+    paths = declared.get("paths", ())
+    qualified = [path.partition(":")[2] for path in paths]
+    listed = [cls for cls in raises if cls.__qualname__ in declared.get("listed", ())]
+    named = [found for cls in raises for found in _named(cls, names)]
+    by_name = min(named, key=lambda cls: (names.index(cls.__name__), cls.__qualname__ not in qualified), default=None)
+    below = [found for cls in listed for found in _qualified(cls, qualified, paths) if _can_be_failure(found)]
+    exact = min(below, key=lambda cls: qualified.index(cls.__qualname__), default=None)
+    return exact if exact not in (None, by_name) and loop.adopts(_NAMESAKES) else by_name
+
+
+def _path(cls: type) -> str:
+    return f"{cls.__module__}:{cls.__qualname__}"
+
+
+def _qualified(cls: type, names: Sequence[str], paths: Sequence[str]) -> Iterator[type]:
+    """Is like _named for qualified names. Among siblings with one name, it follows the class with a recorded path."""
+    if cls.__qualname__ in names:
+        yield cls
+        below: list[type] = [sub for sub in cls.__subclasses__() if RECORDED not in vars(sub)]
+        for sub in below:
+            if _path(sub) in paths or sum(other.__qualname__ == sub.__qualname__ for other in below) == 1:
+                yield from _qualified(sub, names, paths)
+
+
+def _can_be_failure(cls: Any) -> bool:
+    """An extension's class, such as Pydantic's ValidationError, may allow no subclass or need its own constructor."""
+    try:
+        _allocate(cls)
+    except TypeError:
+        return False
+    return True
+
+
+def _allocate(cls: Any) -> Exception:
+    builtin: Any = next(base for base in _layouts(cls) if base.__module__ == "builtins")
+    return cast(Exception, builtin.__new__(_with_failure(cls)))
 
 
 def _named(cls: type[Exception], names: Sequence[str]) -> Iterator[type[Exception]]:

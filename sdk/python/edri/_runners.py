@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import inspect
 import threading
 from collections.abc import Callable
@@ -82,7 +83,7 @@ class Code:
     async def _await(self, delivery: Delivery, effects: Effects, begun: Any) -> list[Message]:
         if begun is None:
             begun = self.function(delivery)
-        return effects.encode(iter([e async for e in begun]) if inspect.isasyncgen(begun) else await begun)
+        return await effects.encode_yielded(begun) if inspect.isasyncgen(begun) else effects.encode(await begun)
 
     async def end(self, delivery: Delivery, begun: Any) -> list[Message]:
         if isinstance(begun, list):
@@ -167,7 +168,7 @@ class OnThreads(Runner):
 
     def _work(self) -> None:
         while job := self._jobs.get():
-            job()
+            contextvars.copy_context().run(job)  # an event must not see the context variables of the previous event
 
 
 def runner_for(code: Code, asynchronous: bool, concurrency: int, daemon: bool) -> Runner:

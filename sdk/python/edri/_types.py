@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal, TypeVar, Union
 
+from ._losses import warn
 from ._options import checked
 from ._plain import is_model
 from ._schema import json_schema
@@ -63,6 +64,13 @@ def is_event_class(cls: Any) -> bool:
 def type_of(cls: type) -> EventType:
     if not is_event_class(cls):
         raise TypeError(f"{cls!r} is no event type: use edri.Event, a dataclass or a Pydantic model")
+    generic = getattr(cls, "__pydantic_generic_metadata__", {}).get("origin")
+    if generic and _MARK not in vars(cls):  # subscriptions may select this name, so it must stay
+        warn(
+            cls.__name__,
+            f"this class is a separate event type, which the handlers of {type_name(generic)} do not get: "
+            f"use {generic.__name__} without brackets, or a subclass with its own @edri.event",
+        )
     return vars(cls).get(_MARK) or EventType(cls.__name__)  # a subclass is another type
 
 
@@ -73,6 +81,14 @@ def type_name(named: str | type) -> str:
 
 def type_names(types: Types) -> list[str]:
     return [type_name(t) for t in ([types] if isinstance(types, (str, type)) else types)]
+
+
+def warn_of_renamed_pointers(cls: Any, pointers: Iterable[str]) -> None:
+    """Warns of a JSON pointer to a field that the event's model writes under an alias."""
+    for name, field in cls.model_fields.items() if is_model(cls) else ():
+        alias = field.serialization_alias or name
+        if alias != name and any(f"{pointer}/".startswith(f"/{name}/") for pointer in pointers):
+            warn(cls.__name__, f"its events have no field /{name}: match the alias /{alias}")
 
 
 def definition(cls: type) -> dict[str, Any]:

@@ -32,7 +32,7 @@ from ._raised import Origin
 from ._replay import condition_holds
 from ._seconds import Seconds
 from ._start_op import Conflict, Reuse, check_pass_signal
-from ._types import type_name
+from ._types import type_name, warn_of_renamed_pointers
 from ._unfinished import OWED, compensation_name, mark_losers
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 
@@ -398,6 +398,7 @@ def next_event(
     filter: Compares event attributes with `exact`, `prefix` or `suffix`. Combine conditions with `all`, `any` and
         `not`.
     """
+    warn_of_renamed_pointers(type, match or ())
     options = present(match=match, streamPrefix=stream_prefix, filter=filter, after=str(after or ""))
     return EventWait(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, timeout)
 

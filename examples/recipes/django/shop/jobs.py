@@ -4,8 +4,8 @@ from collections.abc import AsyncIterator, Iterator
 from contextvars import ContextVar
 
 import edri
-from asgiref.sync import sync_to_async
-from django.db import close_old_connections
+from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django.db import close_old_connections, connections
 
 from .models import Invoice, Order
 
@@ -26,8 +26,11 @@ def scope(work: edri.Work) -> Iterator[None]:
 
 @app.around
 async def async_scope(work: edri.Work) -> AsyncIterator[None]:
-    await sync_to_async(close_old_connections)()  # async queries use another thread's connection
-    yield
+    async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
+        try:
+            yield
+        finally:
+            await sync_to_async(connections.close_all)()
 
 
 @app.step()

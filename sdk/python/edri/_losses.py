@@ -1,0 +1,83 @@
+"""Warns of data and checks that are lost between a sender and its reader."""
+
+from __future__ import annotations
+
+import logging
+import os
+from types import CodeType
+from typing import Any, get_args
+
+from ._corrections import outside_workflow, refuse_strictly
+
+_MAX_WARNINGS = 1000
+_UNSET = (
+    "the unset fields of a model arrive as set, so the receiver's exclude_unset keeps them: "
+    "for a partial update, send model_dump(mode='json', exclude_unset=True) as a dict"
+)
+
+_warned: set[tuple[str, str]] = set()
+
+
+def is_strict() -> bool:
+    return os.environ.get("EDRI_STRICT_VALUES") == "1"
+
+
+def report(what: str, change: str) -> None:
+    """Warns of a change, or refuses it in the strict mode."""
+    if is_strict():
+        refuse_strictly(f"{what}: {change}")
+    warn(what, change)
+
+
+def warn(what: str, change: str) -> None:
+    """Warns once of each kind of change at a place. A path does not count, since it may have any index or key."""
+    key = what, change.partition(": ")[2] if change.startswith("/") else change
+    if change and key not in _warned and len(_warned) < _MAX_WARNINGS:
+        _warned.add(key)
+        outside_workflow(logging.getLogger("edri").warning, "%s: %s", what, change)
+
+
+def report_repeated_keys(mapping: Any) -> None:
+    """The form data of a web framework may have several values for a key, of which a reader gets only one."""
+    cls = type(mapping)
+    values_of = getattr(cls, "getlist", None) or getattr(cls, "getall", None)
+    if values_of and any(len(values_of(mapping, key)) > 1 for key in mapping):
+        report(cls.__name__, "only one value of a repeated key would arrive: send a dict of lists")
+
+
+def warn_of_partial_update(model: Any, dumped: Any) -> None:
+    """Most unset fields do no harm. A model in which every default is None probably describes a partial update."""
+    fields = type(model).model_fields
+    writes_unset = isinstance(dumped, dict) and len(model.model_fields_set) < len(fields) <= len(dumped)
+    if writes_unset and all(field.default is None for field in fields.values()):
+        warn(type(model).__name__, _UNSET)
+
+
+def warn_of_reading_unset(function: Any, hint: Any) -> None:
+    """Warns if a function receives a model with this annotation, and asks which fields of a model are set."""
+    has_model = any(hasattr(part, "model_validate_json") for part in _parts(hint))
+    if has_model and _reads_unset(getattr(function, "__code__", None)):
+        warn(function.__qualname__, _UNSET)
+
+
+def warn_of_constraints(what: str, hint: Any) -> None:
+    """Warns of an annotation such as PositiveInt, whose constraint the SDK does not check."""
+    if any(_is_constraint(item) for part in _parts(hint) for item in getattr(part, "__metadata__", ())):
+        warn(what, "the constraints of an annotation are checked only inside a Pydantic model: put the value into a model")
+
+
+def _parts(hint: Any) -> list[Any]:
+    return [hint, *(part for arg in get_args(hint) for part in _parts(arg))]
+
+
+def _reads_unset(item: Any) -> bool:
+    if isinstance(item, CodeType):
+        return _reads_unset(item.co_consts + item.co_names)
+    if isinstance(item, tuple):
+        return any(map(_reads_unset, item))
+    return isinstance(item, str) and item in ("exclude_unset", "model_fields_set")
+
+
+def _is_constraint(item: Any) -> bool:
+    is_known = any(cls.__module__.partition(".")[0] in ("pydantic", "annotated_types") for cls in type(item).__mro__)
+    return is_known and bool(getattr(item, "metadata", True))  # a Field may have only a description
