@@ -239,7 +239,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
 		return
 	}
-	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: res.err, Suspect: res.suspect}
+	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: o.attemptError(res.err), Suspect: res.suspect}
 	if res.suspect == suspectSpared {
 		rec.Attempt = o.sparedAttempt()
 	}
@@ -370,7 +370,7 @@ func (r *live) startAndCancelSteps() (again bool) {
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))
 			again = true
 		case o.canceled:
-			r.results = append(r.results, r.resultOf(o, canceled("the step was not under way")))
+			r.results = append(r.results, r.resultOf(o, canceled(notUnderWay)))
 			again = true
 		case o.step.once() && len(r.m.out) > 0:
 			// The step must wait until its start is recorded; see recordable.

@@ -37,6 +37,7 @@ type Options struct {
 	RecordInputs bool
 	// ExpectedErrors names the error types that are normal business outcomes, such as a declined card. A run that fails
 	// with such an error does not count as a failure that an operator must resolve, unless it leaves Unfinished work.
+	// Add ErrorCanceled if canceling a run in the middle of a step or request does no harm, and needs no report.
 	ExpectedErrors []string
 	// Inherit names the fields of a run's JSON metadata (its memo) that are copied to its children and spawned
 	// runs, such as a tenant. If the new run sets such a field itself, it keeps its own value.

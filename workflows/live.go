@@ -287,6 +287,9 @@ func (r *live) load() bool {
 		r.retryLater(fmt.Errorf("replay: %w", err))
 		return false
 	}
+	if r.run.Advance > 0 {
+		m.inheritSteps()
+	}
 	m.blocks = nil // these blocked steps come from the history, so do not report them again
 	r.m, r.events, r.endedBefore = m, nil, m.end != nil
 	r.pauses.Reset()

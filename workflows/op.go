@@ -71,6 +71,10 @@ type op struct {
 	blockedBy *Error
 	// lost is true if the step's start was replayed from the history, so an earlier worker may have run the step.
 	lost bool
+	// inherited is true if the step was already due when this worker loaded the run.
+	inherited bool
+	// inDoubt is true if an attempt was cut off, so that nobody knows whether it took effect.
+	inDoubt bool
 	// suspicion tracks the workers that were lost while they ran this step.
 	suspicion suspicion
 	// retriedAt is the revision of the retry that discards the operation's failure, or 0.
@@ -101,6 +105,9 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
+	if err != nil {
+		o.m.noteInterruption(o)
+	}
 	if o.kind == opStep && err != nil {
 		o.m.noteStepError(o, err)
 	}
@@ -140,6 +147,7 @@ func (o *op) cancel(why *Error) {
 		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
 		o.resolve(nil, why)
 	case o.kind == opRequest:
+		o.inDoubt = true
 		m.emitSeq(KindRequestDropped, o.seq, DropRequest{o.seq})
 		o.resolve(nil, why)
 	case o.kind == opEvent:

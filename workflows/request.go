@@ -126,6 +126,7 @@ func sourceOf(workflow string) string { return "/workflows/" + url.PathEscape(wo
 
 func (m *machine) applyExpired(in input, seq uint64) {
 	if o := m.find(in, seq, opRequest); o != nil && o.state == opAsked {
+		o.inDoubt = true
 		m.failRequest(o, timedOut("request", nil))
 	}
 }

@@ -183,6 +183,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	}
 	o.applySuspicion(in.kind, &r)
 	o.attempt = r.Attempt
+	o.inDoubt = o.inDoubt || hidesOutcome(r.Error)
 	o.replayed = in.at != 0
 	m.replay.matched = max(m.replay.matched, o.seq)
 	if r.Input != nil {
@@ -219,8 +220,10 @@ func (m *machine) applyWorkerLost(in input) {
 		lost := workerLost(o.name)
 		undone := m.replay.undone[in.at] != 0
 		m.dropPermit(o)
+		unbegun := o.step.once() && m.call.begins
+		o.inDoubt = o.inDoubt || !unbegun
 		switch {
-		case o.step.once() && m.call.begins:
+		case unbegun:
 			// The lost worker cannot have run this step. The workflow's code asks for it only now, and its
 			// start must be committed first.
 		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:

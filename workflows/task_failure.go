@@ -16,6 +16,9 @@ func (t *task) failure(err error) *Error {
 	case errors.As(err, &which):
 		return t.timedOut(string(which))
 	case errors.Is(cause, errStepCanceled) && (errors.Is(err, errStepCanceled) || errors.Is(err, context.Canceled)):
+		if !t.called.Load() && !t.attached && t.after == 0 {
+			return canceled(notUnderWay)
+		}
 		return canceled("the step was canceled")
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil

@@ -187,6 +187,8 @@ func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
 		switch {
 		case o.kind == opChild && succeeds && o.isForgottenChild():
 			report.add(unfinished.ChildNotAwaited, o.name, 1)
+		case r.m.reportsInterruptions() && r.mayTakeEffect(o):
+			report.add(unfinished.CallInterrupted, o.name, 1)
 		case o.kind != opStep || o.canceled:
 		case o.state == opBackoff || o.state == opBlocked:
 			if succeeds {

@@ -34,7 +34,9 @@ type incident []*failureGroup
 func (x *failureIndex) incidents() map[failures.Digest]incident {
 	byCause := map[failures.Digest]incident{}
 	for _, g := range x.groups {
-		byCause[g.cause] = append(byCause[g.cause], g)
+		if !g.onlyInterrupted {
+			byCause[g.cause] = append(byCause[g.cause], g)
+		}
 	}
 	type class struct {
 		errorType failures.Digest

@@ -43,6 +43,8 @@ type failureGroup struct {
 	// lacksRight means that a permission is missing. Only an administrator can fix that, so the leader
 	// raises an alarm immediately.
 	lacksRight bool
+	// onlyInterrupted means that cancellations have interrupted calls. Canceling is routine, so it raises no alarm.
+	onlyInterrupted bool
 }
 
 type failedRun struct {
@@ -103,6 +105,7 @@ func (x *failureIndex) read(v *core.View, number uint64) error {
 	if g == nil {
 		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.Cause(), errorType: failures.DigestOf(u.ErrorType), blamed: u.Blamed}
 		g.lacksRight = u.LacksRight()
+		g.onlyInterrupted = u.OnlyInterrupted
 		x.groups[id] = g
 	}
 	failed := failedRun{number, u.Time, sumsOf(u.Error)}

@@ -201,3 +201,17 @@ func TestAStartWithTheCauseOfACompensatedRunIsWarnedAndListed(t *testing.T) {
 	o.ring()
 	equal(t, "after the retention", warning("late", "invoice-7"), "")
 }
+
+func TestInterruptedCallsAreListedWithoutAnAlarm(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	left := []*edriv1.UnfinishedWork{{Kind: unfinished.CallInterrupted, Name: "charge", Count: 1}}
+	for i := range failedMany {
+		id := fmt.Sprint("o-", i)
+		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
+		o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: 1, Nonce: 1, Unfinished: left}))
+		o.Must(terminateRun(id, ""))
+	}
+	o.expectAlarm()
+	o.expectCounts("[{order unfinished 5 0}]")
+}

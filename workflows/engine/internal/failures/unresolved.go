@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -36,6 +37,8 @@ type Unresolved struct {
 	// ErrorType is the type of the error. For a pause, it is the exception's class, or else the reason for the pause.
 	ErrorType string
 	Blamed    bool // true if the step probably crashes its worker
+	// OnlyInterrupted is true if the run's only problem is that a cancellation has interrupted steps or requests.
+	OnlyInterrupted bool
 }
 
 // Digest is a short hash of strings. It does not contain the strings, so an erasure can ignore it.
@@ -108,6 +111,7 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 		u.Unfinished = left.Summary()
 		if state == workflows.FailureUnfinished {
 			u.ErrorType, u.Error = string(state), history.CutText(u.Unfinished)
+			u.OnlyInterrupted = len(left.Only(unfinished.CallInterrupted)) == len(left)
 			return u, nil
 		}
 		o, err := rows.OutcomeOf(v, number)

@@ -1,0 +1,65 @@
+package workflows
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/internal/format/unfinished"
+)
+
+// If a run is canceled in the middle of a step or request, the code gets no result, and so registers no compensation.
+// The call may still have changed another system, so the worker reports it as unfinished work.
+
+// notUnderWay is the error message of a step's attempt that was canceled before it began. A replay recognizes such an
+// attempt by this message, so the text must not change.
+const notUnderWay = "the step was not under way"
+
+func neverBegan(err *Error) bool {
+	return err != nil && err.Type == ErrorCanceled && err.Message == notUnderWay
+}
+
+// hidesOutcome reports whether an attempt with this error was cut off, and so may have taken effect. err may be nil.
+func hidesOutcome(err *Error) bool {
+	if err == nil || neverBegan(err) {
+		return false
+	}
+	if err.Type == ErrorTimeout {
+		return err.Message != timeoutScheduleToStart
+	}
+	return err.Type == ErrorCanceled || err.Type == ErrorUnknown || err.Type == ErrorWorkerLost
+}
+
+// inheritSteps marks the steps that are due after a replay. A worker that shuts down records nothing about the attempts
+// that it interrupts, so each of these steps may have begun.
+func (m *machine) inheritSteps() {
+	for _, o := range m.ops {
+		o.inherited = o.kind == opStep && o.state == opAsked
+	}
+}
+
+// attemptError returns the error to record for an attempt that has ended with err on this worker.
+func (o *op) attemptError(err *Error) *Error {
+	if o.inherited && neverBegan(err) {
+		return canceled("the step was canceled, and an earlier worker may have begun it")
+	}
+	return err
+}
+
+// reportsInterruptions reports whether the run is canceled, and its workflow has not declared that to be harmless.
+func (m *machine) reportsInterruptions() bool {
+	return m.cancelled && !slices.Contains(m.def.options.ExpectedErrors, ErrorCanceled)
+}
+
+// noteInterruption is called when an operation ends with an error.
+func (m *machine) noteInterruption(o *op) {
+	if o.canceled && o.inDoubt && m.reportsInterruptions() {
+		m.unfinished.add(unfinished.CallInterrupted, o.name, 1)
+	}
+}
+
+// mayTakeEffect reports whether an open operation is a step or request that may change, or have changed, other systems.
+func (r *live) mayTakeEffect(o *op) bool {
+	if o.inDoubt || o.state != opAsked {
+		return o.inDoubt
+	}
+	return o.kind == opRequest || o.kind == opStep && (o.inherited || r.hasBegun(o))
+}
