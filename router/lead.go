@@ -308,6 +308,7 @@ func (d *dispatcher) tick() error {
 		d.nextCheckpoint = now + int64(checkpointTick)
 		d.answering.lookAtAll()
 		d.tickIDs(now)
+		d.clearRepeated(now)
 		d.checkFilterChanges(now)
 		d.unwritten = slices.AppendSeq(d.unwritten[:0], maps.Values(d.queues))
 		if err := d.checkStuck(now); err != nil {

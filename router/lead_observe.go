@@ -81,6 +81,8 @@ func (d *dispatcher) note(notes []any) error {
 			d.retryPostponed(n.position)
 		case noteSuperseded:
 			d.supersede(n)
+		case noteRepeated:
+			d.alarmRepeated(n)
 		case noteDeclined:
 			d.retryPostponed(n.position)
 		case noteTarget:

@@ -12,6 +12,8 @@ type warningCounts struct {
 	keyless  int // events that lack the subscription's ordering key
 	answered int // requests that were skipped because they already had their response
 	closed   int // requests that were skipped because they had expired or were given up
+
+	repeatedUntil int64 // when the alarm about repeated effects ends; see alarmRepeated
 }
 
 // countKeyless counts a newly matched event if it lacks the subscription's ordering key.

@@ -45,6 +45,9 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	if err := checkOnlyAnswer(tx, &o, t.generation); err != nil {
 		return nil, err
 	}
+	if err := noteRepeatedEffects(tx, &o, t.generation); err != nil {
+		return nil, err
+	}
 	if tx.Feature() >= feature.Causes {
 		tx.Settles(o.position)
 	}

@@ -37,6 +37,7 @@ var alarmsByIncident = map[string][]string{
 		`subscription "a": [its target takes no events]`,
 		`subscription "a" skips 2 events [that its earlier filter selected]`,
 		`subscription "a": the event at position 4 [may have had two effect ids]`,
+		`subscription "a" [may have repeated the effects of a request]`,
 	},
 	"failing-runs": {
 		`workflow w: 5 runs have failed[. The first is] o/1, with the error: n1 has 0 MiB free`,
