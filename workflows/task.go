@@ -204,6 +204,7 @@ func (t *task) run() {
 	}
 	out, err := t.call(context.WithValue(ctx, taskKey{}, t))
 	if err == nil {
+		t.warnIfShutDown()
 		err = t.complete()
 	}
 	err = t.stopAtRefusal(err)

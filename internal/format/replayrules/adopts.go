@@ -10,5 +10,9 @@ const ChangeCleanup = "edri.cleanup"
 
 // IsSDKChange reports whether the Python and TypeScript SDKs record a change by themselves.
 func IsSDKChange(name string) bool {
-	return name == ChangeCleanup || name == "edri.timeouts" || name == "edri.until" || name == "edri.generators"
+	switch name {
+	case ChangeCleanup, "edri.timeouts", "edri.until", "edri.generators", "edri.waits", "edri.compensations":
+		return true
+	}
+	return false
 }

@@ -6,8 +6,9 @@ import asyncio
 from typing import Any, Literal
 
 from ._cleanup import CHANGE, GRACE_MS
-from ._futures import Operation, Task, Watch
+from ._futures import Operation, Task
 from ._loop import Loop
+from ._waits import Watch
 
 
 class Branches:

@@ -6,6 +6,7 @@ import math
 import time
 import uuid
 from collections.abc import AsyncGenerator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, cast, overload
@@ -15,6 +16,7 @@ from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
 from ._options import checked
+from ._rules import warn_once
 from ._seconds import Seconds, in_seconds
 from ._transport import Tries, logger
 from ._typed import from_plain
@@ -172,7 +174,13 @@ class RunCalls(Base):
         """
         request = {**encode_run(run), "name": name, "input": to_json(input)}
         tries = Tries(self._transport.timeout)
-        return _answer(await self._transport.call("Workflows/Query", request, tries, _WAIT_SECONDS), returns)
+        outcome = await self._transport.call("Workflows/Query", request, tries, _WAIT_SECONDS)
+        if not isinstance(run, str):
+            with suppress(Error):  # the answer counts even if the caller may not read the run
+                state = await self._transport.call("Workflows/Get", encode_run(run), tries)
+                if state["status"] == "CONTINUED":
+                    warn_once(f"query {name} went to a run that has continued as new: pass run.id to ask the latest run")
+        return _answer(outcome, returns)
 
     async def update(self, run: Run | str, name: str, input: Any = None, *, id: str = "", returns: Any = Any) -> Any:
         """Lets a run's code change something, and returns its answer. Raises Failure if it refuses or fails.

@@ -15,8 +15,10 @@ from itertools import accumulate
 from types import CoroutineType
 from typing import Any
 
+from ._advice import warn_if_discarded
 from ._branches import Branches
 from ._cleanup import CHANGE
+from ._compensations import CompensationArguments
 from ._corrections import MARK
 from ._define import Step, Workflow, present
 from ._errors import Failure
@@ -53,6 +55,8 @@ class ContinueAsNew(BaseException):
 
     def __init__(self, input: Any = None, *, version: int | None = None) -> None:
         super().__init__(input)
+        if type(self) is ContinueAsNew:
+            warn_if_discarded("ContinueAsNew", "has no effect without raise")
         self.input, self.version = input, version
 
 
@@ -86,6 +90,10 @@ class Copy(Loop):
     @cached_property
     def random(self) -> random.Random:
         return random.Random(int(self.start.get("seed", 0)))
+
+    @cached_property
+    def compensation_arguments(self) -> CompensationArguments:
+        return CompensationArguments()
 
     def is_replaying(self) -> bool:
         return self.dropped or (self.commands is not None and bool(self.turn.get("replay")))
@@ -209,6 +217,8 @@ class Copy(Loop):
 
     def _deliver(self, signal: Message) -> None:
         self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+        self.signal_count += 1
+        self.signal_numbers.setdefault(signal["name"], deque()).append(self.signal_count)
         self.watches.offer(signal["name"])
 
     def _give(self, news: Message) -> None:

@@ -9,10 +9,12 @@ import asyncio
 import math
 import sys
 from bisect import bisect_left
+from collections import deque
 from collections.abc import Callable, Coroutine
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
+from ._advice import warn_of_missing_await
 from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined_tasks
 from ._handoff import block_on
 from ._options import checked
@@ -49,6 +51,9 @@ class TaskLoop(TurnLoop):
         self.owing: dict[Task[Any], object] = {}
         """Tasks whose cancel was absorbed by a step that succeeded or by cleanup code, with the wait in which that happened."""
         self.hashed = self.watched = 0
+        self.signal_count = 0
+        self.signal_numbers: dict[str, deque[int]] = {}
+        """For each signal in the mailbox, its number in the order of arrival, from 1."""
         self.awaited_children: set[int] = set()
         """The numbers of the children that code has waited for in this turn."""
 
@@ -88,6 +93,17 @@ class Future(_Future[T]):
     _name = ""
     _limit_ms = math.inf
     """The time of the timer that ends it."""
+    _awaited = True
+    """It is false in the future of a step or a wait until code awaits that future."""
+
+    def __bool__(self) -> bool:
+        if not self._awaited:
+            warn_of_missing_await("a future is always true", "; to test for a future, use `is not None`")
+        return True
+
+    def __str__(self) -> str:
+        warn_of_missing_await("the code puts a future into a string")
+        return repr(self)
 
     def __hash__(self) -> int:
         if not self._number:  # late, since the versions of asyncio create different numbers of private futures
@@ -268,6 +284,9 @@ class Operation(Future[T]):
     _works = True
     """It is no timer, and no wait for an event."""
     _on_close = ""
+    _awaited = False
+    _earlier_signals = 0
+    """In a timer that has fired: how many signals the run had by then."""
     _lost_race = False
 
     def __init__(
@@ -296,6 +315,7 @@ class Operation(Future[T]):
 
     def add_done_callback(self, fn: Callable[[Any], object], /, **options: Any) -> None:
         self._lost_race = False
+        self._awaited = True
         if self._on_close:
             self._loop.awaited_children.add(self._number)
         super().add_done_callback(fn, **options)
@@ -309,6 +329,8 @@ class Operation(Future[T]):
         return self._loop.withdraw(self._number) and super().cancel()
 
     def _settle(self, news: Message) -> None:
+        if self._limit_ms != math.inf:
+            self._earlier_signals = self._loop.signal_count
         error = news.get("error")
         if self._asked and error and error["type"] == "edri.canceled":
             super().cancel()
@@ -327,73 +349,3 @@ class Sending(Operation[T]):
 
     def cancel(self, msg: Any = None) -> bool:
         return not self.done()
-
-
-class Watch(Future[T]):
-    """Waits for a condition. The loop tests it whenever all code waits, and only while some code waits for it.
-
-    So the loser of a race takes no signal.
-    """
-
-    _collects = ""  # the name of the signals, in a wait for a batch
-
-    def __init__(
-        self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: Seconds | None, signal: str = ""
-    ) -> None:
-        loop.check_playing()
-        super().__init__(loop=loop)
-        loop.watched += 1
-        self._number, self._signal = loop.watched, signal
-        self._holds, self._take, self._timeout = holds, take, in_seconds(timeout)
-        self._timer: asyncio.TimerHandle | None = None
-        if timeout is not None and not holds():
-            self._set_timer()
-
-    def add_done_callback(self, fn: Callable[[Any], object], /, *, context: Any = None) -> None:
-        if not self.done():
-            self._loop.watches.add(self)
-        super().add_done_callback(fn, context=context)
-
-    def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
-        removed = super().remove_done_callback(fn)
-        if not self._callbacks:
-            self._loop.watches.discard(self)
-        return removed
-
-    def set_result(self, result: T, /) -> None:
-        self._loop.watches.discard(self)
-        super().set_result(result)
-
-    def set_exception(self, exception: type | BaseException, /) -> None:
-        self._loop.watches.discard(self)
-        super().set_exception(exception)
-
-    def cancel(self, msg: Any = None) -> bool:
-        if self._timer:
-            self._timer.cancel()
-        self._loop.watches.discard(self)
-        return super().cancel(msg)
-
-    def _test(self) -> bool:
-        """Reports whether the wait has ended."""
-        try:
-            if self._holds():
-                if self._timer:
-                    self._timer.cancel()
-                self.set_result(self._take())
-            elif self._timeout is not None and not self._timer:
-                self._set_timer()
-        except Exception as error:  # noqa: BLE001
-            self.set_exception(error)
-        return self.done()
-
-    def _set_timer(self) -> None:
-        if self._timeout is not None and self._timeout > 0:
-            self._timer = self._loop.call_later(self._timeout, Watch._time_out, self)
-        else:
-            self._time_out()
-
-    def _time_out(self) -> None:
-        if not self.done():
-            what = f"no signal {self._signal} came" if self._signal else "the condition did not hold"
-            self.set_exception(WaitTimeout(f"{what} within {self._timeout} s"))

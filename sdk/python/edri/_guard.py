@@ -19,9 +19,11 @@ from functools import partial
 from types import FrameType
 from typing import Any
 
+from ._handoff import call_on_thread
 from ._interrupt import raise_if_stuck, stuck
 from ._loop import Loop
 from ._places import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
+from ._rules import warn_once
 from ._turns import Dropped
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"
@@ -38,7 +40,15 @@ _FUNCTIONS = {
     ("_socket", "getaddrinfo"): _NETWORK,
 }
 _METHODS = {"now", "utcnow", "today", "random", "getrandbits", "seed", "connect", "connect_ex"}
-_NAMES = frozenset(_METHODS.union(name for _, name in _FUNCTIONS))
+# These calls only cause a warning, because a repetition may be harmless.
+_EFFECTS = {
+    **{("posix", name): "starts a process" for name in ("system", "fork", "posix_spawn", "posix_spawnp")},
+    ("_posixsubprocess", "fork_exec"): "starts a process",
+    **{("_thread", name): "starts a thread" for name in ("start_new_thread", "start_joinable_thread")},
+    **{("sqlite3", name): "uses SQLite" for name in ("execute", "executemany", "executescript")},
+}
+_CLIENT_MODULES = tuple(f"{__package__}.{name}" for name in ("_calls", "_client", "_async_client"))
+_NAMES = frozenset(_METHODS.union(name for _, name in (*_FUNCTIONS, *_EFFECTS)))
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
 
 unchecked = contextvars.ContextVar("edri.unchecked", default=False)
@@ -76,13 +86,25 @@ def _check(frame: FrameType, function: Any) -> None:
     loop = _get_running_loop()
     if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or getattr(_collector, "runs", False):
         return
+    _warn_of_effect(frame, function)
     violation = _violation(frame, function)
     if violation and not is_in_observer(frame) and not is_in_debugger(frame):
         message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {violation}")
-        if is_in_library(frame):
+        if any(str(f.f_globals.get("__name__")).startswith(_CLIENT_MODULES) for f, _ in traceback.walk_stack(frame)):
+            message = with_place(place_of_frame(frame), f"the workflow calls an edri client. That {_NETWORK}")
+        elif is_in_library(frame):
             message += ". A library makes this call, so call the library in a step"
         loop.crash(message, "".join(traceback.format_stack(frame)))
         raise Dropped
+
+
+def _warn_of_effect(frame: FrameType, function: Any) -> None:
+    module = getattr(function, "__module__", None) or type(getattr(function, "__self__", None)).__module__
+    effect = _EFFECTS.get((module, function.__name__))
+    if not effect or (frame.f_back and frame.f_back.f_code is call_on_thread.__code__):
+        return
+    if not is_in_observer(frame) and not is_in_debugger(frame):
+        warn_once(f"workflow code {effect}, and does so again in each replay: use a step")
 
 
 def _violation(frame: FrameType, function: Any) -> str | None:

@@ -5,21 +5,24 @@ from __future__ import annotations
 import asyncio
 from typing import Any, TypeVar, cast, overload
 
+from ._advice import warn_if_discarded
 from ._copy import Copy
 from ._errors import Failure
 from ._failure import InvalidSignal
 from ._function import decode
-from ._futures import Future, Watch
+from ._futures import Future
 from ._loop import running_loop
 from ._options import checked
 from ._seconds import Seconds, in_seconds
 from ._typed import from_plain
+from ._waits import Watch
 
 T = TypeVar("T")
 
 
 def take_signal(copy: Copy, name: str, cls: Any) -> Any:
     copy.do({"op": "take", "name": name})
+    copy.signal_numbers[name].popleft()
     try:
         return decode(copy.mailbox[name].popleft(), cls, "input of signal " + name)
     except Failure as failure:
@@ -53,6 +56,7 @@ def receive_batch(
     quiet, within = in_seconds(quiet), in_seconds(within)
     if any(limit is not None and limit <= 0 for limit in (max, quiet, within)):
         raise ValueError("max, quiet and within of receive_batch must be above 0")
+    warn_if_discarded("flow.receive_batch")
     return _BatchWait(cast(Copy, running_loop("flow.receive_batch")), name, cls, max, quiet, within)
 
 

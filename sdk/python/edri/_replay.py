@@ -7,8 +7,9 @@ from asyncio.events import _get_running_loop
 from collections.abc import Callable
 
 from ._failure import describe
-from ._futures import Operation, Watch
+from ._futures import Operation
 from ._loop import Loop
+from ._waits import Watch
 
 _MAX_REPORTS = 100
 _MAX_REPORT_CHARACTERS = 1000

@@ -19,11 +19,12 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from . import _guard
+from ._advice import warn_if_discarded, warn_of_timestamp
 from ._copy import ContinueAsNew, Copy
-from ._define import RetryPolicy, Workflow, encode_retry, milliseconds, present
+from ._define import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
 from ._event_wait import EventWait
 from ._function import Function, decode
-from ._futures import Future, Operation, Sending, Task, Watch
+from ._futures import Future, Operation, Sending, Task
 from ._json import encode_input
 from ._loop import running_loop
 from ._mailbox import receive_batch, take_signal
@@ -35,6 +36,7 @@ from ._start_op import Conflict, Reuse, check_pass_signal
 from ._types import type_name, warn_of_renamed_pointers
 from ._unfinished import OWED, compensation_name, mark_losers
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
+from ._waits import Watch, begin_race
 
 if TYPE_CHECKING:
     from ._define import P
@@ -89,7 +91,7 @@ class Info:
     workflow: str
     version: int
     parent: str
-    """ID/NUMBER, or empty."""
+    """ID/NUMBER, or empty. To signal the parent, pass only its id: `parent.rpartition("/")[0]`."""
     memo: Any
     scheduled_for: datetime | None
     """The time for which a schedule has started the run."""
@@ -184,13 +186,18 @@ def without_cancel() -> Iterator[None]:
 @checked
 def sleep(seconds: Seconds) -> Future[None]:
     """Starts a durable timer. In a workflow, asyncio.sleep does the same."""
-    return Operation(_copy("sleep"), {"op": "timer", "ms": milliseconds(max(0, seconds))}, lambda _: None)
+    copy = _copy("sleep")
+    ms = milliseconds(max(0, seconds))
+    warn_if_discarded("flow.sleep")
+    warn_of_timestamp(ms or 0, copy.turn["now"])
+    return Operation(copy, {"op": "timer", "ms": ms}, lambda _: None)
 
 
 @checked
 def until(condition: Callable[[], object], *, timeout: Seconds | None = None) -> Future[None]:
     """Waits until a plain function of the code's variables is true. Raises TimeoutError after the timeout."""
     copy = _copy("until")
+    warn_if_discarded("flow.until")
     return Watch(copy, partial(condition_holds, copy, condition), lambda: None, timeout)
 
 
@@ -206,6 +213,7 @@ def receive(name: str, cls: Any = Any, *, timeout: Seconds | None = None) -> Fut
     An input that does not fit cls is taken, and raises the Failure edri.invalid. Uncaught, that pauses the run.
     """
     copy = _copy("receive")
+    warn_if_discarded("flow.receive")
     return Watch(copy, partial(pending, name), partial(take_signal, copy, name, cls), timeout, name)
 
 
@@ -240,7 +248,8 @@ def drain_updates() -> Future[None]:
     """Accepts no more updates, and waits for the running handlers. Call it before ContinueAsNew."""
     copy = _copy("drain_updates")
     copy.do({"op": "drain"})
-    return until(lambda: not copy.updating)
+    warn_if_discarded("flow.drain_updates")
+    return Watch(copy, lambda: not copy.updating, lambda: None, None)
 
 
 @checked
@@ -249,7 +258,10 @@ def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwar
     copy = _copy("compensate")
     copy.check_playing()
     name = compensation_name(function)
-    copy.compensations.append((name, partial(copy.call, function, *args, **kwargs)))
+    if isinstance(function, Step):
+        copy.compensations.append((name, copy.compensation_arguments.bind(copy, function, (args, kwargs))))
+    else:
+        copy.compensations.append((name, partial(copy.call, function, *args, **kwargs)))
     copy.unfinished.add(OWED, name, 1)
 
 
@@ -269,6 +281,7 @@ def first(*futures: F) -> Task[F]:
     """Waits until any of the futures is done, and returns the leftmost done future. The others go on."""
 
     async def race() -> F:
+        begin_race(futures)
         if not any(future.done() for future in futures):
             await asyncio.wait(futures, return_when=asyncio.FIRST_COMPLETED)
         mark_losers(futures)
@@ -400,6 +413,7 @@ def next_event(
     """
     warn_of_renamed_pointers(type, match or ())
     options = present(match=match, streamPrefix=stream_prefix, filter=filter, after=str(after or ""))
+    warn_if_discarded("flow.next_event")
     return EventWait(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, timeout)
 
 

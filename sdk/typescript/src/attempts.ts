@@ -12,7 +12,7 @@ import { OutputWriter } from "./output-writer.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
-import { refusal } from "./unchanged.js";
+import { refusal, warnOnce } from "./unchanged.js";
 import { isUnsendable } from "./unsendable.js";
 import type { Message } from "./wire.js";
 import { type Attempt, encodeRetry, type Step, type Write } from "./workflow.js";
@@ -193,6 +193,9 @@ export class Attempts {
     const { name, attempt: number, run: runId } = message;
     const options = this.#steps.get(name)?.options;
     let error = asFailure(thrown, options?.throws ?? [], (text) => this.warn(text, thrown));
+    const listed = options?.retry?.nonRetryable;
+    if (error instanceof Error && error.name === "Error" && listed?.includes(error.constructor.name) && !listed.includes("Error"))
+      warnOnce(`nonRetryable compares an error's name: set name in class ${error.constructor.name}, or list it in throws`, this.warn);
     const cannotPass = !(error instanceof Failure) && isUnsendable(error);
     if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
     const { aborted, reason } = kept.controller.signal;

@@ -307,6 +307,8 @@ export class Copy implements Guarded {
   #finish(command: Message): void {
     if (!isPlaying(this)) return this.crash("the workflow ended after a promise that does not come from its context");
     if (command.op === "return") this.mustArrive(command.value, `result of workflow ${this.start.workflow}`);
+    const [unawaited] = this.unfinished.unawaited.values();
+    if (unawaited && command.op !== "fail") this.advise(`the run ends, but never awaited its ${unawaited}: check for a missing await`);
     this.#last ??= this.#encode({ at: this.start.trace && this.program.place, ...command }, false);
   }
 

@@ -8,7 +8,7 @@ import { fromJSON } from "./json.js";
 import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
-import { checkSent } from "./unchanged.js";
+import { checkSent, warnOnce } from "./unchanged.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
 
 export const linearizable = "CONSISTENCY_LINEARIZABLE";
@@ -104,7 +104,15 @@ export async function wait<T>(transport: Transport, run: Run | string, signal?: 
 export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
   checkSent(input, `input of query ${name}`);
   const request = { ...encodeRun(run), name, input: encodeInput(input) };
-  return answer(await transport.call("Workflows/Query", request, { tries: new Tries(transport.timeoutMs), waitMs }));
+  const tries = new Tries(transport.timeoutMs);
+  const outcome = await transport.call("Workflows/Query", request, { tries, waitMs });
+  if (typeof run !== "string") {
+    // The answer counts even if the caller may not read the run.
+    const state = await transport.call("Workflows/Get", encodeRun(run), { tries }).catch(() => undefined);
+    if (state?.status === "CONTINUED")
+      warnOnce(`query ${name} went to a run that has continued as new: pass run.id to ask the latest run`, transport.warn);
+  }
+  return answer(outcome);
 }
 
 export async function update<T>(

@@ -32,6 +32,8 @@ const watchedPromise: object = Object.create(Promise.prototype, {
 
 export class Unfinished {
   readonly #changes = new Map<string | number, Change>();
+  /** Describes the open waits for timers, signals and conditions that no code has awaited. */
+  readonly unawaited = new Map<object, string>();
 
   count(kind: "compensation_owed" | "compensation_failed", name: string, add: number): void {
     const key = `${kind} ${name}`;
@@ -42,6 +44,15 @@ export class Unfinished {
   watchChild(seq: number, promise: object): void {
     onFirstWait.set(promise, () => this.#changes.set(`awaited ${seq}`, { kind: "child_not_awaited", seq, add: -1 }));
     Object.setPrototypeOf(promise, watchedPromise);
+  }
+
+  /** Returns the function to call when the wait ends. */
+  watchWait(what: string, promise: object): () => void {
+    const forget = () => void this.unawaited.delete(promise);
+    this.unawaited.set(promise, what);
+    onFirstWait.set(promise, forget);
+    Object.setPrototypeOf(promise, watchedPromise);
+    return forget;
   }
 
   callFailed(seq: number, error: object): void {

@@ -29,7 +29,7 @@ export class Waits {
 
   operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value, throws?: readonly ErrorClass[]) {
     const begun: { seq?: number } = {};
-    const promise = this.wait(signal, undefined, "", this.begins(command, read, throws, begun));
+    const promise = this.wait(signal, undefined, command.op === "timer" ? "timer" : "", this.begins(command, read, throws, begun));
     if (command.op === "child" && begun.seq) this.#copy.unfinished.watchChild(begun.seq, promise);
     return promise;
   }
@@ -112,11 +112,11 @@ export class Waits {
   wait(signal: AbortSignal | undefined, timeout: Duration | undefined, what: string, begin: Begin): Promise<unknown> {
     if (!this.#copy.inTurn()) return new Promise(() => {});
     this.#copy.mayChange();
-    return new Promise((resolve, reject) => {
+    const cleanups: (() => void)[] = [];
+    const promise = new Promise((resolve, reject) => {
       const early = this.canceled(signal);
       if (early) return this.#copy.branches.abandons() || reject(early);
       let over = false;
-      const cleanups: (() => void)[] = [];
       const settle: Settle = (result) => {
         over = true;
         for (const cleanup of cleanups) cleanup();
@@ -135,6 +135,8 @@ export class Waits {
       if (timeout !== undefined)
         cleanups.push(this.timer(timeout, () => stop(new Failure(timedOut, `no ${what} within ${timeout}`))));
     });
+    if (what && cleanups.length > 0) cleanups.push(this.#copy.unfinished.watchWait(what, promise));
+    return promise;
   }
 
   /** Starts a timer that no scope cancels, and returns the function that stops it. */

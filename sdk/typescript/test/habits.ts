@@ -15,6 +15,7 @@ const habits: Record<string, (ctx: Context) => unknown> = {
   ": set nonRetryable": (ctx) => ctx.run(pay, undefined, { retry: { attempts: Infinity } }),
   "outer context": (ctx) => ctx.withTimeout("1s", () => ctx.sleep("4s")),
   "means decades": (ctx) => void ctx.sleep(Date.now() + 1000),
+  "never awaited its signal approved": (ctx) => void ctx.receive("approved"),
   "passes no input": (ctx) => ctx.compensate((() => {}) as never, 1),
   "emitAt: is negative": (ctx) => ctx.emitAt(new Date(), "s", Refused(-1)),
   "each replay sends it again": () => rejects(get("no URL"), { code: "ERR_INVALID_URL" }),
@@ -24,6 +25,12 @@ const habit = workflow("habit", 1, async (ctx, name: string) => void (await habi
 const toCents = { input: schema((n) => ({ value: n * 100 })) };
 const twice = workflow("twice", 1, toCents, async (ctx, n: number) => (n === 500 ? ctx.continueAsNew(n) : n));
 const once = workflow("once", 1, toCents, async (ctx, n: number) => (n === 500 ? ctx.continueAsNew(6) : n));
+
+const races = workflow("races", 1, (ctx) => Promise.race([ctx.receive("late"), ctx.sleep(1)]));
+const counts = workflow("counts", 1, async (ctx, n: number) => {
+  ctx.onQuery("n", () => n);
+  return n || ctx.continueAsNew(1);
+});
 
 const wallet = workflow("wallet", 1, async (ctx) => {
   ctx.onUpdate("withdraw", () => 1, { validate: () => false });
@@ -55,7 +62,7 @@ const saver = handler("saver").answer(Save, (_, request) => {
 
 let warnings = "";
 const warn = (message: string) => void (warnings += message + "\n");
-const workflows = [habit, twice, once, wallet, fills, downloads];
+const workflows = [habit, twice, once, wallet, fills, races, counts, downloads];
 const cluster = await testCluster({ workflows, steps: [pay, download], handlers: [saver], warn });
 after(() => cluster.close());
 const { client } = cluster;
@@ -70,6 +77,18 @@ for (const name of Object.keys(habits)) {
 test("a second transformation of the input causes a warning", async () => {
   for (const name of ["once", "twice"]) await cluster.result(await client.start(name, 5));
   deepEqual(warnings.match(/\w+(?=: the schema transforms)/g), ["twice"]);
+});
+
+test("an awaited signal causes no warning if it loses a race", async () => {
+  await cluster.result(await client.start(races));
+  deepEqual(warnings.match(/signal late/), null);
+});
+
+test("a query of a continued run causes a warning", async () => {
+  const run = await client.start(counts, 0);
+  await cluster.result(run);
+  deepEqual(await client.query(run, "n"), 0);
+  match(warnings, /query n went to a run that has continued/);
 });
 
 test("a validator that returns false causes a warning", async () => {

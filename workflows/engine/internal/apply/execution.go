@@ -116,6 +116,9 @@ func (x *execution) find(t rows.Target) (*rows.Run, error) {
 // running is like find, but returns an error if the run has ended.
 func (x *execution) running(t rows.Target) (*rows.Run, error) {
 	r, err := x.find(t)
+	if err == nil && r.Status == rows.StatusContinued && x.tx.Feature() >= feature.RunLineage {
+		return r, event.Errorf(event.CodeRunEnded, "run %s has ended: %s; give only the id to reach the latest run", r.Name(), r.Status)
+	}
 	if err == nil && r.Status != rows.StatusRunning {
 		err = event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.Name(), r.Status)
 	}

@@ -15,8 +15,8 @@ func started(number uint64, byThis bool) []byte {
 	return wire.AppendMessage(nil, 41, wire.AppendBool(wire.AppendUint(nil, 1, number), 2, byThis))
 }
 
-func startedWithWarning(number uint64, warning string) []byte {
-	body := wire.AppendBool(wire.AppendUint(nil, 1, number), 2, true)
+func startedWithWarning(number uint64, byThis bool, warning string) []byte {
+	body := wire.AppendBool(wire.AppendUint(nil, 1, number), 2, byThis)
 	return wire.AppendMessage(nil, 41, wire.AppendBytes(body, 10, []byte(warning)))
 }
 

@@ -66,9 +66,26 @@ func (x *execution) startOp(o runop.Start) ([]byte, error) {
 		return nil, err
 	}
 	if byThis && r.Marked(rows.MarkUnfinished) {
-		return startedWithWarning(r.Number, failures.CompensatedWarning), nil
+		return startedWithWarning(r.Number, true, failures.CompensatedWarning), nil
+	}
+	if !byThis && x.tx.Feature() >= feature.KeepFailures {
+		if warning := warningOfUse(&o, r); warning != "" {
+			return startedWithWarning(r.Number, false, warning), nil
+		}
 	}
 	return started(r.Number, byThis), nil
+}
+
+// warningOfUse returns a warning if a start gets an open run that will not do the requested work.
+func warningOfUse(o *runop.Start, open *rows.Run) string {
+	switch {
+	case string(open.Type) != string(o.Type):
+		return "the open run with this id belongs to another workflow, so " + string(o.Type) +
+			" was not started. All workflows share their run ids: give each workflow its own prefix"
+	case open.Is(rows.FlagCanceling):
+		return "the open run with this id is being canceled, and no new run was started. Start again when it has ended"
+	}
+	return ""
 }
 
 // start starts a run, unless an existing run with the same id prevents that. byThis is true if this call has created

@@ -1,0 +1,39 @@
+"""Warnings for workflow code that is valid, but probably does not do what its author expects."""
+
+from __future__ import annotations
+
+import sys
+from opcode import opmap
+
+from ._places import is_in_runtime
+from ._rules import warn_once
+
+_DISCARD = opmap["POP_TOP"]
+_CACHE = opmap.get("CACHE")
+_INSTRUCTION_BYTES = 2
+_FIVE_YEARS_MS = 5 * 365 * 86_400_000
+
+
+def warn_of_missing_await(mistake: str, more: str = "") -> None:
+    """Is called by a method of a future. It warns only if the application has called that method."""
+    caller = sys._getframe(2)
+    if not is_in_runtime(caller):
+        warn_once(f"in {caller.f_code.co_name}, {mistake}: use await or get() for its result{more}")
+
+
+def warn_if_discarded(call: str, advice: str = "does not wait without await or get()") -> None:
+    """Warns if the application's current call of the SDK is a statement by itself, which discards the result."""
+    frame = sys._getframe(1)
+    while frame.f_back and frame.f_globals.get("__package__") == __package__:
+        frame = frame.f_back
+    code = frame.f_code.co_code
+    for offset in range(frame.f_lasti + _INSTRUCTION_BYTES, len(code), _INSTRUCTION_BYTES):
+        if code[offset] != _CACHE:
+            if code[offset] == _DISCARD and not is_in_runtime(frame):
+                warn_once(f"in {frame.f_code.co_name}, {call} {advice}")
+            return
+
+
+def warn_of_timestamp(duration_ms: float, now_ms: int) -> None:
+    if abs(duration_ms - now_ms) < _FIVE_YEARS_MS:
+        warn_once("flow.sleep takes a duration, so this timestamp means decades: subtract flow.now().timestamp()")

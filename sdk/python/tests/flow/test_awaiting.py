@@ -1,0 +1,136 @@
+"""Code that awaits late or not at all, changes a compensation's arguments, or has effects outside a step."""
+
+import asyncio
+import sqlite3
+import subprocess
+import threading
+import unittest
+from contextlib import closing
+
+import edri
+from edri import _rules, flow
+from playing import Player, brief
+
+app = edri.App()
+OK = {"name": "ok", "input": 7}
+
+
+@app.step()
+def work(item=None): ...
+
+
+async def approval():
+    approved = flow.receive("ok", timeout=6)
+    await work()
+    try:
+        return await approved
+    except TimeoutError:
+        return "late"
+
+
+class Awaiting(unittest.TestCase):
+    def start(self, code, **fields):
+        _rules._warned.clear()
+        player = Player(code)
+        self.addCleanup(player.close)
+        self.commands = player.turn(start=player.begin(rules=5), **fields)
+        return player
+
+    def outcome(self, code, *signals, **fields):
+        return brief(self.start(code).turn(signals=signals, news=[{"seq": 1}, {"seq": 2}], **fields))[-1]
+
+    def test_only_a_timely_signal_beats_a_timer(self):
+        async def race():
+            approved, timer = flow.receive("ok"), flow.sleep(6)
+            await work()
+            return (await flow.first(approved, timer)).result() or "late"
+
+        async def condition():
+            holds = flow.until(lambda: flow.pending("ok"), timeout=6)
+            await work()
+            return "late" if (await asyncio.gather(holds, return_exceptions=True))[0] else 7
+
+        for code in approval, race, condition:
+            with self.subTest(code.__name__):
+                self.assertEqual(self.outcome(code, OK), "return 7")
+                self.assertEqual(self.outcome(code, {**OK, "after": 1}), "return late")
+                self.assertEqual(self.outcome(code, OK, replay=True), "return late")
+                self.assertEqual(self.outcome(code, OK, replay=True, marks={"edri.waits": 1}), "return 7")
+
+    def test_an_expired_wait_leaves_its_signal_to_others_and_takes_no_late_signal(self):
+        async def code():
+            expired = flow.receive("ok", timeout=6)
+            await work()
+            await flow.receive("ok")
+            await expired
+
+        self.assertEqual(self.outcome(code, OK, {**OK, "after": 1}), "fail edri.timeout")
+
+    def test_polling_ends_at_the_timeout(self):
+        async def code():
+            approved = flow.receive("ok", timeout=6)
+            await work()
+            return approved.done() and approved.result()
+
+        self.assertEqual(self.outcome(code, OK), "return 7")
+
+    def test_the_arguments_of_compensations(self):
+        async def reuses():
+            item = [0]
+            for item[0] in 1, 2:
+                flow.compensate(work, item)
+            raise edri.Failure("no")
+
+        async def collects():
+            items = []
+            flow.compensate(work, items)
+            items += 1, 2
+            raise edri.Failure("no")
+
+        with self.assertLogs("edri"):
+            self.assertEqual(brief(self.start(reuses).news(1))[-1], "work [1]")
+            self.assertEqual(brief(self.start(reuses).turn(news=[{"seq": 1}], replay=True)), ["work [2]"])
+        with self.assertLogs("edri"):
+            self.start(collects)
+        self.assertEqual(brief(self.commands)[-1], "work [1, 2]")
+
+    def test_mistakes_cause_warnings(self):
+        async def code():
+            flow.sleep(flow.now().timestamp())
+            flow.receive("ok")
+            flow.receive("ok").done()
+            flow.ContinueAsNew(1)
+            subprocess.run(["true"], check=True)  # noqa: ASYNC221
+            threading.Thread().start()
+            with closing(sqlite3.connect(":memory:")) as database:
+                database.execute("select 1")
+            return work() and f"{work()}"
+
+        with self.assertLogs("edri") as logs:
+            self.start(code)
+        expected = "flow.sleep does not.*decades.*flow.receive.*done.*raise.*process.*thread.*SQLite.*always true.*string"
+        self.assertRegex(" ".join(logs.output), expected)
+        self.assertEqual(self.commands[-1]["op"], "return")
+
+    def test_correct_code_causes_no_warning(self):
+        def plain():
+            flow.compensate(work, [1])
+            flow.sleep(1).get()
+            flow.first(flow.receive("ok"), work()).get()
+            raise flow.ContinueAsNew(1)
+
+        async def sleeps():
+            await flow.sleep(1)
+
+        for code in approval, plain, sleeps:
+            self.outcome(code, OK)
+            self.assertEqual(_rules._warned, set())
+
+    def test_a_client_belongs_in_a_step(self):
+        client = edri.AsyncClient(["http://127.0.0.1:1"])
+
+        async def code():
+            await client.put("k", 1)
+
+        self.start(code)
+        self.assertRegex(self.commands[-1]["message"], "edri client.*use a step")
