@@ -21,7 +21,8 @@ const (
 	// after a failure or a cancel.
 	RiskUndone
 	// RiskDecided says that the retry or reset overrules an earlier decision: a dismissal, a cancel, a step
-	// result that a person has set, or the answer to an update.
+	// result that a person has set, or the answer to an update. It also says that a wait or a child starts again
+	// without an event or a signal that it had received.
 	RiskDecided
 	// RiskReplaced says that a parent or a later run may already have done the work that the retry or reset would do.
 	RiskReplaced

@@ -82,3 +82,37 @@ func (c *census) unreadSignals(r *rows.Run) {
 		equal(c, "kept starts of "+r.Name(), found, n.Kept)
 	}
 }
+
+func TestAPlainStartDoesNotStrandTheSignalsOfAFailedRun(t *testing.T) {
+	t.Parallel()
+	const level = feature.DroppedSignals
+	for name, c := range map[string]struct {
+		level            uint32
+		start            *edriv1.StartRun
+		passed, isListed bool
+	}{
+		"repeats the run":  {level, &edriv1.StartRun{Type: "order", Reuse: edriv1.StartRun_IF_FAILED}, true, false},
+		"at a low level":   {level - 1, &edriv1.StartRun{Type: "order", Reuse: edriv1.StartRun_IF_FAILED}, false, false},
+		"another workflow": {level, &edriv1.StartRun{Type: "other", Reuse: edriv1.StartRun_IF_FAILED}, false, true},
+		"unrelated run":    {level, &edriv1.StartRun{Type: "order"}, false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := setupOffice(t)
+			o.Apply(core.FeatureCommit(c.level, 0))
+			o.define("other", 1)
+			o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+			o.begin(&edriv1.StartRun{
+				Id: "o-1", Type: "order", Conflict: edriv1.StartRun_USE, Signal: &edriv1.RunSignal{Name: "edit"}, PassSignal: true,
+			})
+			o.Must(advanceRunOp(&edriv1.AdvanceRun{
+				Id: "o-1", Advance: 1, Nonce: 1, Unreceived: 1, Unread: []*edriv1.UnreadSignals{{Name: "edit", Count: 1}},
+				Records: []*edriv1.RunRecord{entryRecord(1), failedRecord("down", "no bank")},
+			}))
+			equal(t, "unresolved workflows", len(o.unresolved().Counts), 1)
+			c.start.Id = "o-1"
+			o.begin(c.start)
+			equal(t, "the failed run is listed", len(o.unresolved().Counts) > 0, c.isListed)
+			equal(t, "the new run has the signal", len(o.inbox("o-1")) > 0, c.passed)
+		})
+	}
+}

@@ -139,6 +139,9 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 		err = deliverMail(x.tx, sender, r, workflows.KindSignal, runop.SignalData(o.Signal))
 		unread.WatchFirstSignal(x.tx, r, &o)
 	}
+	if err == nil && last != 0 && !from.accepted {
+		err = x.inheritUnread(last, r)
+	}
 	return r, true, err
 }
 

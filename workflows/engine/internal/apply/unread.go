@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
@@ -89,7 +90,38 @@ func (x *execution) startNext(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	for _, s := range starts[1:] {
+	return x.handOver(r, next, starts, 1)
+}
+
+// inheritUnread is called when a start without pass_signal has taken the id of an earlier run (last). If that run has
+// failed, it may keep signals for its retry. But nobody retries a run whose failure is no longer listed, so the new run
+// gets these signals. If the new run is a child or has another workflow, they are reported as dropped instead.
+func (x *execution) inheritUnread(last uint64, next *rows.Run) error {
+	if x.tx.Feature() < feature.DroppedSignals {
+		return nil
+	}
+	r, err := x.Run(last)
+	if err != nil || r == nil || r.Status != rows.StatusFailed {
+		return err
+	}
+	if listed, err := failures.ErrorCounts(x.tx.Get, r); listed || err != nil {
+		return err
+	}
+	starts, err := unread.KeptStarts(x.tx, r)
+	if err != nil || len(starts) == 0 {
+		return err
+	}
+	r.Dirty = true
+	if next.Parent != 0 || string(next.Type) != string(r.Type) {
+		return unread.ReportDroppedSignals(x.tx, r, rows.StatusTerminated)
+	}
+	return x.handOver(r, next, starts, 0)
+}
+
+// handOver moves the unread signals of r to the next run, and records that in r's history. The last argument says how
+// many of the first signals the next run already has.
+func (x *execution) handOver(r, next *rows.Run, starts []unread.KeptStart, delivered int) error {
+	for _, s := range starts[delivered:] {
 		carryTo(x.tx, next, s.Start.Signal)
 		if err := unread.KeepStart(x.tx, next, s.Start.Signal.Name, s.Start.Kept); err != nil {
 			return err

@@ -25,6 +25,7 @@ const (
 	sortRequest = "request"
 	sortWait    = "wait"
 	sortChild   = "child"
+	sortSignal  = "signal"
 	sortSpawn   = "spawned run"
 	sortDelayed = "delayed event"
 )
@@ -33,7 +34,7 @@ const (
 var openings = map[string]string{
 	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
 	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
-	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: "signal", workflows.KindEventDelayed: sortDelayed,
+	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: sortSignal, workflows.KindEventDelayed: sortDelayed,
 }
 
 // outcomes are the kinds of events that end an operation or an attempt.

@@ -118,6 +118,9 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 			return err
 		}
 	}
+	if err := c.checkLostInputs(); err != nil {
+		return err
+	}
 	if p.depth > 0 {
 		return nil // For a child, checkChildDecisions does the rest, because it knows who sent the cancel.
 	}
@@ -162,6 +165,8 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 		for i := range c.updates {
 			c.updates[i].answerIsKept = c.updates[i].answerIsKept || kept && c.updates[i].id == id
 		}
+	case kind == workflows.KindUnhandled && c.older && jsonread.TextIn(e.Data, "kind") == workflows.UnhandledPassed:
+		c.refusePassedSignals(jsonread.NumberOf(jsonread.Member(e.Data, "data").Raw, "count"))
 	case harmless[kind]:
 	case outcomes[kind], openings[kind] != "":
 		c.addWork(at, kind, e.Data, kept)
@@ -245,7 +250,7 @@ func (c *cutCheck) checkUndone() error {
 	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
 	switch {
 	case compensated && !endsAgain:
-		c.plan.Refusal = c.need(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
+		c.plan.Refusal = cmp.Or(c.plan.Refusal, c.need(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation"))
 	case c.reaction:
 		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "the work after "+c.stop)
 	case compensated, len(owed.Only(unfinished.Compensating)) > 0:

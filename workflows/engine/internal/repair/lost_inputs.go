@@ -1,0 +1,140 @@
+package repair
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// A wait that starts again accepts only new events, and a child that starts again gets none of the old child's signals.
+// The old input may answer work that is now repeated, so only a person can tell whether the new run should get it. This
+// file reports each such input as a risk.
+
+// lostInputs finds the events and signals that a retry or reset does not deliver again.
+type lostInputs struct {
+	*planner
+	received []signalTo       // the signals of the children that start again
+	resent   map[signalTo]int // the signals that repeated workflow code sends again
+}
+
+// signalTo is a signal's name together with the id of the run that gets the signal.
+type signalTo struct{ run, name string }
+
+// checkLostInputs adds a risk for the events and signals that the restarted waits and children had already received.
+func (c *cutCheck) checkLostInputs() error {
+	restarted := slices.DeleteFunc(c.open.open(), func(o *operation) bool { return !c.restarts(o) })
+	if len(restarted) == 0 {
+		return nil
+	}
+	l := lostInputs{planner: c.planner, resent: map[signalTo]int{}}
+	if err := l.read(c.r, restarted, false); err != nil || c.op.Drop {
+		return err
+	}
+	for _, s := range l.received {
+		if l.resent[s] > 0 {
+			l.resent[s]--
+			continue
+		}
+		c.risk(workflows.RiskDecided, c.r, "the child %s would start over without the signal %s that it has received, "+
+			"so that signal must be sent again", s.run, s.name)
+	}
+	return nil
+}
+
+// restarts reports whether an unfinished operation starts again from its beginning.
+func (c *cutCheck) restarts(o *operation) bool {
+	if c.op.Retry == nil {
+		return !c.carried[o.seq]
+	}
+	return slices.ContainsFunc(c.op.Retry.Work, func(k runop.KeptWork) bool { return k.Seq == o.seq && k.Mode == runop.KeptAfresh })
+}
+
+// read checks the operations of r that start again. If r is a child, read also collects its signals.
+func (l *lostInputs) read(r *rows.Run, restarted []*operation, isChild bool) error {
+	awaited := map[uint64]string{} // event types, by the sequence number of the wait
+	for _, o := range restarted {
+		switch {
+		case o.sort == sortWait && jsonread.NumberOf(o.data, "after") == 0: // A wait with a position finds its event again.
+			awaited[o.seq] = o.name
+		case o.sort == sortSignal:
+			l.resent[signalTo{jsonread.TextIn(o.data, "id"), o.name}]++
+		case o.sort == sortChild:
+			if err := l.readRestartedChild(r, o); err != nil {
+				return err
+			}
+		}
+	}
+	return l.eachInput(r, func(kind string, data []byte) {
+		switch {
+		case kind == workflows.KindSignal && isChild:
+			l.received = append(l.received, signalTo{string(r.ID), jsonread.TextIn(data, "name")})
+		case kind == workflows.KindEvent && jsonread.Member(data, "event").Kind != 0:
+			if typ, ok := awaited[jsonread.NumberOf(data, "seq")]; ok {
+				l.risk(workflows.RiskDecided, r, "run %s would forget the event %s at position %d and wait for a new one, "+
+					"so that event must be sent again when the run waits", r.ID, typ, jsonread.NumberOf(data, "position"))
+			}
+		}
+	})
+}
+
+// readRestartedChild checks a child, and its predecessors if it has continued as new.
+func (l *lostInputs) readRestartedChild(parent *rows.Run, o *operation) error {
+	child, err := l.childOf(parent, o)
+	for child != nil && err == nil {
+		child, err = l.readWholeRun(child)
+	}
+	return err
+}
+
+// readWholeRun checks all operations of a child, and returns the child's predecessor or nil.
+func (l *lostInputs) readWholeRun(child *rows.Run) (*rows.Run, error) {
+	all, err := readOpenWork(l.v, child, child.History[len(child.History)-1].To, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.read(child, all.sorted(), true); err != nil || all.continues == 0 {
+		return nil, err
+	}
+	return rows.IfKnown(rows.ViewRun(l.v, all.continues))
+}
+
+// eachInput calls f with the events of a run's history, and then with the inputs that are not in the history yet.
+func (l *lostInputs) eachInput(r *rows.Run, f func(kind string, data []byte)) error {
+	err := history.EachEvent(l.v, r, func(_ event.Revision, e *event.Event) error {
+		if kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); kind == workflows.KindUnhandled {
+			f(jsonread.TextIn(e.Data, "kind"), jsonread.Member(e.Data, "data").Raw)
+		} else {
+			f(kind, e.Data)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	_, hi := rows.PairsOf(rows.KindEntry, r.Number)
+	pending := l.v.Scan(rows.Table, rows.PairKey(rows.KindEntry, r.Number, r.Read+1), hi, false)
+	defer pending.Close()
+	for pending.Next() {
+		e, err := rows.ParseEntry(pending.Value())
+		if err != nil {
+			return err
+		}
+		f(string(e.Kind), e.Data)
+	}
+	return pending.Err()
+}
+
+// refusePassedSignals refuses the retry of a run whose unread signals have gone to a later run, unless the user accepts
+// repeated work. The retry cannot leave these signals out, because they may be in the part of the history that it keeps.
+func (c *cutCheck) refusePassedSignals(count uint64) {
+	refusal := c.need(workflows.RiskRepeat, c.r, "run %s has passed %s to a later run, and could handle each a second time with new idempotency keys",
+		c.r.Name(), event.FormatCount(count, "unread signal", "unread signals"))
+	c.plan.Refusal = cmp.Or(c.plan.Refusal, refusal)
+}
