@@ -48,3 +48,13 @@ func TestRetryAllSaysWhyItLeavesARunThatTimedOut(t *testing.T) {
 	r.says(6, "workflow start payroll --run-timeout 1s --wait")
 	r.awaits(exitOK, "workflow retry-all payroll", "1 run has timed out")
 }
+
+func TestDismissAndRmNameUnreadSignalsAndEarlierRuns(t *testing.T) {
+	slow.Test(t)
+	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	bank.deploy(r, "pay:ann", losesAnswerFor("ann"))
+	r.says(6, "workflow start payroll --id p --wait")
+	r.says(6, "workflow start payroll --id p --signal bonus --wait")
+	r.says(exitOK, "workflow dismiss p", "left 1 unread signal")
+	r.says(exitOK, "workflow rm p", "left 1 unread signal", "the id now refers to the earlier run p/")
+}

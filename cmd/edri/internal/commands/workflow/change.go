@@ -31,6 +31,8 @@ type change struct {
 	do func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error)
 	// needless returns why a run that refused the change does not need it, or "". It may be nil.
 	needless func(client.Run) string
+	// warnings is called after the change of a single run, with the run as it was before. It may be nil.
+	warnings func(ctx context.Context, c *client.Client, before client.Run) []string
 }
 
 const batchHelp = `
@@ -86,9 +88,16 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			var before client.Run
+			if ch.warnings != nil {
+				before, _ = c.Run(ctx, run, client.Linearizable) // A user who may not read the run gets no warnings.
+			}
 			done, err := ch.do(ctx, c, run, reason)
 			if err != nil {
 				return err
+			}
+			if before.ID != "" {
+				a.Warn(ch.warnings(ctx, c, before))
 			}
 			return writeRunChanged(a, run, cmp.Or(done, ch.done))
 		})
@@ -148,7 +157,7 @@ already have taken effect. For such a step, use 'edri workflow retry --repeat' o
 
 func removeCommand(a *app.App) *cobra.Command {
 	return changeCommand(a, change{
-		use: "rm RUN", short: "Delete a run that has ended", done: "is forgotten",
+		use: "rm RUN", short: "Delete a run that has ended", done: "is forgotten", warnings: deletionWarnings,
 		example: `  edri workflow rm --filter 'status = "completed" and ended < "2026-01-01"'`,
 		do: func(ctx context.Context, c *client.Client, run client.RunID, _ string) (string, error) {
 			return "", c.DeleteRun(ctx, run)

@@ -131,7 +131,7 @@ func dismissCommand(a *app.App) *cobra.Command {
 retry or reset the run, edri warns that you are overruling a dismissal. This risk is named
 "decided".`,
 		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
-		do:      simple((*client.Client).DismissRun), needless: explain.NeedsNoDismissal,
+		do:      simple((*client.Client).DismissRun), needless: explain.NeedsNoDismissal, warnings: unreadSignalWarnings,
 	})
 }
 
