@@ -28,7 +28,7 @@ func TestPublicCopiesHaveEveryField(t *testing.T) {
 
 	failure := failures.Unresolved{
 		ID: "a", Number: 1, Workflow: "order", State: workflows.FailurePaused, Error: "declined", Step: "charge",
-		Unfinished: "refund", Time: 2, ErrorType: "CardError", Blamed: true,
+		Unfinished: "refund", Time: 2, ErrorType: "CardError", Blamed: true, OnlyInterrupted: true,
 	}
 	public := publicFailure(failure)
 	checkFieldsCopied(t, failure, public)

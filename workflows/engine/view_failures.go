@@ -36,20 +36,21 @@ type Unresolved struct {
 	Unfinished string
 	Time       int64 // the failure's timestamp, or 0 while the step is being retried
 
-	errorType string // the error's type; for a paused run, the exception's class or else the reason for the pause
-	blamed    bool   // the step probably kills its worker
+	errorType       string // the error's type; for a paused run, the exception's class or else the reason for the pause
+	blamed          bool   // the step probably kills its worker
+	onlyInterrupted bool
 }
 
 // Group returns an id by which similar failures are grouped. Failures share the id if they have the same workflow,
 // state, cause and unfinished work.
 func (u *Unresolved) Group() string {
-	f := failures.Unresolved{Workflow: u.Workflow, State: u.State, Error: u.Error, Unfinished: u.Unfinished, ErrorType: u.errorType, Blamed: u.blamed}
+	f := failures.Unresolved{Workflow: u.Workflow, State: u.State, Error: u.Error, Unfinished: u.Unfinished, ErrorType: u.errorType, Blamed: u.blamed, OnlyInterrupted: u.onlyInterrupted}
 	return f.Group()
 }
 
 func publicFailure(f failures.Unresolved) Unresolved {
 	return Unresolved{
 		ID: f.ID, Number: f.Number, Workflow: f.Workflow, State: f.State, Error: f.Error, Step: f.Step,
-		Unfinished: f.Unfinished, Time: f.Time, errorType: f.ErrorType, blamed: f.Blamed,
+		Unfinished: f.Unfinished, Time: f.Time, errorType: f.ErrorType, blamed: f.Blamed, onlyInterrupted: f.OnlyInterrupted,
 	}
 }
