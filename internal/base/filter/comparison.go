@@ -12,13 +12,21 @@ import (
 type doubt uint8
 
 const (
-	noDoubt         doubt = iota
-	otherType             // the two values have no common type
-	numbersAsText         // two strings are numbers, and their bytes have another order
-	onlyOneTime           // one of two strings is a time, so their bytes decide
-	sameTime              // two unequal strings are the same time
-	needsConversion       // the filter is strict
-	sameNumber            // two unequal strings are the same decimal
+	noDoubt           doubt = iota
+	otherType               // the two values have no common type
+	numbersAsText           // two strings are numbers, and their bytes have another order
+	onlyOneTime             // one of two strings is a time, so their bytes decide
+	sameTime                // two unequal strings are the same time
+	needsConversion         // the filter is strict
+	sameNumber              // two unequal strings are the same decimal
+	withinPeriod            // a time lies within the year, month or day that the condition names
+	otherLayout             // a time is matched with a string in another format
+	groupsAsText            // versions, times of day or local dates are ordered by their bytes
+	nullExists              // a test for a missing or empty value has met null
+	missingIsNotNull        // a test for null has met a missing field
+	someElementsEqual       // != has met an array with equal and unequal elements
+	separateElements        // the parts of an And may have matched different elements
+	noWildcard              // the value would match if * were a wildcard
 	doubtKinds
 )
 
@@ -33,7 +41,11 @@ func (c *condition) compareTime(have time.Time, e evaluation) (bool, doubt) {
 		}
 		have = time.Unix(0, e.stamp)
 	}
-	return slices.ContainsFunc(c.times, func(want time.Time) bool { return c.op.Accepts(have.Compare(want)) }), noDoubt
+	holds := slices.ContainsFunc(c.times, func(want time.Time) bool { return c.op.Accepts(have.Compare(want)) })
+	if !holds && slices.ContainsFunc(c.dates, func(date time.Time) bool { return c.missesRestOfDay(have, date) }) {
+		return false, withinPeriod
+	}
+	return holds, noDoubt
 }
 
 // compareValues evaluates a condition on any other field.

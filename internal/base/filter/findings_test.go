@@ -78,6 +78,32 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data != "7.0"`, `"7"|"8"`, 2, 2, `the same number in another spelling in 1 event`},
 		{`data in (7, "8")`, `"7"|8|9|"9"`, 0, 0, `could not be compared in 2 events`},
 		{`data != 7 and data != "7"`, `"7"|7|8`, 1, 1, ``},
+		{`data <= "2016-10"`, `"2016-09-30"|"2016-10-05"|"2016-11-01"`, 1, 1, `month or year in 1 event`},
+		{`data > "2015"`, `"2015-09-30"|"2016-10-05"`, 2, 2, `month or year in 1 event`},
+		{`data = "2016-10"`, `"2016-10-05"`, 0, 0, `month or year`},
+		{`data = "2016-10-05"`, `"2016-10-05T10:00Z"|"2016-10-06T00:00Z"`, 0, 0, `month or year in 1 event`},
+		{`data <= "2016-10-05"`, `"2016-10-05T10:00Z"`, 0, 0, `month or year`},
+		{`data <= "2016-10-05" and data < "2016-11"`, `"2016-10-05"|"2016-11-06"`, 1, 1, ``},
+		{`data = "2016-11-6"`, `"2016-11-06"`, 0, 0, `another format`},
+		{`data = "03/25/2016"`, `"2016-03-25"`, 0, 0, `another format`},
+		{`data prefix "2014-09-02 15"`, `"2014-09-02T15:10:00Z"`, 0, 0, `another format`},
+		{`data prefix "2014-09-02T15"`, `"2014-09-02T15:10:00Z"|"2015-01-01"`, 1, 1, ``},
+		{`data >= "9:00"`, `"10:30"`, 0, 0, `alphabetical`},
+		{`data >= "09:00"`, `"10:30"|"08:00:00"`, 1, 1, ``},
+		{`data >= "v10.0.0"`, `"v9.1.0"|"v11.0.0"`, 2, 2, `as a string in 1 event`},
+		{`data > "03/01/2016"`, `"12/01/2015"`, 1, 1, `alphabetical`},
+		{`not exists data.a`, `{"a":null}|{}`, 1, 1, `is null in 1 event`},
+		{`data.a = ""`, `{"a":null}`, 0, 0, `is null`},
+		{`data.a != null`, `{"a":null}|{}`, 1, 1, `is missing in 1 event`},
+		{`exists data.a and data.a != null`, `{"a":null}|{}|{"a":1}`, 1, 1, ``},
+		{`not exists data.a or data.a = null`, `{"a":null}|{}|{"a":1}`, 2, 2, ``},
+		{`data[*] != "a"`, `["a","b"]|["a","a"]|["b"]`, 1, 1, `unequal elements in 1 event`},
+		{`not data[*] = "a"`, `["a","b"]`, 0, 0, ``},
+		{`data[*] < "a" or data[*] > "a"`, `["a","b"]|["a"]`, 1, 1, ``},
+		{`data[*] > 3 and data[*] < 6`, `[1,9]|[4]|[1,2]`, 2, 2, `several elements in 1 event`},
+		{`data[*].a = 1 and exists id and data[*].b = 1`, `[{"a":1,"b":2},{"a":2,"b":1}]`, 1, 1, `several elements`},
+		{`data[*] = 1 and data[*] = 9`, `[1,9]`, 1, 1, ``},
+		{`type = "order.*"`, `1`, 0, 0, `not a wildcard`},
 	} {
 		w, data := mustParse(t, c.where), strings.Split(c.data, "|")
 		hits, warnings := searchData(t, w, data...)
@@ -164,4 +190,17 @@ func FuzzFindings(f *testing.F) {
 		findings.Note(w, h, 1, new(Cache))
 		w.Warnings(&findings, true, func(event.Position) ([]byte, string, int64) { return nil, "", 0 })
 	})
+}
+
+func TestADateThatMissesTheRestOfItsDayWarns(t *testing.T) {
+	t.Parallel()
+	h := headerOf(t, event.Event{Time: time.Date(2014, 9, 2, 15, 0, 0, 0, time.UTC)})
+	for where, want := range map[string]int{
+		`time = "2014-09-02"`: 1, `time <= "2014-09-02"`: 1, `time <= "2014-09-02 00:00"`: 0, `time = "2014-09-01"`: 0,
+	} {
+		var cache Cache
+		if matches := mustParse(t, where).Matches(h, "s", 0, &cache); matches || len(cache.doubts) != want {
+			t.Errorf("%s: got %t and %d doubts, want false and %d", where, matches, len(cache.doubts), want)
+		}
+	}
 }

@@ -42,8 +42,9 @@ func (c *condition) needle() (longest []byte, field int) {
 // stemOf returns the beginning that a text shares with the usual other spellings of its number or time. An
 // event with such a spelling does not match, but needs a warning.
 func stemOf(text []byte) []byte {
-	if _, ok := readTime(text); ok {
-		return text[:len(time.DateOnly)]
+	date := text[:min(len(text), len(time.DateOnly))]
+	if _, ok := readTime(date); ok {
+		return date
 	}
 	if isDecimal(text) && bytes.Contains(text, []byte(".")) {
 		return bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))

@@ -176,6 +176,7 @@ func (p *parser[C]) comparison() C {
 	case "in":
 		return p.compare(field, op, p.values())
 	case "!=":
+		field.beforeUnequal = true
 		return p.builder.Join(Not, p.compare(field, op, []Token{p.value()}))
 	}
 	return p.compare(field, op, []Token{p.value()})

@@ -18,6 +18,8 @@ type Token struct {
 	column  int    // in characters, from 1
 	name    string // the beginning of a word, before its steps
 	steps   []step
+
+	beforeUnequal bool // the token is the field of a comparison with !=
 }
 
 // TokenKind says how a token is written.

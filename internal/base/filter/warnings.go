@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/edri-io/edri/event"
@@ -16,6 +17,8 @@ const maxShown = 60
 // is deleted, or if the receiver of the warning may not read it.
 type Examples func(event.Position) (encoded []byte, stream string, stamp int64)
 
+const emptyAdvice = "write (exists FIELD and FIELD != null) for a value, or (not exists FIELD or FIELD = null) for no value"
+
 // doubtTexts say what has happened to a field, and what to do about it.
 var doubtTexts = [doubtKinds]struct{ what, advice string }{
 	otherType:       {"could not be compared", `the condition has a value of another type, and "7" is not equal to 7`},
@@ -24,6 +27,15 @@ var doubtTexts = [doubtKinds]struct{ what, advice string }{
 	sameTime:        {"is the same time in another spelling", "= compares strings; to compare times, use >= and <="},
 	sameNumber:      {"is the same number in another spelling", "= compares strings; to compare numbers, use >= and <= without quotation marks"},
 	needsConversion: {"could not be compared", "this filter keeps its meaning from before feature level 6; to get the new meaning, change a subscription's where, such as by parentheses, or export to an empty destination"},
+
+	withinPeriod:      {"is later than the start of the given day, month or year", `a date means only its first moment; for a whole period, write a range such as FIELD >= "2026-03-01" and FIELD < "2026-04-01"`},
+	otherLayout:       {"is a time in another format than the condition's string", `write a range with >= and <, and times such as "2026-12-18 10:00"`},
+	groupsAsText:      {"was compared as a string", `alphabetical order is wrong for versions, for dates that end with the year, and for "9:00" instead of "09:00"`},
+	nullExists:        {"is null", `a null field exists, and is not equal to ""; ` + emptyAdvice},
+	missingIsNotNull:  {"is missing", "a missing field is not equal to null; " + emptyAdvice},
+	someElementsEqual: {"has both equal and unequal elements", "!= means that no element is equal; if you mean that, write not FIELD = VALUE; to find any unequal element, write FIELD < VALUE or FIELD > VALUE"},
+	separateElements:  {"has several elements", "each comparison with [*] may match a different element; to test one element for several conditions, use json_each in 'edri sql'"},
+	noWildcard:        {"starts with the text before the *", "* is not a wildcard; use the operator prefix, without the *"},
 }
 
 // Warnings returns one line for each finding. withPaths includes the paths that no event had, which says
@@ -83,6 +95,9 @@ func (d doubtful) valueIn(h *event.Header, e evaluation, cache *Cache) string {
 	f := &d.condition.field
 	switch f.kind {
 	case fieldTime:
+		if at := h.Time(); !at.IsZero() {
+			return at.UTC().Format(time.RFC3339Nano)
+		}
 		return "the event without a time"
 	case fieldAttribute, fieldStream:
 		return strconv.Quote(string(cache.lookup(f, h, e.stream).values[0].text))
@@ -90,7 +105,7 @@ func (d doubtful) valueIn(h *event.Header, e evaluation, cache *Cache) string {
 	for _, text := range find(nil, h.Data, f.steps) {
 		v := valueOf(text)
 		cache.Reset()
-		if _, why := d.condition.compareValues(&found{values: []value{v}, kinds: v.kind.set()}, e, cache); why == d.doubt {
+		if _, why := d.condition.compareField(&found{values: []value{v}, kinds: v.kind.set()}, e, cache); why == d.doubt {
 			return string(text)
 		}
 	}

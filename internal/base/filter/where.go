@@ -60,12 +60,15 @@ type condition struct {
 	values   []value     // sorted
 	kinds    kindSet     // that the author expects in the field
 	times    []time.Time // in place of values, for the field time
+	dates    []time.Time // the times that are written without a time of day
 	meanings []operand   // of Equal: its values that mean a number or a time, sorted by that meaning
 
 	// bound is the value of an ordering. With beforeStamp, it means the time that lies age before each event's stamp.
 	bound       operand
 	beforeStamp bool
 	age         time.Duration
+
+	pitfalls pitfalls
 }
 
 // field is a part of an event.
@@ -108,7 +111,7 @@ func (c *condition) holds(h *event.Header, e evaluation, cache *Cache) (holds bo
 	if c.field.kind == fieldTime {
 		holds, d = c.compareTime(cache.timeOf(h), e)
 	} else {
-		holds, d = c.compareValues(cache.lookup(&c.field, h, e.stream), e, cache)
+		holds, d = c.compareField(cache.lookup(&c.field, h, e.stream), e, cache)
 	}
 	if d != noDoubt {
 		cache.doubts = append(cache.doubts, doubtful{c, d})
@@ -129,6 +132,12 @@ func (c *condition) partsHold(h *event.Header, e evaluation, cache *Cache) bool 
 		result = deciding
 		if len(cache.doubts) == before {
 			cache.doubts = cache.doubts[:outer]
+			break
+		}
+	}
+	for _, part := range c.pitfalls.sameArray {
+		if result && len(cache.lookup(&part.field, h, e.stream).values) > 1 {
+			cache.doubts = append(cache.doubts, doubtful{part, separateElements})
 			break
 		}
 	}

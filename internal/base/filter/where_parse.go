@@ -26,6 +26,7 @@ func ParseWhere(text string, now time.Time) (*Where, error) {
 	if root == nil {
 		return nil, event.Errorf(event.CodeInvalid, "where: has only white space; leave it out to select all events")
 	}
+	markPitfalls(b.comparisons)
 	for _, c := range b.equals { // a = 7 or a = "7" expects both types
 		if c.kinds != kindNull.set() {
 			c.kinds = b.equalKinds[c.field.key]
@@ -43,13 +44,18 @@ type whereBuilder struct {
 	paths    []string
 	fields   []field
 
-	equals     []*condition
-	equalKinds map[string]kindSet // of their values, by the field's key
+	comparisons []*condition
+	equals      []*condition
+	equalKinds  map[string]kindSet // of their values, by the field's key
 }
 
 // Join implements Builder.
 func (*whereBuilder) Join(op Op, parts ...*condition) *condition {
-	return &condition{op: op, parts: parts}
+	c := &condition{op: op, parts: parts}
+	if op == And {
+		c.pitfalls.sameArray = onSameArray(parts)
+	}
+	return c
 }
 
 // Compare implements Builder.
@@ -65,6 +71,8 @@ func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, e
 		b.fields = append(b.fields, f)
 	}
 	c := &condition{op: op, field: f}
+	c.pitfalls.unequal = name.beforeUnequal
+	b.comparisons = append(b.comparisons, c)
 	for _, t := range values {
 		switch {
 		case f.kind != fieldData && t.is(Word, "null"):
@@ -187,6 +195,8 @@ func (b *whereBuilder) addTime(c *condition, t Token) error {
 			return t.Errorf(`%q is a relative time, which a filter that lasts cannot have; write a time such as "2026-12-18 10:00"`, t.Text)
 		}
 		b.relative = true
+	} else if len(t.Text) == len(time.DateOnly) {
+		c.dates = append(c.dates, at)
 	}
 	c.times = append(c.times, at)
 	return nil

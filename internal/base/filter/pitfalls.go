@@ -1,0 +1,185 @@
+package filter
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+)
+
+// This file finds valid comparisons that people often misread. It produces doubts, and never changes a result.
+
+// pitfalls says which checks a condition needs. The parser sets it, so that other conditions stay fast.
+type pitfalls struct {
+	null     bool // the condition tests for an empty value, and the filter does not tell null from missing
+	unequal  bool // the operator is !=
+	spelling bool // a value may be a part of a time, a version or a wildcard
+	// sameArray has the parts of an And that search one array.
+	sameArray []*condition
+}
+
+// markPitfalls needs all comparisons of a filter.
+func markPitfalls(comparisons []*condition) {
+	testsExists, testsNull := map[string]bool{}, map[string]bool{}
+	for _, c := range comparisons {
+		testsExists[c.field.key] = testsExists[c.field.key] || c.op == Exists
+		testsNull[c.field.key] = testsNull[c.field.key] || c.kinds.has(kindNull)
+	}
+	for _, c := range comparisons {
+		switch {
+		case c.kinds.has(kindNull):
+			c.pitfalls.null = !testsExists[c.field.key] && c.field.arrayKey() == ""
+		case c.op == Exists, c.op == Equal && slices.ContainsFunc(c.values, isEmptyText):
+			c.pitfalls.null = !testsNull[c.field.key]
+		}
+		c.pitfalls.spelling = c.op != Contains && slices.ContainsFunc(c.values, func(v value) bool {
+			return v.kind == kindText && (startsWithDigit(withoutV(v.text)) || bytes.HasSuffix(v.text, []byte("*")))
+		})
+	}
+}
+
+func isEmptyText(v value) bool { return v.kind == kindText && len(v.text) == 0 }
+
+func startsWithDigit(b []byte) bool { return byteAt(b, 0)-'0' <= 9 }
+
+func withoutV(version []byte) []byte { return bytes.TrimPrefix(version, []byte("v")) }
+
+// arrayKey returns the key of a path up to its first [*], or "" if the path has no [*].
+func (f *field) arrayKey() string {
+	i := slices.IndexFunc(f.steps, func(s step) bool { return s.kind == toAllElements })
+	if i < 0 {
+		return ""
+	}
+	return keyOf(f.steps[:i])
+}
+
+// onSameArray returns the parts of an And whose author may mean one element of an array. The author of
+// tags[*] = "a" and tags[*] = "b" clearly means two elements.
+func onSameArray(parts []*condition) (list []*condition) {
+	first := map[string]*condition{}
+	for _, c := range parts {
+		if c == nil { // the parser has failed
+			return nil
+		}
+		key := c.field.arrayKey()
+		switch other := first[key]; {
+		case key == "" || c.op == Exists:
+		case other == nil:
+			first[key] = c
+		case other.field.key != c.field.key || other.op.orders() || c.op.orders():
+			list = append(list, other, c)
+		}
+	}
+	return list
+}
+
+// compareField is compareValues with the doubts of this file.
+func (c *condition) compareField(have *found, e evaluation, cache *Cache) (bool, doubt) {
+	holds, d := c.compareValues(have, e, cache)
+	switch {
+	case d != noDoubt:
+	case c.pitfalls.null && c.kinds.has(kindNull) && len(have.values) == 0:
+		d = missingIsNotNull
+	case c.pitfalls.null && !c.kinds.has(kindNull) && have.kinds == kindNull.set():
+		d = nullExists
+	case c.pitfalls.unequal && holds && len(have.values) > 1:
+		if slices.ContainsFunc(have.values, func(v value) bool { return compare(v, c.values[0]) != 0 }) {
+			d = someElementsEqual
+		}
+	case c.pitfalls.spelling && have.kinds.has(kindText) && (!holds || c.op.orders()):
+		for _, o := range cache.operandsOf(have) {
+			for _, want := range c.values[:min(len(c.values), few)] {
+				if d == noDoubt && o.kind == kindText && want.kind == kindText {
+					d = c.spellingDoubt(&o, want.text)
+				}
+			}
+		}
+	}
+	return holds, d
+}
+
+// spellingDoubt judges two strings that are ordered, or that did not match.
+func (c *condition) spellingDoubt(have *operand, want []byte) doubt {
+	start, hasStar := bytes.CutSuffix(want, []byte("*"))
+	switch {
+	case hasStar && !c.op.orders() && bytes.HasPrefix(have.text, start):
+		return noWildcard
+	case have.meant.kind == kindTime && startsWithDigit(want):
+		return c.timeDoubt(have, want)
+	case !c.op.orders() || have.meant.kind == kindNumber && c.bound.meant.kind == kindNumber:
+		return noDoubt
+	}
+	order, ok := compareGroups(withoutV(have.text), withoutV(want))
+	if ok && (endsWithYear(want) || c.op.Accepts(order) != c.op.Accepts(bytes.Compare(have.text, want))) {
+		return groupsAsText
+	}
+	return noDoubt
+}
+
+func (c *condition) timeDoubt(have *operand, want []byte) doubt {
+	at, isTime := readTime(want)
+	switch {
+	case c.op == Prefix:
+		if !hasSameLayout(have.text, want) {
+			return otherLayout
+		}
+	case isTime:
+		if len(want) == len(time.DateOnly) && c.missesRestOfDay(time.Unix(have.meant.exponent, int64(have.meant.nanos)), at) {
+			return withinPeriod
+		}
+	case c.op == Equal && !sortsAmongTimes(want):
+		return otherLayout
+	case c.op != Less && c.op != MoreEqual && bytes.HasPrefix(have.text, want):
+		return withinPeriod
+	}
+	return noDoubt
+}
+
+// missesRestOfDay reports whether = or <= with a date fails only because the date means midnight.
+func (c *condition) missesRestOfDay(have, date time.Time) bool {
+	return (c.op == Equal || c.op == LessEqual) && have.After(date) && have.Sub(date) < 24*time.Hour
+}
+
+// hasSameLayout reports whether a prefix differs from the start of a text only in the values of digits.
+func hasSameLayout(text, prefix []byte) bool {
+	for i := range min(len(text), len(prefix)) {
+		if text[i] != prefix[i] && (!startsWithDigit(text[i:]) || !startsWithDigit(prefix[i:])) {
+			return false
+		}
+	}
+	return true
+}
+
+// compareGroups orders strings such as 9:00 or 10.2.1 by their groups of digits. It returns false for other strings.
+func compareGroups(a, b []byte) (order int, ok bool) {
+	const (
+		separators = ".:/-"
+		maxLength  = 32
+	)
+	for _, text := range [...][]byte{a, b} {
+		if len(text) > maxLength || !startsWithDigit(text) || len(bytes.TrimLeft(text, digits+separators)) > 0 {
+			return 0, false
+		}
+	}
+	cut := func(text []byte) (number, rest []byte) {
+		rest = bytes.TrimLeft(text, digits)
+		return bytes.TrimLeft(text[:len(text)-len(rest)], "0"), bytes.TrimLeft(rest, separators)
+	}
+	for order == 0 && len(a) > 0 && len(b) > 0 {
+		var x, y []byte
+		x, a = cut(a)
+		y, b = cut(b)
+		order = cmp.Or(cmp.Compare(len(x), len(y)), bytes.Compare(x, y))
+	}
+	return cmp.Or(order, cmp.Compare(len(a), len(b))), true
+}
+
+// endsWithYear recognizes dates such as 03/25/2016 and 25.03.2016.
+func endsWithYear(b []byte) bool {
+	if len(b) < len("1/1/2016") || len(b) > len("03/25/2016") {
+		return false
+	}
+	end := b[len(b)-len("/2016"):]
+	century := string(end[1:3])
+	return !startsWithDigit(end) && bytes.Count(b, end[:1]) == 2 && (century == "19" || century == "20")
+}
