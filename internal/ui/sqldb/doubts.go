@@ -29,6 +29,7 @@ func sortsAmong(times form, text string) bool {
 // warnOfValues runs after the statement, when the sources have their examples.
 func (s *statement) warnOfValues() {
 	s.warnOfJSONColumns()
+	s.warnOfPathConditions()
 	for _, c := range s.uses.Comparisons {
 		if c.Relation == flow.Equal && c.Collation == "" {
 			s.warnOfRunColumns(c.Left, c.Right)
@@ -61,6 +62,7 @@ func (s *statement) warnOfValues() {
 			s.warnOfArithmetic(call)
 		case slices.Contains(dateFunctions, call.Name):
 			s.warnOfNullDates(call)
+			s.warnOfFixedFormat(call)
 			s.warnOfJulianDays(call)
 		case call.Name == "length":
 			s.warnOfArrayLength(call)
@@ -204,6 +206,17 @@ func (s *statement) warnOfArithmetic(call *flow.Origin) {
 	case "cast as integer":
 		if slices.ContainsFunc(call.Args[0], s.scalesFraction) {
 			s.warn("cast(... as integer) drops the fraction of an inexact product, so 19.99 * 100 becomes 1998; write cast(round(...) as integer)")
+		}
+	}
+}
+
+func (s *statement) warnOfFixedFormat(call *flow.Origin) {
+	if call.Name != "strftime" || len(call.Args) == 0 || !isConstant(call.Args[0]) {
+		return
+	}
+	for _, format := range s.examplesOf(call.Args[0]) {
+		if !strings.Contains(format.text(), "%") {
+			s.warn("strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
 		}
 	}
 }

@@ -107,6 +107,22 @@ func (s *statement) warnOfJSONColumns() {
 	}
 }
 
+// warnOfPathConditions warns of a path that is used as a condition, and whose result is a text.
+func (s *statement) warnOfPathConditions() {
+	for _, in := range s.uses.Conditions {
+		switch in.Name {
+		case "->":
+			s.warn("-> returns JSON text, and even the text 'true' is false as a condition; write ->>")
+		case "->>", "json_extract":
+			for _, e := range s.examplesOf(flow.Operand{in}) {
+				if e.kind == wordKind {
+					s.warn("%v is a text, which is false as a condition unless it starts with a number; compare it with a value", e)
+				}
+			}
+		}
+	}
+}
+
 // nullTests is empty unless the statement asks for such a test. SQLite adds tests of its own to joins and lists.
 func (s *statement) nullTests() flow.Operand {
 	if s.withViews.has("null", "isnull", "notnull", "coalesce", "ifnull") {

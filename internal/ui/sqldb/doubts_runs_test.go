@@ -46,3 +46,14 @@ func TestConditionsThatNoRunOrKeyCanMeetWarn(t *testing.T) {
 	check(f.client.Define(t.Context(), workflows.Definition{Name: "order", Version: 1}))
 	f.want("select 1 from runs where type = 'order'")
 }
+
+func TestTextsAsConditionsAndFixedFormatsWarn(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("s", "t", `{"ok":true,"name":"Iron"}`)
+	const start = "select count(*) from events where "
+	for _, trap := range []string{"data->'ok'", "not data->'ok'", "data->'ok' is true", "data->>'name'"} {
+		f.wantWarning(start+trap, "false as a condition")
+	}
+	f.want(start+"data->>'ok' and data->>'name' is not null", "1")
+	f.wantWarning("select strftime('YYYY-MM', _time) from events", "unchanged")
+}

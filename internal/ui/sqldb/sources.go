@@ -65,7 +65,8 @@ func (s *statement) analyze(sql string) (string, error) {
 		}
 	}
 	s.watch(s.uses.Rows...)
-	s.clusterColumns(slices.Concat(s.uses.Conditions, s.nullTests()))
+	s.watch(s.uses.Conditions)
+	s.clusterColumns(s.nullTests())
 	return sql, nil
 }
 
