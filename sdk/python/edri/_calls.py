@@ -142,12 +142,12 @@ class EventCalls(Base):
         type_prefix: Selects the events whose type starts with this prefix.
         subject: Selects the events with this subject.
         correlation: Selects the events with this correlation id.
-        start: The position at which the read starts.
+        start: The lowest position to read. A reverse read begins at the newest event, and ends at this position.
         reverse: Reads from the newest event to the oldest.
         limit: The maximum number of events to return.
         """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
-        return read_events(self._transport, {**query, "reverse": reverse, "consistency": "linearizable"}, limit)
+        return read_events(self._transport, _finite(query, reverse), limit)
 
     def follow(
         self,
@@ -190,7 +190,7 @@ class EventCalls(Base):
         See Client.read for the options.
         """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
-        query = {**query, "reverse": reverse, "consistency": "linearizable"}
+        query = _finite(query, reverse)
         return read_batches(self._transport, query, limit, cursor or "")
 
     def follow_batches(
@@ -272,6 +272,13 @@ def decode_problem(data: object) -> Problem:
     return Problem(p.get("status", 0), p.get("title", ""), p.get("detail", ""), p.get("type", "about:blank"))
 
 
+def _finite(query: Message, reverse: bool) -> Message:
+    """Completes the query of a read that does not follow new events."""
+    if reverse and query["from"]:
+        logger.warning("a reverse read begins at the newest event and ends at start: to page backwards, use a batch's cursor")
+    return {**query, "reverse": reverse, "consistency": "linearizable"}
+
+
 def _query(
     stream: str,
     stream_prefix: str,
@@ -284,5 +291,11 @@ def _query(
 ) -> Message:
     if not types and types not in ((), "") and not type_prefix:
         logger.warning("types is empty, so the read returns events of all types: skip the read, or omit types")
-    named = {"stream": stream, "stream_prefix": stream_prefix, "type": type_names(types), "type_prefix": type_prefix}
+    names = type_names(types)
+    if names and not any(names) and not type_prefix:
+        logger.warning("types has only an empty name, so the read returns events of all types")
+    for name in (stream, stream_prefix, type_prefix, *names):
+        if str(name).endswith("*"):
+            logger.warning("the * in %r is not a wildcard: use stream_prefix or type_prefix, without the *", name)
+    named = {"stream": stream, "stream_prefix": stream_prefix, "type": names, "type_prefix": type_prefix}
     return {**named, "subject": subject, "correlation": correlation, "where": where, "from": start}

@@ -15,6 +15,14 @@ class Where(AppCase):
     def order(self, *amounts):
         self.client.commit(*(edri.Append(self.name, self.event({"total": n, "shop": "a&b +ü"})) for n in amounts))
 
+    def test_misleading_options_warn(self):
+        self.order(1, 2)
+        with self.assertLogs("edri", "WARNING") as logs:
+            self.assertEqual(totals(self.client.read(self.name, reverse=True, start=1)), [2, 1])
+            self.assertEqual(totals(self.client.read(self.name + "*")), [])
+            self.assertEqual(totals(self.client.read(self.name, types=[""])), [1, 2])
+        self.assertRegex(str(logs.output), "ends at start.*not a wildcard.*empty name")
+
     async def test_reads_and_tails_select_and_resume(self):
         self.order(1, 3, 2, 4, 0, 5)
         self.assertEqual(totals(self.client.read(self.name, where=LARGE, reverse=True)), [5, 4, 3])

@@ -76,7 +76,7 @@ export interface Query {
   correlation?: string;
   /** A condition on data and attributes, such as `data.total > 100`. See docs/history.md. */
   where?: string;
-  /** The first position. */
+  /** The lowest position to read. A reverse read begins at the newest event, and ends at this position. */
   start?: number;
   /** Aborts the iteration, which then throws the signal's reason. */
   signal?: AbortSignal;

@@ -35,6 +35,9 @@ test("a doubtful read warns", async (t) => {
   deepEqual(warnings.length, 0);
   await take(client.read({ stream: t.name, where: "data.Total > 2" }));
   match(String(warnings), /no event has data.Total \(2 events searched\)/);
+  deepEqual(totals(await take(client.read({ stream: t.name, reverse: true, start: 1 }))), [3, 1]);
+  await take(client.read({ stream: `${t.name}*`, subject: "" }));
+  match(String(warnings), /ends at start.*not a wildcard.*subject is empty/);
 });
 
 test("a read with where passes an older node", async (t) => {

@@ -79,6 +79,9 @@ func Warnings(flags *pflag.FlagSet) (found []string) {
 			found = append(found, fmt.Sprintf("--%s is empty and restricts nothing", f.Name))
 		}
 		for _, value := range values {
+			if f.Name == "type" && value != strings.TrimSpace(value) {
+				found = append(found, fmt.Sprintf("the space in --type %q is part of the type's name; separate types by commas without spaces", value))
+			}
 			begin, ok := strings.CutSuffix(value, "*")
 			if !ok || subscribes && !strings.HasPrefix(f.Name, "stream") {
 				continue
