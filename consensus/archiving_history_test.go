@@ -2,6 +2,7 @@ package consensus_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/edri-io/edri/event"
@@ -40,5 +41,19 @@ func TestAClusterWhoseDisksWereSetBackDoesNotContinueTheArchive(t *testing.T) {
 		c.bucket = &simBucket{Faulty: objectstest.Wrap(c.folder)}
 		c.startAll()
 		c.expectArchived(0)
+	})
+}
+
+func TestANodeThatStartsEmptyBesideItsArchiveWarns(t *testing.T) {
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.begin()
+		lost := c.catalog().Epoch.String()
+		c.endAll()
+		c.dir = simDir(c.T)
+		c.startAll()
+		c.eventually("the new cluster has a base", func() bool { return c.leading().ArchiveProgress().Phase == "writing" })
+		if warnings := c.archiveStatus().Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "(epoch "+lost+")") {
+			c.Errorf("got %q, want a warning about epoch %s", warnings, lost)
+		}
 	})
 }

@@ -99,10 +99,17 @@ func (t *Term) work(ctx context.Context) {
 		}
 	}
 	var running sync.WaitGroup
+	running.Go(func() { t.warnOfOtherClusters(ctx) })
 	running.Go(func() { t.entriesLoop(ctx) })
 	running.Go(func() { t.keepLoop(ctx) })
 	t.filesLoop(ctx)
 	running.Wait()
+}
+
+func (t *Term) warnOfOtherClusters(ctx context.Context) {
+	if warning := t.archiver.kept.OtherClustersWarning(ctx); warning != "" {
+		t.Logger.Warn("this cluster shares its archive", "warning", warning)
+	}
 }
 
 // begin checks that this leader may write to the archive, and finds where the uploads of earlier leaders ended.

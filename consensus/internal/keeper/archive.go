@@ -100,6 +100,9 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 	if objects.KeepsVersions(limited, a.Store) {
 		r.Warnings = append(r.Warnings, versionsWarning)
 	}
+	if warning := a.OtherClustersWarning(limited); warning != "" {
+		r.Warnings = append(r.Warnings, warning)
+	}
 	s, err := a.survey(ctx, state, &n, uploaded, false)
 	if err != nil {
 		return r, err

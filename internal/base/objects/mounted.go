@@ -56,6 +56,28 @@ func (m *mounted) ListAfter(ctx context.Context, folder, after string, limit int
 	return callFolder(ctx, m, listTimeout, func() ([]Object, error) { return m.folder.ListAfter(ctx, folder, after, limit) })
 }
 
+// TopNames returns the first names in the top folder, at most limit. It does not list all objects below them.
+func TopNames(ctx context.Context, store Store, limit int) (names []string, err error) {
+	if m, ok := innermost(store).(*mounted); ok {
+		_, err = ListFolders(ctx, m, func(folder string) bool {
+			names = append(names, folder)
+			return false
+		})
+		return names[:min(len(names), limit)], err
+	}
+	after := ""
+	for range limit {
+		page, err := store.ListAfter(ctx, ".", after, 1)
+		if len(page) == 0 {
+			return slices.Compact(names), err
+		}
+		top, _, _ := strings.Cut(page[0].Name, "/")
+		names = append(names, top)
+		after = max(top+"/~", page[0].Name)
+	}
+	return slices.Compact(names), nil
+}
+
 // ListFolders lists the objects below the top folders that wanted accepts, sorted by name. On a disk
 // from OpenExisting it enters no other folder, which may be huge or closed to this user.
 func ListFolders(ctx context.Context, store Store, wanted func(folder string) bool) ([]Object, error) {

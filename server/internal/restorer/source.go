@@ -196,5 +196,6 @@ func (s *Source) whyEnded(index uint64) error {
 	if s.cfg.Target.Time.After(time.Now()) {
 		return errors.New("it is in the future. Leave out --at to restore all that the archive has")
 	}
-	return errors.New("it is after the archive's last write. Leave out --at to restore all that the archive has")
+	return errors.New("it is after the archive's last write. If the cluster is running, its newest writes may not be archived yet, " +
+		"so try again in a few seconds. Otherwise, leave out --at to restore all that the archive has")
 }

@@ -50,6 +50,9 @@ func TestAPrintedTimeIsATargetWithinReach(t *testing.T) {
 			}
 		}
 	}
+	if got, err := parseZonedTime("at", "1970-01-01T01:01:40+0100", from); err != nil || got.Unix() != 100 {
+		t.Errorf("an offset without a colon: got %v, %v", got, err)
+	}
 	if got, err := parseZonedTime("at", "1970-01-01 00:01:40.500 UTC", from); err != nil || got.UnixMilli() != 100_500 {
 		t.Errorf("the console's time gives %v, %v", got, err)
 	}

@@ -56,6 +56,9 @@ func parseZonedTime(flag, s string, now time.Time) (time.Time, error) {
 	if clock, ok := strings.CutSuffix(s, " UTC"); ok { // as the console shows it
 		s = clock + "Z"
 	}
+	if at, err := time.Parse("2006-01-02T15:04:05-0700", s); err == nil { // as date +%FT%T%z prints it
+		s = at.Format(time.RFC3339Nano)
+	}
 	inUTC, err := event.ParseAheadIn(s, now, time.UTC)
 	if err != nil {
 		return time.Time{}, cli.Usagef("--%s %q: give a time such as 2026-12-18T14:31:00Z, how long ago such as 10m, or a position", flag, s)
