@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -31,6 +32,7 @@ type members struct {
 	roster        []string                // the other nodes' addresses, as last saved to the disk
 	introductions map[string]Introduction // the peers' answers during findCluster, by node name
 	strayOnce     sync.Once               // several members may call at once
+	startsAlone   atomic.Bool             // the node is waiting before it creates a cluster of one node
 }
 
 func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes executor, succession *succession) *members {
@@ -42,7 +44,7 @@ func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes
 		shared: s, peers: peers, writes: writes,
 		self: self{
 			name: cfg.Name, principal: principal, address: cfg.RaftAdvertise, peers: cfg.Peers, seeds: cfg.Seeds, replace: cfg.Replace,
-			level: cfg.FeatureLevel, election: cfg.ElectionTimeout,
+			level: cfg.FeatureLevel, election: cfg.ElectionTimeout, bootstrapDelay: cfg.BootstrapDelay,
 		},
 		isEmpty:     files.isEmpty,
 		resyncing:   files.resyncing,
@@ -70,6 +72,8 @@ type self struct {
 	replace       string
 	level         uint32        // highest feature level that this binary supports
 	election      time.Duration // Raft's election timeout
+
+	bootstrapDelay time.Duration
 }
 
 // membersNetwork has the methods of Network that the type members uses.

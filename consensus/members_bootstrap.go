@@ -43,7 +43,7 @@ func (ms *members) findCluster() error {
 			return err
 		}
 		if decision == makeCluster {
-			return ms.bootstrap(ms.firstConfiguration())
+			return ms.createCluster()
 		}
 		if why != told {
 			ms.logger.Info("waiting for the cluster", "reason", why)
@@ -54,6 +54,23 @@ func (ms *members) findCluster() error {
 			return ms.lifetime.Err()
 		}
 	}
+}
+
+// createCluster bootstraps a new cluster. A node without other peers cannot ask whether it already has a cluster, so it
+// first waits for a call from that cluster; see detectEmptiedDisk.
+func (ms *members) createCluster() error {
+	if len(ms.self.peers) == 1 && ms.self.bootstrapDelay > 0 {
+		ms.startsAlone.Store(true)
+		ms.setWaiting("checking that no existing cluster has this node as a member")
+		if !ms.pause(ms.self.bootstrapDelay) {
+			return ms.lifetime.Err()
+		}
+		ms.startsAlone.Store(false)
+		if ms.hasFailed() {
+			return ErrForeignDisk
+		}
+	}
+	return ms.bootstrap(ms.firstConfiguration())
 }
 
 type decision int

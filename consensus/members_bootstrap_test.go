@@ -1,6 +1,7 @@
 package consensus_test
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -140,5 +141,47 @@ func TestStateAheadOfTheRaftLogIsCorruption(t *testing.T) {
 		if err := c.tryStart("n2"); err == nil || consensus.ExitCode(err) != consensus.ExitCorruption {
 			t.Errorf("state without its raft log: got %v, want corruption", err)
 		}
+	})
+}
+
+func TestEmptiedFirstNodeStopsBeforeItCreatesACluster(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := onlyFirst(t, "n1")
+		defer c.endAll()
+		c.join("n2")
+		c.join("n3")
+		c.eventuallyMembers("n1 n2 n3")
+		time.Sleep(3 * time.Second) // the addresses are committed
+		c.end("n1", true)
+		if err := os.RemoveAll(filepath.Join(c.dir, "n1")); err != nil {
+			t.Fatal(err)
+		}
+		c.eventually("a leader", func() bool { return c.leader() != "" })
+		startAlone := func(delay time.Duration) {
+			c.tune = func(_ string, cfg *consensus.Config) {
+				cfg.Seeds = nil
+				cfg.BootstrapDelay = delay
+			}
+			if _, err := c.startToFail("n1"); !errors.Is(err, consensus.ErrForeignDisk) {
+				t.Errorf("got %v, want %v", err, consensus.ErrForeignDisk)
+			}
+		}
+		startAlone(3 * time.Second)
+		_, err := c.node(c.leader()).ExpectReplacement(t.Context(), "n1", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Second)
+		for range 3 {
+			startAlone(300 * time.Millisecond) // the leader now calls more often
+		}
+		// The node can join only if its data directory has no cluster of its own.
+		c.tune = func(name string, cfg *consensus.Config) {
+			cfg.Seeds = func(context.Context) []string { return []string{c.address("n2"), c.address("n3")} }
+		}
+		c.start("n1")
+		time.Sleep(10 * time.Second)
+		c.eventually("all are ready", c.allReady)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,15 +43,25 @@ func (ms *members) discoverPeers() {
 			ms.introduceTo(ids, seek)
 		} else {
 			alone = time.Time{}
-			if ms.raft.Load() != nil {
+			// A replacement with wrong settings must hear of this cluster before it elects itself; see detectEmptiedDisk.
+			urgent := slices.ContainsFunc(ids, ms.awaitsReplacement)
+			if ms.raft.Load() != nil && !urgent {
 				pause = seekInterval
 			}
-			if len(ids) > 0 && time.Since(sought) > seekInterval {
+			if urgent || len(ids) > 0 && time.Since(sought) > seekInterval {
 				sought = time.Now()
 				ms.introduceTo(ids, false)
 			}
 		}
 	}
+}
+
+// awaitsReplacement reports whether the cluster expects a new node with the name of the given member.
+func (ms *members) awaitsReplacement(id raft.ServerID) bool {
+	view := ms.core.View()
+	defer view.Close()
+	old, err := view.Expected(nodeName(id))
+	return err == nil && old != ""
 }
 
 // unreached returns the servers that this node must look for: all others if it knows no leader, or the silent members

@@ -34,7 +34,14 @@ func (ms *members) detectEmptiedDisk(caller Introduction) {
 		return
 	}
 	for _, m := range caller.Members {
-		if nodeName(raft.ServerID(m.ServerID)) == ms.self.name && m.Address == ms.self.address && ms.isSoleMember() {
+		if nodeName(raft.ServerID(m.ServerID)) != ms.self.name || m.Address != ms.self.address {
+			continue
+		}
+		if ms.startsAlone.Load() { // the data directory has no cluster yet, so it needs no mark
+			ms.failWith(ExitError, fmt.Errorf("%w: %s knows %s at this address, but this node has no data. "+
+				"Run 'edri cluster replace %s', and start this node with --join and the API URL of another node",
+				ErrForeignDisk, caller.ServerID, m.ServerID, ms.self.name))
+		} else if ms.isSoleMember() {
 			ms.strayOnce.Do(func() { ms.stopAsStray(stray{Caller: caller.ServerID, Member: m.ServerID}) })
 		}
 	}

@@ -108,6 +108,10 @@ type Config struct {
 
 	// Network replaces the raft port, for simulations; nil in production.
 	Network func(*Node) (Network, error)
+
+	// BootstrapDelay is how long a node without data, whose only peer is itself, waits before it creates a cluster. If
+	// the node has lost its disk, the members of its old cluster call it meanwhile, and it stops. The default is 0.
+	BootstrapDelay time.Duration
 }
 
 // These are the process exit codes that the node passes to Config.Fatal.

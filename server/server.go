@@ -210,7 +210,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 		seeds = seedsOf(c.Join, s.certs, s.logger)
 	}
 	return consensus.Config{
-		Name: c.NodeID, Dir: c.DataDir, Peers: peers, Seeds: seeds, Replace: c.Replace,
+		Name: c.NodeID, Dir: c.DataDir, Peers: peers, Seeds: seeds, Replace: c.Replace, BootstrapDelay: c.bootstrapDelay(),
 		RaftListen: c.RaftListen, RaftAdvertise: c.raftAddress(), APIURL: c.APIURL(),
 		Limits:        c.Limits,
 		FlushInterval: c.FlushInterval, SegmentBytes: c.SegmentBytes, Window: c.DedupWindow, SessionTTL: c.SessionTTL,

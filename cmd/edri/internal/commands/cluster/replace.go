@@ -18,7 +18,7 @@ func replaceCommand(a *app.App) *cobra.Command {
 		Short: "Replace a node that has lost its disk",
 		Long: `Let a node named NEW replace the node OLD. By default NEW has the same name as OLD. After
 this command, start the new node with an empty data directory, and with either --peers or
---join.
+--join. Use --join if --peers would name only the node itself.
 
 The rest is automatic: the new node catches up, OLD is removed, and the new node becomes
 a voter. The replacement does not reduce the number of node failures that the cluster
