@@ -55,9 +55,14 @@ func (e *Error) Error() string {
 // Is reports whether target is an Error of the same type, so that errors.Is works with
 // &Error{Type: "..."}. For the error of a coroutine (see Go), it also tests the error that the coroutine returned.
 func (e *Error) Is(target error) bool {
-	t, ok := target.(*Error)
-	if !ok {
-		return e != nil && e.original != nil && errors.Is(e.original.err, target) && e.original.isVisible()
+	if e.matches(target) {
+		return true
 	}
-	return t.Type == e.Type && (t.Message == "" || t.Message == e.Message)
+	return e != nil && e.original != nil && errors.Is(e.original.err, target) && e.original.isVisible()
+}
+
+// matches compares only the recorded type and message with target.
+func (e *Error) matches(target error) bool {
+	t, ok := target.(*Error)
+	return ok && t.Type == e.Type && (t.Message == "" || t.Message == e.Message)
 }

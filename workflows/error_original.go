@@ -3,6 +3,7 @@ package workflows
 import (
 	"errors"
 	"reflect"
+	"slices"
 )
 
 // changeErrors names the change of behaviour (see Version) by which errors.Is and errors.As find the error that a
@@ -42,4 +43,13 @@ func (o *originalError) isVisible() bool {
 		return true
 	}
 	return m.adopts(changeErrors)
+}
+
+// wrapsFailure reports whether err is or wraps the failure of an operation. Unlike errors.Is, it never records
+// changeErrors, so the worker's own checks leave the history unchanged.
+func wrapsFailure(err, failure error) bool {
+	if e, ok := err.(*Error); ok {
+		return e.matches(failure)
+	}
+	return slices.ContainsFunc(wrapped(err), func(inner error) bool { return wrapsFailure(inner, failure) })
 }

@@ -3,6 +3,7 @@ package workflows_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"testing"
 
@@ -64,4 +65,32 @@ func TestNonRetryableFindsAJoinedError(t *testing.T) {
 			w.Errorf("the run is %s after %d calls", got.Status, calls)
 		}
 	}, workflows.Define("shop", 1, step.Do))
+}
+
+func TestACoroutineMayWrapAndJoinWorkflowErrors(t *testing.T) {
+	var bank keyedBank
+	declined := workflows.NewError("declined", "no money", nil)
+	flow := shop(func(ctx workflows.Context) error {
+		_, err := workflows.Go(ctx, func(workflows.Context) (int, error) {
+			return 0, fmt.Errorf("pay: %w", errors.Join(declined, workflows.NewError("late", "closed", nil)))
+		}).Get(ctx)
+		for _, target := range []*workflows.Error{declined, {Type: "late"}, {Type: "other"}} {
+			if errors.Is(err, target) {
+				bank.pay(ctx, target.Type)
+			}
+		}
+		return bank.chargeAll(ctx, "last")
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		completed[int](w, "r")
+		bank.has(w.T, "declined last late")
+		w.succeeds(workflows.Check(flow, w.eventsOfRun("r")))
+
+		// A history in which the errors did not match still replays.
+		w.replaceCode(bank.shop("last"))
+		w.start("shop", "old", nil)
+		completed[int](w, "old")
+		w.succeeds(workflows.Check(flow, w.eventsOfRun("old")))
+	}, flow)
 }

@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"github.com/edri-io/edri/event"
@@ -111,7 +110,7 @@ func (o *op) readError() {
 // passOn is called when a coroutine returns an error. If that error is the failure of a step or a child,
 // the failure counts as unread again until the workflow's code reads the coroutine's result.
 func (u *unfinishedWork) passOn(coroutine *op, err error) {
-	if f := coroutine.m.co.current.lastRead; f != nil && errors.Is(err, f.err) {
+	if f := coroutine.m.co.current.lastRead; f != nil && wrapsFailure(err, f.err) {
 		coroutine.failure = f
 		u.setRead(f, coroutine.lostRace && f.kind == unfinished.StepFailureUnread)
 	}
