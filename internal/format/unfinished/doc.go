@@ -34,4 +34,4 @@ const (
 const MaxItems = 32
 
 // StartWarning is the message with which the Go client logs the warning of a start.
-const StartWarning = "a run has started with a warning"
+const StartWarning = "the start of a run has returned a warning"

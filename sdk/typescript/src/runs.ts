@@ -84,7 +84,7 @@ export async function define(
 
 /** Returns the run of a start, and reports the node's warning. */
 export function started(transport: Transport, id: string, { number, warning }: Message): Run {
-  if (warning) transport.warn(`edri: run ${id} has started with a warning`, new Error(warning));
+  if (warning) transport.warn(`edri: the start of run ${id} has returned a warning`, new Error(warning));
   return { id, number: Number(number) };
 }
 
