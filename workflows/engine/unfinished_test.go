@@ -202,6 +202,17 @@ func TestAStartWithTheCauseOfACompensatedRunIsWarnedAndListed(t *testing.T) {
 	equal(t, "after the retention", warning("late", "invoice-7"), "")
 }
 
+func TestAResetLeavesAnInterruptedCallOnTheOldRun(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	left := []*edriv1.UnfinishedWork{{Kind: unfinished.CallInterrupted, Name: "charge", Count: 1}}
+	o.begin(&edriv1.StartRun{Id: "ann", Type: "order"})
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "ann", Advance: 1, Nonce: 1, Unfinished: left}))
+	o.Must(terminateRun("ann", ""))
+	o.Must(resetRun("ann", 0, 1))
+	o.expectCounts("[{order unfinished 1 0}]")
+}
+
 func TestInterruptedCallsAreListedWithoutAnAlarm(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)

@@ -109,7 +109,8 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 		switch {
 		case retry:
 			moves = append(moves, u)
-		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && keepsDebts:
+		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CallInterrupted,
+			u.Kind == unfinished.CompensationOwed && keepsDebts:
 			stays = append(stays, u)
 		case u.Kind != unfinished.CauseCompensated || next.Events > 1:
 			// Pass on the warning about reused effect ids (CauseCompensated) too. Only a reset to the run's start drops
