@@ -6,9 +6,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine"
 )
 
 // commitOpsField is the number of the field ops in edri.v1.Commit.
@@ -27,11 +29,22 @@ func (s *service) warnOfRepeatedSteps(ctx context.Context, commit []byte) {
 		if run == nil {
 			continue
 		}
-		if err := s.checkResume(ctx, run); event.CodeOf(err) == event.CodeCheckFailed {
+		if err := s.checkResumeLocally(ctx, run); event.CodeOf(err) == event.CodeCheckFailed {
 			s.cfg.Logger.Warn("a commit asks to repeat an at-most-once step; Go programs below feature level 5 do that without a confirmation",
 				"run", run.Id, "principal", callerOf(ctx).principal, "why", err)
 		}
 	}
+}
+
+// checkResumeLocally is checkResume without a call to the leader, which would delay the client's later commits.
+func (s *service) checkResumeLocally(ctx context.Context, m *edriv1.PauseRun) error {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	r, err := runFor(ctx, v, m.Id, m.Number, core.Control)
+	if err != nil {
+		return err
+	}
+	return engine.CheckResume(v, m.Id, r.Number)
 }
 
 // resumedRun returns the run that an encoded edri.v1.Op resumes or retries, or nil.
