@@ -67,13 +67,10 @@ func Open(ctx context.Context, cfg Config) (*Import, error) {
 
 // ownName returns the producer name, as far as it is known without the cluster.
 func (im *Import) ownName(ctx context.Context) (string, error) {
-	switch {
-	case im.table == nil, im.cfg.Producer != "":
+	if im.table == nil || im.cfg.Producer != "" {
 		return im.in.producerName(ctx, im.cfg)
-	case im.numbersRows():
-		return im.tableName().String(), nil
 	}
-	return tablePrefix + im.tableName().all, nil
+	return im.tableName().String(), nil
 }
 
 // Close closes the input.
@@ -86,7 +83,7 @@ func (im *Import) Progress(took time.Duration) string { return im.meter.text(too
 // Run stores the events that the cluster lacks. Call it once. The summary is valid after an
 // error too. Bad lines are counted, and are an error only with Config.Strict.
 func (im *Import) Run(ctx context.Context, c *client.Client) (_ Summary, err error) {
-	if im.numbersRows() && im.cfg.Producer == "" {
+	if im.table != nil && im.cfg.Producer == "" {
 		if im.producer, err = im.adoptName(ctx, c); err != nil {
 			return Summary{}, err
 		}
@@ -170,6 +167,11 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)
 	bad.close()
+	if im.table != nil && sd.total.executed() > 0 {
+		for _, warning := range im.table.TypeChanges(sd.from.line) {
+			im.cfg.Note("warning: %s", warning)
+		}
+	}
 	return sd.total, err
 }
 

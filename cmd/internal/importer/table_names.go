@@ -13,24 +13,32 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
-// tableName is the default producer name of a table without a column of ids. It is the only record
+// tableName is the default producer name of a table. It is the only record
 // of the file in the cluster, so it has the hashes by which a later version of the file is recognised.
 type tableName struct {
 	header, all, unordered, first, last, path string
 	rows                                      uint64
+	hasIDs                                    bool // a column has the ids
 }
 
 const (
 	tablePrefix = "import-csv-"
 	tableFormat = tablePrefix + "%8s-%24s-%8s%8s%8s%8s-%d"
+	idsSuffix   = "-ids"
 	noPath      = "00000000" // of a pipe
 )
 
 // ifNew is the remedy for a file that only looks like an imported file.
 const ifNew = "If all of its rows are new events, give --producer with a new name"
 
+const allNew = "all rows of this file are stored as new events"
+
 func (n tableName) String() string {
-	return fmt.Sprintf(tableFormat, n.header, n.all, n.unordered, n.first, n.last, n.path, n.rows)
+	name := fmt.Sprintf(tableFormat, n.header, n.all, n.unordered, n.first, n.last, n.path, n.rows)
+	if n.hasIDs {
+		name += idsSuffix
+	}
+	return name
 }
 
 func (n tableName) hasPathOf(other tableName) bool { return n.path == other.path && n.path != noPath }
@@ -42,6 +50,7 @@ func (n tableName) resembles(other tableName) bool {
 
 func parseTableName(name string) (n tableName, ok bool) {
 	_, err := fmt.Sscanf(name, tableFormat, &n.header, &n.all, &n.unordered, &n.first, &n.last, &n.path, &n.rows)
+	n.hasIDs = strings.HasSuffix(name, idsSuffix)
 	return n, err == nil && n.String() == name
 }
 
@@ -50,7 +59,7 @@ func (im *Import) tableName() tableName {
 	short := func(digest [sha256.Size]byte) string { return fmt.Sprintf("%.4x", digest) }
 	n := tableName{
 		header: short(d.Header), all: fmt.Sprintf("%.12x", d.All), unordered: fmt.Sprintf("%08x", d.Unordered),
-		first: short(d.First), last: short(d.Last), path: noPath, rows: im.table.Count,
+		first: short(d.First), last: short(d.Last), path: noPath, rows: im.table.Count, hasIDs: !im.numbersRows(),
 	}
 	if path, err := filepath.Abs(im.in.path); err == nil && im.in.file != nil {
 		n.path = short(sha256.Sum256([]byte(path)))
@@ -82,16 +91,25 @@ type earlierTable struct {
 func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, error) {
 	own := im.tableName()
 	var related []*earlierTable
-	for p, err := range c.Producers(ctx, tablePrefix+own.header, client.Linearizable) {
+	var others []tableName
+	for p, err := range c.Producers(ctx, tablePrefix, client.Linearizable) {
 		n, ok := parseTableName(p.Name)
 		switch {
 		case err != nil:
 			return "", err
-		case ok && n.all == own.all:
+		case !ok:
+		case n.header != own.header || n.hasIDs != own.hasIDs:
+			if p.Last > 0 {
+				others = append(others, n)
+			}
+		case n.all == own.all:
 			return p.Name, nil
-		case ok && p.Last > 0 && (n.resembles(own) || n.hasPathOf(own)):
+		case p.Last > 0 && (n.resembles(own) || n.hasPathOf(own)):
 			related = append(related, &earlierTable{tableName: n, done: markOf(p.Last)})
 		}
+	}
+	if len(related) == 0 {
+		return own.String(), im.checkOthers(own, others)
 	}
 	if err := im.compare(related); err != nil {
 		return "", err
@@ -103,15 +121,41 @@ func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, erro
 		}
 	}
 	switch {
+	case longest == nil && own.hasIDs:
+		return own.String(), nil // the ids show which rows are duplicates
 	case longest == nil:
 		return own.String(), im.checkNew(own, related)
 	case longest.covers:
-	case longest.hasPathOf(own):
+	case longest.hasPathOf(own), own.hasIDs:
 		im.cfg.Note("the file has grown since it was imported: continuing after row %d", longest.done.line)
 	default:
 		return "", fmt.Errorf("the input begins with all rows of an earlier import. %s. To add only the further rows, give --producer %s", ifNew, longest)
 	}
 	return longest.String(), nil
+}
+
+// checkOthers compares a file with the imports that had another header, source or kind of ids.
+// Their rows have other ids than the same rows of this file, so they are not found as duplicates.
+func (im *Import) checkOthers(own tableName, others []tableName) error {
+	mayRepeat := false
+	for _, n := range others {
+		sameHeader := n.header == own.header
+		switch {
+		case n.hasIDs && own.hasIDs:
+		case n.all == own.all, sameHeader && n.hasPathOf(own) && n.resembles(own):
+			how := "without"
+			if n.hasIDs {
+				how = "with"
+			}
+			return fmt.Errorf("the file was imported %s --id-column before, so its rows would be stored twice: import it %s that flag again. %s", how, how, ifNew)
+		case n.hasPathOf(own), sameHeader && n.resembles(own):
+			mayRepeat = true
+		}
+	}
+	if mayRepeat {
+		im.cfg.Note("warning: this path or a similar file was imported before with another header row, source or --id-column; %s", allNew)
+	}
+	return nil
 }
 
 // checkNew judges a file that continues no earlier import. It fails if the file is probably a
@@ -124,10 +168,10 @@ func (im *Import) checkNew(own tableName, related []*earlierTable) error {
 		case longer && own.rows < e.done.line && own.first == e.first:
 			return fmt.Errorf("the input looks like an older version of a file of which %d rows are imported, so nothing was stored. %s", e.done.line, ifNew)
 		case e.hasPathOf(own) && (e.resembles(own) || longer && own.rows == e.done.line):
-			return fmt.Errorf("the file has changed since it was imported, and its rows have no ids. %s. If you only corrected cells, give --producer %s", ifNew, e)
+			return fmt.Errorf("the file has changed since it was imported, and its rows have no ids. %s. "+
+				"If only some rows are new, import them from a file of their own. If you only corrected cells, give --producer %s", ifNew, e)
 		}
 	}
-	const allNew = "all rows of this file are stored as new events"
 	switch {
 	case slices.ContainsFunc(related, func(e *earlierTable) bool { return e.resembles(own) }):
 		im.cfg.Note("warning: the file resembles an imported file and shares rows with it; without --id-column, %s", allNew)
@@ -139,9 +183,6 @@ func (im *Import) checkNew(own tableName, related []*earlierTable) error {
 
 // compare reads the file, and sets begins and covers.
 func (im *Import) compare(related []*earlierTable) error {
-	if len(related) == 0 {
-		return nil
-	}
 	endingAt := map[uint64][]*earlierTable{}
 	for _, e := range related {
 		endingAt[e.done.line] = append(endingAt[e.done.line], e)
@@ -185,5 +226,5 @@ func (im *Import) checkRowsStay(imported uint64) error {
 
 // isFirstVersion reports whether the producer name was made from these very rows.
 func (im *Import) isFirstVersion() bool {
-	return im.numbersRows() && strings.HasPrefix(idPrefix(im.producer), im.tableName().all)
+	return im.table != nil && strings.HasPrefix(idPrefix(im.producer), im.tableName().all)
 }

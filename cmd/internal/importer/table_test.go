@@ -150,6 +150,63 @@ func TestAGrownTableDoesNotBringBackPurgedRows(t *testing.T) {
 	}
 }
 
+func TestAGrownTableWithIDsDoesNotBringBackPurgedRows(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for _, step := range []struct {
+		file, rows string
+		stored     uint64
+	}{
+		{"a", "x,1 y,2", 2},
+		{"a", "x,1 y,2 z,3", 1},
+		{"b", "x,1 y,2 z,3 w,4", 1},
+		{"a", "x,1 y,2", 0},
+		{"a", "p,1 q,2 r,3 s,4", 4},
+	} {
+		cfg := s.csv(step.file, step.rows)
+		cfg.Table.IDColumn = "item"
+		if got := must(s.run(t.Context(), cfg)); got.Stored != step.stored {
+			t.Fatalf("%+v gives %+v", step, got)
+		}
+		must(s.PurgeStreams(t.Context(), "/import/sale"))
+	}
+}
+
+func TestAGrownTableReportsOtherColumnsIDsAndTypes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for _, step := range []struct{ file, lines, id, want string }{
+		{"header", "k,v x,1", "", ""},
+		{"header", "k,v,w x,1,2 y,3,4", "", "another header row"},
+		{"add", "k,v x,1", "", ""},
+		{"add", "k,v x,1 y,2", "k", "imported without --id-column"},
+		{"drop", "k,v x,1", "k", ""},
+		{"drop", "k,v x,1", "", "imported with --id-column"},
+		{"drop", "k,v y,2 x,1", "k", ""},
+		{"na", "k,v x,NA", "", `--null "NA"`},
+		{"na", "k,v x,NA y,4", "", "from string to number"},
+		{"na", "k,v x,NA y,4 z,5", "", ""},
+		{"zip", "k,v x,", "k", ""},
+		{"zip", "k,v x, y,10001", "k", ""},
+		{"zip", "k,v x, y,10001 z,02134", "k", "from number to string"},
+	} {
+		cfg := Config{Path: filepath.Join(s.dir, step.file), Table: &table.Options{Type: step.file, IDColumn: step.id}}
+		check(os.WriteFile(cfg.Path, []byte(strings.ReplaceAll(step.lines, " ", "\n")), 0o600))
+		got := ""
+		cfg.Note = func(format string, args ...any) {
+			if strings.HasPrefix(format, "warning") {
+				got += fmt.Sprintf(format, args...)
+			}
+		}
+		if _, err := s.run(t.Context(), cfg); err != nil {
+			got += err.Error()
+		}
+		if (got == "") != (step.want == "") || !strings.Contains(got, step.want) {
+			t.Errorf("%+v gives %q", step, got)
+		}
+	}
+}
+
 func TestAnInputWithTheNewestEventsFirstNeedsFewReads(t *testing.T) {
 	t.Parallel()
 	h := &history{cluster: &fakeHistory{}}

@@ -99,6 +99,10 @@ type column struct {
 	eventTime bool   // its dates are the events' times
 	used      bool   // it has a name or a cell
 
+	// types has an entry for the first cell, and for each cell that changed the apparent type.
+	types  []typeSince
+	marker example // the first word for an absent value
+
 	values, booleans, amounts int
 	numbers, times            tally
 	zoneless, shortYear       example
@@ -114,6 +118,7 @@ const hopeless = 100
 func (c *column) observe(at example) {
 	c.used = true
 	if slices.Contains(missing, at.cell) {
+		c.marker.keepFirst(at)
 		return
 	}
 	c.values++

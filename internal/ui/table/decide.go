@@ -111,6 +111,10 @@ func (t *Table) dateOrderOf(c *column, shown []string) (string, error) {
 func (t *Table) explainStrings(c *column) {
 	other := c.numbers.other
 	switch {
+	case !c.keep && c.values == 0 && c.marker.line != 0:
+		t.warn("column %q has only words such as %q, which stay strings; give --null %q if that means no value, or --string to accept strings",
+			c.Name, c.marker.cell, c.marker.cell)
+		return
 	case c.keep, c.values == 0:
 		return
 	case isDigits(strings.TrimPrefix(other.cell, "+")):

@@ -210,6 +210,7 @@ func (t *Table) observe(r record) {
 	for i, c := range t.columns {
 		if cell := t.cell(r, i); cell != "" {
 			c.observe(example{r.line, cell})
+			c.recordType(t.Count)
 		}
 	}
 }
