@@ -97,6 +97,9 @@ func Run(ctx context.Context, c *client.Client, store objects.Store, cfg Config)
 	if err != nil && !isTransient(err) && errors.Is(r.checkpoints.check(ctx), ErrTakenOver) {
 		err = ErrTakenOver // the other run's work has caused the error
 	}
+	if err == nil && r.Filter != "" && r.state.Files == 0 {
+		r.Warn(fmt.Sprintf("no event has matched the filter %s; if the filter is wrong, correct it and export to an empty destination", r.Filter))
+	}
 	return r.state.Through, err
 }
 
