@@ -17,6 +17,9 @@ func (sd *sender) recover(ctx context.Context, failed *sent, cause error) error 
 	if code == event.CodeUnavailable || code == event.CodeDeadlineExceeded {
 		return cause // the client has tried for as long as it was told to
 	}
+	if code == event.CodeNoSpace {
+		return cause // no line is at fault, so the next run must continue with this batch
+	}
 	if code == event.CodeCompacted {
 		sd.history.overtaken()
 	}
@@ -39,8 +42,7 @@ func (sd *sender) recover(ctx context.Context, failed *sent, cause error) error 
 	}
 	// The cluster refuses this batch as a whole, and not because another import
 	// under the same name is further.
-	refused := code != event.CodeOutcomeUnknown && code != event.CodeCompacted && code != event.CodeSessionExpired &&
-		code != event.CodeEpochChanged && executed <= failed.after
+	refused := mayBlameLines(code) && executed <= failed.after
 	var again []*batch
 	for i, b := range todo {
 		b, err := sd.remainder(b)
@@ -62,6 +64,17 @@ func (sd *sender) recover(ctx context.Context, failed *sent, cause error) error 
 	}
 	sd.waiting = append(again, sd.waiting...)
 	return nil
+}
+
+// mayBlameLines reports whether a batch's lines may be the cause of an error. Other errors must never make a line
+// count as bad, because a repeated import skips bad lines.
+func mayBlameLines(code event.Code) bool {
+	switch code {
+	case event.CodeOutcomeUnknown, event.CodeCompacted, event.CodeSessionExpired, event.CodeEpochChanged,
+		event.CodeOverloaded, event.CodeNotLeader, event.CodeUnauthenticated:
+		return false
+	}
+	return true
 }
 
 // remainder returns the lines of the batch that are still to be executed, nil for none.
