@@ -54,9 +54,40 @@ func (f fields) dataOf(t *eventType, own []string, wrong invalid, isForm bool) (
 		}
 		if len(failures) == 0 || checks == maxChecks || !d.advance(f, failures) {
 			d.respell(f)
+			wrong = append(wrong, d.overrides(t, f, own)...)
 			return data, d.explain(wrong, failures).err()
 		}
 	}
+}
+
+// overrides lists the client's undeclared fields that would replace one of the route's own fields in a Go handler.
+// encoding/json ignores the case of names, and takes the last field. The data's fields are sorted by name.
+func (d *draft) overrides(t *eventType, f fields, own []string) (wrong invalid) {
+	for _, protected := range own {
+		value := d.value(protected)
+		// A null does not overwrite an earlier field, and objects are merged with it.
+		overwrites := len(value) > 0 && strings.IndexByte("n{[", value[0]) < 0
+		for _, name := range f.names() {
+			if !strings.EqualFold(name, protected) || slices.Contains(own, name) || t.declares(name) {
+				continue
+			}
+			sent := d.value(name)
+			if sent == nil || slices.Equal(sent, value) || overwrites && name < protected {
+				continue
+			}
+			wrong = append(wrong, wrongField{pointerTo(name), "differs only in case from " + protected + ", which the route sets"})
+			break
+		}
+	}
+	return wrong
+}
+
+// value returns the present reading of a field, or nil if the data omits the field.
+func (d *draft) value(name string) json.RawMessage {
+	if all := d.fields[name]; len(all) > 0 {
+		return all[0]
+	}
+	return nil
 }
 
 // check returns the data with the present readings, and where it does not fit.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -160,6 +161,27 @@ func TestParametersThatARouteDoesNotUseNeverFailIt(t *testing.T) {
 	} {
 		if got, want := dataOfForm(typeWith(t, c.schema), c.form), cmp.Or(c.want, `{"name":"Ann"}`); got != want {
 			t.Errorf("%s, %.80q: got %s, want %s", c.schema, c.form, got, want)
+		}
+	}
+}
+
+func TestAFieldInAnotherCaseCannotOverrideAFieldOfTheRoute(t *testing.T) {
+	t.Parallel()
+	ann, bob := field{value: encoded("ann")}, field{value: encoded("bob")}
+	for _, c := range []struct {
+		given   fields
+		refused bool
+	}{
+		{fields{"userId": ann, "userid": bob}, true},
+		{fields{"userId": ann, "uſerId": bob}, true},
+		{fields{"UserID": bob}, true},
+		{fields{"userId": ann, "UserID": bob}, false},
+		{fields{"userId": ann, "userid": ann}, false},
+	} {
+		data, err := c.given.dataOf(typeWith(t, "{type: object, additionalProperties: true}"), []string{"userId"}, nil, false)
+		var got struct{ UserID string }
+		if (err != nil) != c.refused || err == nil && (json.Unmarshal(data, &got) != nil || got.UserID != "ann") {
+			t.Errorf("got %s and the error %v, want refused: %t", data, err, c.refused)
 		}
 	}
 }

@@ -45,6 +45,8 @@ func TestFragmentsOfTheSocketsGuideWork(t *testing.T) {
 	t.Run("tunnel", func(t *testing.T) {
 		script := g.do(t, "GET", "/_edri/tunnel.js", "").text
 		runInNode(t, g, script+chat+"chat.end();", "room: 'lobby'", "text: 'Hello'", "The chat has ended")
+		const blob = `try { chat.send(new Blob(["a"])) } catch (e) { console.log(String(e)) } chat.end();`
+		runInNode(t, g, script+chat+blob, "TypeError: .*arrayBuffer", "The chat has ended")
 	})
 }
 

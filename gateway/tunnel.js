@@ -31,6 +31,7 @@
 
   /** @type {(message: unknown) => string} Returns the member that carries a message. */
   const encode = (message) => {
+    if (message instanceof Blob) throw new TypeError("a message cannot be a Blob or a File: send await blob.arrayBuffer()");
     const isView = ArrayBuffer.isView(message);
     if (isView || message instanceof ArrayBuffer) {
       const bytes = isView ? new Uint8Array(message.buffer, message.byteOffset, message.byteLength) : new Uint8Array(message);
