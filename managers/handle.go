@@ -2,12 +2,12 @@ package managers
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // handler executes a delivery. Its error is a verdict, or a reason to try again.
@@ -51,7 +51,7 @@ func decode[T any](d *Delivery) (T, error) {
 		*into = d.Data
 	case *struct{}:
 	default:
-		if err := json.Unmarshal(d.Data, into); err != nil {
+		if err := lossless.Unmarshal(d.Data, into); err != nil {
 			return data, fmt.Errorf("decode data into %T: %w", data, err)
 		}
 	}

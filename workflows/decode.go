@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // decode unmarshals JSON. Empty data leaves the target unchanged.
@@ -17,7 +19,7 @@ func decode(data json.RawMessage, into any) error {
 		*raw = data
 		return nil
 	}
-	return json.Unmarshal(data, into)
+	return lossless.Unmarshal(data, into)
 }
 
 // undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because

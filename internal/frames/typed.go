@@ -72,7 +72,7 @@ func Decode[T any](f Frame) (value T, err error) {
 			*into = string(f.Data)
 		}
 	default:
-		if err := json.Unmarshal(f.Data, into); err != nil {
+		if err := lossless.Unmarshal(f.Data, into); err != nil {
 			return value, event.Errorf(event.CodeInvalid, "decode message %d into %T: %v", f.Number, value, err)
 		}
 	}

@@ -33,6 +33,7 @@ from ._hints import (
     scalar_base,
     split,
 )
+from ._losses import warn
 from ._mismatch import Mismatch
 from ._plain import is_model, to_plain
 from ._text import write
@@ -125,6 +126,13 @@ def _iso(text: str) -> str:
     return re.sub(r"\.(\d+)", lambda m: f".{m[1][:6]:0<6}", text.upper().replace("Z", "+00:00"))
 
 
+def _duration(seconds: Any) -> timedelta:
+    """Warns of an integer that, as nanoseconds, would be whole milliseconds or at least a second."""
+    if isinstance(seconds, int) and seconds != 0 and (seconds % 10**6 == 0 or abs(seconds) >= 10**9):
+        warn("timedelta", "the number is read as seconds, but looks like the nanoseconds of a Go time.Duration: send seconds")
+    return timedelta(seconds=float(seconds))
+
+
 _NUMBERS = (int, float, Decimal)
 _SCALARS: dict[Any, tuple[str, tuple[type, ...], Convert]] = {
     type(None): ("null", (type(None),), lambda value: value),
@@ -138,7 +146,7 @@ _SCALARS: dict[Any, tuple[str, tuple[type, ...], Convert]] = {
     datetime: ("a time in RFC 3339", (str,), lambda text: datetime.fromisoformat(_iso(text))),
     date: ("a date", (str,), date.fromisoformat),
     time: ("a time of day", (str,), lambda text: time.fromisoformat(_iso(text))),
-    timedelta: ("a number of seconds", _NUMBERS, lambda seconds: timedelta(seconds=float(seconds))),
+    timedelta: ("a number of seconds", _NUMBERS, _duration),
 }
 
 

@@ -1,0 +1,71 @@
+package lossless
+
+import (
+	"encoding/json"
+	"log/slog"
+	"math"
+	"reflect"
+)
+
+// maxExactDigits is the length up to which a float64 holds every integer.
+const maxExactDigits = 15
+
+// Unmarshal is json.Unmarshal, but warns once for each target type if an integer beyond 2^53 is decoded into an any.
+// The strict mode only warns too, because the value is already stored, and the program may not need the number.
+func Unmarshal(data []byte, into any) error {
+	if err := json.Unmarshal(data, into); err != nil {
+		return err
+	}
+	if !hasLongNumber(data) || !hasRounded(reflect.ValueOf(into)) {
+		return nil
+	}
+	const reason = "an integer beyond 2^53 is rounded in an any: decode it into an int64, a json.Number or a json.RawMessage"
+	target := reflect.TypeOf(into).Elem()
+	if _, again := warned.LoadOrStore(warning{target, reason}, nil); !again {
+		slog.Warn("a part of a value does not arrive", "type", target.String(), "loss", reason)
+	}
+	return nil
+}
+
+func hasLongNumber(data []byte) bool {
+	digits := 0
+	for _, c := range data {
+		digits++
+		if c < '0' || c > '9' {
+			digits = 0
+		}
+		if digits > maxExactDigits {
+			return true
+		}
+	}
+	return false
+}
+
+// hasRounded reports whether an interface in v holds a float64 of at least 2^53. It trusts a type's own UnmarshalJSON.
+func hasRounded(v reflect.Value) bool {
+	if !v.IsValid() || isNumeric(v.Kind()) || reflect.PointerTo(v.Type()).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+		return false
+	}
+	switch v.Kind() {
+	case reflect.Pointer:
+		return hasRounded(v.Elem())
+	case reflect.Interface:
+		if v.Elem().CanFloat() {
+			return math.Abs(v.Elem().Float()) >= maxExactInteger
+		}
+		return hasRounded(v.Elem())
+	case reflect.Struct:
+		for _, f := range typeOf(v.Type()).fields {
+			if item, err := v.FieldByIndexErr(f.index); err == nil && f.dropped == "" && hasRounded(item) {
+				return true
+			}
+		}
+	case reflect.Map, reflect.Slice, reflect.Array:
+		for _, item := range v.Seq2() {
+			if hasRounded(item) {
+				return true
+			}
+		}
+	}
+	return false
+}
