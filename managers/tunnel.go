@@ -105,7 +105,8 @@ func (t *Tunnel[In, Out]) Flush() error {
 // same commit marks all received messages as handled, and writes all output with the messages out. So
 // each message has its effect once. In a live tunnel, out is sent after the commit.
 //
-// If the effects are refused, there is no mark and out is not sent. The tunnel goes on.
+// If the effects are refused, there is no mark and out is not sent. The tunnel goes on. So pass a reply that
+// depends on a conditional write as out, and not to Send.
 func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) error {
 	t.checkSummary()
 	t.checkMark()
@@ -126,7 +127,12 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 	if err != nil {
 		return err
 	}
-	return t.end.Commit(number, completed, encoded)
+	if err := t.end.Commit(number, completed, encoded); err != nil {
+		t.checkConflict(err)
+		return err
+	}
+	t.checkReadAhead(completed != nil)
+	return nil
 }
 
 // Resumed reports whether this attempt begins after a mark. Do not send again what came before the mark,

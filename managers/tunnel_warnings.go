@@ -1,6 +1,10 @@
 package managers
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/edri-io/edri/event"
+)
 
 // A retry of a kept tunnel continues from the last mark. This file warns about handlers that lose or repeat work then.
 
@@ -12,6 +16,10 @@ type tunnelWatch struct {
 	warned   atomic.Bool  // the warning about these effects was logged
 	received atomic.Bool  // a Receive loop has ended
 	informed atomic.Bool  // the handler has called Commit or Resumed, or the warning about its summary was logged
+
+	committed   atomic.Uint64 // the last message that was marked as read at the previous commit
+	readSeveral atomic.Bool   // a commit has covered more than one new message
+	warnedAhead atomic.Bool   // the warning about reading ahead was logged
 }
 
 func (e *Effects) operations() int {
@@ -48,5 +56,29 @@ func (s *served) checkSummary() {
 	if s.received.Load() && s.end.Resumed() && !s.informed.Swap(true) {
 		s.warn("the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts " +
 			"had handled; to collect all messages, read them with Next")
+	}
+}
+
+// checkConflict warns if a conditional write has failed after the handler sent replies, which may announce its success.
+func (s *served) checkConflict(err error) {
+	if event.CodeOf(err) == event.CodeCheckFailed && s.end.SentAfterMark() {
+		s.warn("a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first " +
+			"replies are dropped even if they differ; commit before you send a reply that depends on the commit")
+	}
+}
+
+// checkReadAhead is called after each commit. A handler that reads ahead first commits several messages as read, and
+// later commits effects without a new message.
+func (s *served) checkReadAhead(hasEffects bool) {
+	if !s.end.Kept() {
+		return
+	}
+	read := s.end.Marked()
+	switch before := s.committed.Swap(read); {
+	case read > before+1:
+		s.readSeveral.Store(true)
+	case read == before && hasEffects && s.readSeveral.Load() && !s.warnedAhead.Swap(true):
+		s.warn("the handler seems to read ahead; a commit marks all received messages as handled, so a retry loses " +
+			"the messages that wait in the handler's own queue; read the next message only after the commit")
 	}
 }

@@ -327,3 +327,39 @@ func TestAReplyAfterACommitCostsNoLaterReply(t *testing.T) {
 	u.ok(errors.Join(c.Send("b"), c.CloseSend()))
 	u.receives(c, "b")
 }
+
+func TestAnEarlyReplyAndReadingAheadAreWarnedOf(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	u := newLinked(t, single(t)).tunneler()
+	const none, repliesEarly, readsAhead = "", "after the handler had replied", "seems to read ahead"
+	for mistake, replies := range map[string][]string{none: nil, repliesEarly: {"booked"}, readsAhead: nil} {
+		var logged bytes.Buffer
+		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
+		stop := serveTunnels(u, typ, cfg, func(_ context.Context, h *textHandler) (err error) {
+			if mistake == readsAhead {
+				_, err = h.Next()
+			}
+			for range 3 {
+				m, _ := h.Next() // the last commit follows the end of the input
+				err = errors.Join(err, h.Commit(managers.Emit("lines", "line.read", m)))
+			}
+			if mistake == repliesEarly {
+				err = errors.Join(err, h.Send("booked"))
+			}
+			conflict := managers.Emit("seats", "seat.booked", nil)
+			conflict.CheckStream("lines", 1000)
+			_ = h.Commit(conflict, "never sent")
+			return err
+		})
+		c := u.open(typ, keptTunnel)
+		u.ok(errors.Join(c.Send("a"), c.Send("b"), c.CloseSend()))
+		u.receives(c, replies...)
+		stop()
+		for _, warning := range []string{repliesEarly, readsAhead} {
+			if strings.Contains(logged.String(), warning) != (warning == mistake) {
+				t.Errorf("the log has %q, want only the warning %q", &logged, mistake)
+			}
+		}
+	}
+}

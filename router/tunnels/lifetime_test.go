@@ -2,6 +2,7 @@ package tunnels
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -179,5 +180,27 @@ func TestForgettingSparesTheStreamsOfUsers(t *testing.T) {
 				p.Errorf("%s: the events are %q", name, p.frames(event.TunnelStreamPrefix))
 			}
 		})
+	}
+}
+
+func TestClosingATunnelWithUnhandledMessagesIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	for handled, want := range []string{"messages=2", "messages=1", ""} {
+		var logged strings.Builder
+		withPair(t, frames.Config{Kept: true}, func(p *pair) {
+			r := p.leading().tunnels.relay
+			r.mu.Lock()
+			r.logger = slog.New(slog.NewTextHandler(&logged, nil))
+			r.mu.Unlock()
+			p.passes(p.caller, p.handler, "a")
+			p.passes(p.caller, p.handler, "b")
+			p.ok(p.handler.Commit(uint64(handled), nil, nil))
+			p.ok(p.caller.CloseSend())
+			p.ok(p.caller.Close())
+			time.Sleep(time.Second)
+		})
+		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("after %d messages, the log has %q, want %q", handled, got, want)
+		}
 	}
 }

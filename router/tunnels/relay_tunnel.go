@@ -53,6 +53,9 @@ func (r *relay) updateLocked(row *Tunnel) {
 	if r.watched != nil && old.State == stateAttached && row.State == stateEnded {
 		r.freed[row.Subscription]++
 	}
+	if r.watched != nil && old.State != stateEnded && row.State == stateEnded {
+		r.warnOfUnhandled(row)
+	}
 	if row.sides[caller].credential != old.sides[caller].credential {
 		t.credentialRevoked, t.checked = false, 0
 	}
@@ -76,6 +79,19 @@ func (r *relay) updateLocked(row *Tunnel) {
 	r.connectEarlyLocked(t)
 	t.signalLocked()
 	r.watchLocked(t)
+}
+
+// warnOfUnhandled warns if a kept tunnel was aborted with stored messages that no handler has committed as read.
+func (r *relay) warnOfUnhandled(t *Tunnel) {
+	in, _ := t.Written()
+	messages := in.Frames
+	if in.Closed {
+		messages-- // the half-close is a frame too
+	}
+	if event.Code(t.code) == event.CodeBroken && messages > t.Mark.Read {
+		r.logger.Warn("kept tunnel was closed before its handler had committed all messages; they are not delivered again",
+			"tunnel", t.ID, "type", t.Type, "messages", messages-t.Mark.Read, "stream", t.stream(caller))
+	}
 }
 
 func (r *relay) forgetLocked(id event.Position) {

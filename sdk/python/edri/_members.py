@@ -273,6 +273,8 @@ async def _serve(id: int, handling: Awaitable[Op | Iterable[Op] | None]) -> byte
         effects = await handling or ()
     except Problem as problem:
         return encode_line("end", {"id": id, "problem": vars(problem)})
+    if isinstance(effects, (str, bytes)):
+        raise TypeError("a tunnel's handler may return only effects: to answer, call await tunnel.send(message)")
     return encode_line("ack", {"id": id, **worker_effects(effects if isinstance(effects, Iterable) else [effects])})
 
 
