@@ -91,5 +91,6 @@ func readAnswer[Q, A any](r schema.Request[Q, A], response event.Recorded, err e
 		// Use the code internal, because any other code would imply that the request had no effect.
 		return none, event.Errorf(event.CodeInternal, "request %q was done, but the answer at position %d cannot be read: %v", string(r), response.Position, err)
 	}
+	lossless.WarnOfRounding(response.Data, &answer)
 	return answer, nil
 }

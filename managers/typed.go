@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -21,6 +22,7 @@ func HandleEvent[T any](m *Manager, n schema.Notification[T], h func(context.Con
 		if err != nil {
 			return Effects{}, Reject(err)
 		}
+		lossless.WarnOfRounding(d.Data, &data)
 		return h(ctx, data)
 	})
 }
@@ -45,6 +47,7 @@ func HandleRequest[Q, A any](m *Manager, r schema.Request[Q, A], h func(context.
 		if err != nil {
 			return Effects{}, Reject(err)
 		}
+		lossless.WarnOfRounding(d.Data, &data)
 		var made Effects
 		answer, err := h(context.WithValue(ctx, effectsKey{}, &made), data)
 		if err != nil {

@@ -10,21 +10,26 @@ import (
 // maxExactDigits is the length up to which a float64 holds every integer.
 const maxExactDigits = 15
 
-// Unmarshal is json.Unmarshal, but warns once for each target type if an integer beyond 2^53 is decoded into an any.
-// The strict mode only warns too, because the value is already stored, and the program may not need the number.
+// Unmarshal is json.Unmarshal with WarnOfRounding.
 func Unmarshal(data []byte, into any) error {
 	if err := json.Unmarshal(data, into); err != nil {
 		return err
 	}
+	WarnOfRounding(data, into)
+	return nil
+}
+
+// WarnOfRounding warns once for each type if an integer beyond 2^53 was decoded into an any. into points to the decoded
+// data. The strict mode only warns too, because the value is already stored, and the program may not need the number.
+func WarnOfRounding(data []byte, into any) {
 	if !hasLongNumber(data) || !hasRounded(reflect.ValueOf(into)) {
-		return nil
+		return
 	}
 	const reason = "an integer beyond 2^53 is rounded in an any: decode it into an int64, a json.Number or a json.RawMessage"
 	target := reflect.TypeOf(into).Elem()
 	if _, again := warned.LoadOrStore(warning{target, reason}, nil); !again {
 		slog.Warn("a part of a value does not arrive", "type", target.String(), "loss", reason)
 	}
-	return nil
 }
 
 func hasLongNumber(data []byte) bool {
@@ -61,6 +66,9 @@ func hasRounded(v reflect.Value) bool {
 			}
 		}
 	case reflect.Map, reflect.Slice, reflect.Array:
+		if isNumeric(v.Type().Elem().Kind()) {
+			return false
+		}
 		for _, item := range v.Seq2() {
 			if hasRounded(item) {
 				return true
