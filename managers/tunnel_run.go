@@ -135,6 +135,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 func (r *run) serve(s *served, h tunnelHandler) {
 	defer s.end.Stop(errStopping)
 	s.warn = func(message string) { r.cfg.Logger.Warn(message, r.fields(s.delivery)...) }
+	s.logError = func(message string) { r.cfg.Logger.Error(message, r.fields(s.delivery)...) }
 	s.committed.Store(s.end.Marked())
 	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
 	err := r.callTunnel(ctx, s, h)

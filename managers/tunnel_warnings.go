@@ -17,6 +17,8 @@ type tunnelWatch struct {
 	received atomic.Bool  // a Receive loop has ended
 	informed atomic.Bool  // the handler has called Commit or Resumed, or the warning about its summary was logged
 
+	// logError reports mistakes that handlers in any language can make. The TypeScript SDK shows only a host's errors.
+	logError    func(message string)
 	committed   atomic.Uint64 // the last message that was marked as read at the previous commit
 	readSeveral atomic.Bool   // a commit has covered more than one new message
 	warnedAhead atomic.Bool   // the warning about reading ahead was logged
@@ -62,7 +64,7 @@ func (s *served) checkSummary() {
 // checkConflict warns if a conditional write has failed after the handler sent replies, which may announce its success.
 func (s *served) checkConflict(err error) {
 	if event.CodeOf(err) == event.CodeCheckFailed && s.end.SentAfterMark() {
-		s.warn("a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first " +
+		s.logError("a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first " +
 			"replies are dropped even if they differ; commit before you send a reply that depends on the commit")
 	}
 }
@@ -78,7 +80,7 @@ func (s *served) checkReadAhead(hasEffects bool) {
 	case read > before+1:
 		s.readSeveral.Store(true)
 	case read == before && hasEffects && s.readSeveral.Load() && !s.warnedAhead.Swap(true):
-		s.warn("the handler seems to read ahead; a commit marks all received messages as handled, so a retry loses " +
+		s.logError("the handler seems to read ahead; a commit marks all received messages as handled, so a retry loses " +
 			"the messages that wait in the handler's own queue; read the next message only after the commit")
 	}
 }
