@@ -10,9 +10,5 @@ const ChangeCleanup = "edri.cleanup"
 
 // IsSDKChange reports whether the Python and TypeScript SDKs record a change by themselves.
 func IsSDKChange(name string) bool {
-	switch name {
-	case ChangeCleanup, "edri.timeouts", "edri.until", "edri.generators", "edri.waits", "edri.compensations":
-		return true
-	}
-	return false
+	return name == ChangeCleanup || name == "edri.timeouts" || name == "edri.until" || name == "edri.generators"
 }

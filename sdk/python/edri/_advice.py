@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable
 from opcode import opmap
+from typing import Any
 
+from ._losses import fingerprint
 from ._places import is_in_runtime
 from ._rules import warn_once
 
@@ -32,6 +35,21 @@ def warn_if_discarded(call: str, advice: str = "does not wait without await or g
             if code[offset] == _DISCARD and not is_in_runtime(frame):
                 warn_once(f"in {frame.f_code.co_name}, {call} {advice}")
             return
+
+
+def warn_if_arguments_change(name: str, start: Callable[[], Any], arguments: object) -> Callable[[], Any]:
+    """Wraps the start of a compensation. Code may change the arguments on purpose, for example to add a payment's id."""
+    registered = fingerprint(arguments)
+
+    def warn_and_start() -> Any:
+        if fingerprint(arguments) != registered:
+            warn_once(
+                f"an argument of compensation {name} changed after flow.compensate, and the step gets the latest value: "
+                "to keep the registered value, pass copy.deepcopy(argument)"
+            )
+        return start()
+
+    return warn_and_start
 
 
 def warn_of_timestamp(duration_ms: float, now_ms: int) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from datetime import datetime
 from decimal import Decimal
@@ -145,8 +145,6 @@ def _equal(sent: Any, got: Any) -> bool:
         return False
     if isinstance(sent, datetime) and isinstance(got, datetime) and sent.isoformat() == got.isoformat():
         return True  # in the hour that occurs twice, times of two zones never compare equal
-    if isinstance(sent, Iterator) and isinstance(got, Iterator):
-        return True  # a comparison would exhaust them
     with suppress(Exception):  # of a class's own __eq__
         if sent == got:
             return True

@@ -18,7 +18,6 @@ from typing import Any
 from ._advice import warn_if_discarded
 from ._branches import Branches
 from ._cleanup import CHANGE
-from ._compensations import CompensationArguments
 from ._corrections import MARK
 from ._define import Step, Workflow, present
 from ._errors import Failure
@@ -90,10 +89,6 @@ class Copy(Loop):
     @cached_property
     def random(self) -> random.Random:
         return random.Random(int(self.start.get("seed", 0)))
-
-    @cached_property
-    def compensation_arguments(self) -> CompensationArguments:
-        return CompensationArguments()
 
     def is_replaying(self) -> bool:
         return self.dropped or (self.commands is not None and bool(self.turn.get("replay")))
@@ -217,8 +212,6 @@ class Copy(Loop):
 
     def _deliver(self, signal: Message) -> None:
         self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
-        self.signal_count += 1
-        self.signal_numbers.setdefault(signal["name"], deque()).append(self.signal_count)
         self.watches.offer(signal["name"])
 
     def _give(self, news: Message) -> None:
@@ -239,7 +232,7 @@ class Copy(Loop):
     async def _run(self) -> None:
         code = self.workflow._code
         try:
-            arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name, is_shared=True)
+            arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
             result = self.workflow._encode_result(await self.call(code.call, *arguments))
             undoable = ',"undoable":true' if self.compensations else ""
             self._finish(f'{{"op":"return","value":{result}{undoable}}}')

@@ -36,14 +36,6 @@ def corrects(*, guess: bool = False) -> bool:
     return True
 
 
-def adopts(change: str) -> bool:
-    """Reports whether the caller follows a change of this SDK. Only workflow code may have to keep the earlier behaviour."""
-    copy: Any = _get_running_loop()
-    if not hasattr(copy, "values_mark"):
-        return True
-    return bool(copy.adopts(change) if copy.is_playing() else copy.will_adopt(change))
-
-
 def replays_refusals() -> bool:
     """Reports whether the caller is the code of a run that keeps the refusals of an earlier SDK."""
     copy: Any = _get_running_loop()

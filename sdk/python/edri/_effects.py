@@ -14,7 +14,7 @@ from ._digest import with_event
 from ._errors import Problem
 from ._ids import Keys
 from ._json import to_json
-from ._losses import warn
+from ._losses import fingerprint, warn
 from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import Append, CheckStream, Op, Respond, Start, encode_op
 from ._options import checked
@@ -81,25 +81,26 @@ class Effects:
         if not isinstance(effects, Iterable):
             raise Unsendable(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
         if isinstance(effects, Generator):
-            effects = self._with_returned(effects)
+            effects = self._warn_of_return(effects)
         elif isinstance(effects, (list, tuple)) and len(effects) > 1:
             self._warn_of_shared_data(effects)
+        # Checks of streams come first and have no index, so a new check changes no id.
         checks: list[Message] = []
         others: list[Message] = []
         for effect in effects:  # a generator runs the handler's code here
-            self._add(effect, checks, others)
+            with refusing():
+                if isinstance(effect, CheckStream):
+                    checks.append(encode_op(effect, self._source))
+                else:
+                    others.append(self._encode(len(others), effect))
         return checks + others
 
-    async def encode_yielded(self, effects: AsyncGenerator[Any, Any]) -> list[Message]:
-        """Encodes each effect before the handler goes on, since the handler may then change the effect's data."""
-        checks: list[Message] = []
-        others: list[Message] = []
-        try:
-            async for effect in effects:
-                self._add(effect, checks, others)
-        finally:
-            await effects.aclose()
-        return checks + others
+    async def encode_yielded(self, generator: AsyncGenerator[Any, Any]) -> list[Message]:
+        """Encodes the effects when the handler has ended, because it may fill in their data after yielding them."""
+        yielded = [(effect, fingerprint(effect)) async for effect in generator]
+        if any(fingerprint(effect) != before for effect, before in yielded):
+            warn(self._source, "an effect's data changed after yield, and its last value is stored: yield a copy of the data")
+        return self.encode(effect for effect, _ in yielded)
 
     def refuse(self, problem: Problem) -> list[Message]:
         """Answers a request with a problem. For any other event the problem is a failure."""
@@ -107,32 +108,9 @@ class Effects:
             raise problem
         return [self._respond(Respond(vars(problem), content_type=PROBLEM_TYPE))]
 
-    def _add(self, effect: Op | Respond, checks: list[Message], others: list[Message]) -> None:
-        """Checks of streams come first and have no index, so a new check changes no id."""
-        with refusing():
-            if isinstance(effect, CheckStream):
-                checks.append(encode_op(effect, self._source))
-            else:
-                others.append(self._encode(len(others), effect))
-
-    def _with_returned(self, generator: Generator[Any, None, Any]) -> Iterator[Any]:
-        """Yields a generator's effects, and then the effects that it returns and has not yielded."""
-        yielded = {}
-        while True:
-            try:
-                effect = next(generator)
-            except StopIteration as stop:
-                returned = stop.value
-                break
-            yielded[id(effect)] = effect
-            yield effect
-        for effect in returned if isinstance(returned, (list, tuple, Iterator)) else [returned]:
-            if effect is None or id(effect) in yielded:
-                continue
-            if isinstance(effect, _EFFECTS):
-                yield effect
-            else:
-                warn(self._source, "the data that a generator returns is ignored: to answer, yield edri.Respond(data)")
+    def _warn_of_return(self, generator: Generator[Any, None, Any]) -> Iterator[Any]:
+        if (yield from generator) is not None:
+            warn(self._source, "a generator's return value is ignored: yield each effect, and edri.Respond(data) to answer")
 
     def _warn_of_shared_data(self, effects: Iterable[Any]) -> None:
         first: dict[tuple[str, str, int], Append] = {}
@@ -141,7 +119,7 @@ class Effects:
                 event = effect.event
                 name, data = (event.type, event.data) if isinstance(event, Event) else ("", event)
                 if not isinstance(data, Hashable) and first.setdefault((effect.stream, name, id(data)), effect) is not effect:
-                    warn(self._source, "several events share one object, so all get its last value: copy it, or yield each effect")
+                    warn(self._source, "several events share one object, so all get its last value: give each event a copy")
 
     def _encode(self, index: int, effect: Op | Respond) -> Message:
         if isinstance(effect, Respond):

@@ -2,24 +2,17 @@
 
 from __future__ import annotations
 
-import copy
 import functools
 import inspect
 from collections.abc import Callable
-from contextlib import suppress
 from types import FunctionType
 from typing import Any
 
-from ._corrections import adopts, outside_workflow
 from ._errors import Failure
-from ._hints import alternatives, has_fields, signature, variadic
-from ._losses import warn, warn_of_constraints
-from ._plain import is_model
+from ._hints import signature, variadic
+from ._losses import fingerprint, warn, warn_of_constraints
 from ._replay import report_undecoded
 from ._typed import from_plain, hints
-
-_DEFAULTS = "edri.defaults"
-"""The version mark of a run in which a missing input gives a parameter its default. An earlier run got None."""
 
 _SCALARS = (str, int, bool, type(None))
 _VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
@@ -84,31 +77,13 @@ class Function:
     def result_type(self) -> Any:
         return self.types.get("return", Any)
 
-    @functools.cached_property
-    def default(self) -> Any:
-        """The default of the input, or None."""
-        first = next(iter(self.signature.parameters.values()), None)
-        return None if first is None or first.default is first.empty else first.default
-
-    def arguments(self, value: Any, what: str, is_shared: bool = False) -> list[Any]:
-        """Returns the arguments of a function that takes one input or none.
-
-        is_shared: all runs call this function, so each run needs its own copy of a mutable default.
-        """
-        if value is None and self.default is not None and self._takes_default(what):
-            cls = type(self.default)
-            is_data = issubclass(cls, (list, dict, set, tuple)) or has_fields(cls) or is_model(cls)
-            return [copy.deepcopy(self.default) if is_shared and is_data else self.default]
-        return [decode(value, self.input_type, what)] if self.signature.parameters else []
-
-    def _takes_default(self, what: str) -> bool:
-        """A missing input and None both arrive as null, so the annotation decides."""
-        with suppress(Exception):  # null does not fit the annotation
-            if outside_workflow(from_plain, None, self.input_type) == self.default:
-                return False
-        if (type(None), ()) in alternatives(self.input_type) or not adopts(_DEFAULTS):
-            warn(what, "a missing input arrives as None, not as the parameter's default: pass the value, or default to None")
-            return False
-        if self.input_type is Any and getattr(self.call, "__name__", "") != "<lambda>":
-            warn(what, "the parameter's default replaces None too: annotate the parameter to say whether it takes None")
-        return True
+    def arguments(self, value: Any, what: str) -> list[Any]:
+        """Returns the arguments of a function that takes one input or none."""
+        parameter = next(iter(self.signature.parameters.values()), None)
+        if parameter is None:
+            return []
+        argument = decode(value, self.input_type, what)
+        has_default = parameter.default is not parameter.empty and parameter.default is not None
+        if value is None and has_default and fingerprint(argument) != fingerprint(parameter.default):
+            warn(what, "a missing input counts as None, so the parameter's default is not used: pass the value, or default to None")
+        return [argument]

@@ -9,7 +9,6 @@ import asyncio
 import math
 import sys
 from bisect import bisect_left
-from collections import deque
 from collections.abc import Callable, Coroutine
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
@@ -51,9 +50,6 @@ class TaskLoop(TurnLoop):
         self.owing: dict[Task[Any], object] = {}
         """Tasks whose cancel was absorbed by a step that succeeded or by cleanup code, with the wait in which that happened."""
         self.hashed = self.watched = 0
-        self.signal_count = 0
-        self.signal_numbers: dict[str, deque[int]] = {}
-        """For each signal in the mailbox, its number in the order of arrival, from 1."""
         self.awaited_children: set[int] = set()
         """The numbers of the children that code has waited for in this turn."""
 
@@ -285,8 +281,6 @@ class Operation(Future[T]):
     """It is no timer, and no wait for an event."""
     _on_close = ""
     _awaited = False
-    _earlier_signals = 0
-    """In a timer that has fired: how many signals the run had by then."""
     _lost_race = False
 
     def __init__(
@@ -329,8 +323,6 @@ class Operation(Future[T]):
         return self._loop.withdraw(self._number) and super().cancel()
 
     def _settle(self, news: Message) -> None:
-        if self._limit_ms != math.inf:
-            self._earlier_signals = self._loop.signal_count
         error = news.get("error")
         if self._asked and error and error["type"] == "edri.canceled":
             super().cancel()

@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, Union
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
 from ._effects import Delivery, Reject
 from ._hints import UNIONS, hints, signature, split
 from ._losses import warn
 from ._methods import needing_instance
-from ._mismatch import Ambiguous
 from ._options import checked
 from ._runners import is_async
 from ._seconds import Seconds, in_seconds
@@ -82,8 +81,7 @@ class Bound:
         form, choices = split(self._data)
         classes = [cls for cls in (choices if form in UNIONS else [self._data]) if is_event_class(cls)]
         self.classes = {type_name(cls): cls for cls in classes}
-        union: Any = Union  # several classes may be versions of one event type
-        self._hints = {name: union[tuple(cls for cls in classes if type_name(cls) == name)] for name in self.classes}
+        self._shared_types = {type_name(cls) for cls in classes if cls not in self.classes.values()}
         self._typed_by_class = by_class and bool(self.classes)
 
     def __call__(self, delivery: Delivery, tunnel: HandlerTunnel | None = None) -> Any:
@@ -93,18 +91,16 @@ class Bound:
     def _decode(self, event: Recorded) -> Any:
         if self._typed_by_class and event.type not in self.classes:  # a newer program may have changed the filter
             raise LookupError(f"the handler has no class for the type {event.type}")
+        if event.type in self._shared_types:
+            warn(
+                "event type " + event.type,
+                f"a handler has several classes for it, but always gets {self.classes[event.type].__name__} "
+                "and loses other fields: use one class, with defaults for the newer fields",
+            )
         try:
-            return self._convert(event)
+            return from_plain(event.data, self.classes.get(event.type, self._data))
         except (TypeError, ValueError) as error:  # TypeError: the annotation of a field has no JSON form
             raise Reject(f"the data of {event.type} does not fit the handler: {error}") from None
-
-    def _convert(self, event: Recorded) -> Any:
-        try:
-            return from_plain(event.data, self._hints.get(event.type, self._data))
-        except Ambiguous as error:
-            data = from_plain(event.data, self.classes.get(event.type, self._data))
-            warn(f"the data of {event.type}, which the handler gets as {type(data).__name__}", str(error))
-            return data
 
 
 @dataclass(frozen=True)

@@ -15,7 +15,7 @@ from typing import Any
 from ._changes import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
 from ._corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals, with_rules
 from ._hints import alternatives, name_of
-from ._losses import is_strict, report, report_repeated_keys, warn
+from ._losses import is_strict, report, warn, warn_of_repeated_keys
 from ._mismatch import Ambiguous, Unsendable
 from ._plain import is_model, to_plain
 from ._simple import SCALARS, write_simple
@@ -97,7 +97,7 @@ def _refusal_of(trial: Callable[[Lenience | None], str], is_public: bool, is_ear
 def encode_input(workflow: Any, value: Any) -> Written:
     """Is for a run's input. The annotation is unknown if the workflow is given by its name."""
     code = getattr(workflow, "_code", None)
-    if code is None or not code.signature.parameters or (value is None and code.default is not None):
+    if code is None or not code.signature.parameters:
         return Written(to_json(value))
     return encode_as(value, code.input_type, "input of workflow " + workflow.name)
 
@@ -113,7 +113,7 @@ def _write_other(value: Any) -> str:
     if has_zone(value):  # its reader may want only the instant, so the strict mode lets it pass too
         warn("a value without an annotation", describe_lost_zone(value))
     if isinstance(value, Mapping):
-        report_repeated_keys(value)
+        warn_of_repeated_keys(value)
         return write(dict(value), _write_other)
     return write(to_plain(value))
 

@@ -24,7 +24,6 @@ from ._places import place_of_frame, with_place
 from ._turns import Dropped
 from ._values import Message
 from ._wait_for import Waiter, is_timeout
-from ._waits import Watch
 
 _OLD_WAIT_FOR = sys.version_info < (3, 12)
 # Code that catches Dropped gets it again, this often.
@@ -69,8 +68,6 @@ class _Timer(_Handle):
 
     def settle(self, news: Message) -> None:
         if "error" not in news:
-            if self.callback is Watch._time_out:
-                self.args[0]._before_timeout()
             self.loop.timing_out = is_timeout(self.callback)
             self.loop.timeout_depth = self.depth
             self.loop.ready.append(self)

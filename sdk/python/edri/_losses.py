@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import logging
 import os
+from contextlib import suppress
+from functools import lru_cache
 from types import CodeType
 from typing import Any, get_args
 
@@ -37,12 +39,26 @@ def warn(what: str, change: str) -> None:
         outside_workflow(logging.getLogger("edri").warning, "%s: %s", what, change)
 
 
-def report_repeated_keys(mapping: Any) -> None:
+def fingerprint(value: object) -> int:
+    """Lets a caller notice that a value has changed. Encoding the value instead would exhaust its iterators."""
+    with suppress(Exception):  # of a class's own __repr__
+        return hash(outside_workflow(repr, value))
+    return 0
+
+
+@lru_cache(maxsize=1024)
+def warn_of_iterables(cls: Any) -> None:
+    """Pydantic keeps an Iterable field as an iterator, and the SDK may dump a model several times."""
+    if "'type': 'generator'" in repr(getattr(cls, "__pydantic_core_schema__", None)):
+        warn(cls.__name__, "an Iterable field can be read only once, so it may arrive empty: annotate it as a list")
+
+
+def warn_of_repeated_keys(mapping: Any) -> None:
     """The form data of a web framework may have several values for a key, of which a reader gets only one."""
     cls = type(mapping)
     values_of = getattr(cls, "getlist", None) or getattr(cls, "getall", None)
     if values_of and any(len(values_of(mapping, key)) > 1 for key in mapping):
-        report(cls.__name__, "only one value of a repeated key would arrive: send a dict of lists")
+        warn(cls.__name__, "only one value of a repeated key arrives: send a dict of lists")
 
 
 def warn_of_partial_update(model: Any, dumped: Any) -> None:

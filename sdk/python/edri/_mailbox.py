@@ -22,7 +22,6 @@ T = TypeVar("T")
 
 def take_signal(copy: Copy, name: str, cls: Any) -> Any:
     copy.do({"op": "take", "name": name})
-    copy.signal_numbers[name].popleft()
     try:
         return decode(copy.mailbox[name].popleft(), cls, "input of signal " + name)
     except Failure as failure:

@@ -15,9 +15,7 @@ from functools import lru_cache
 from typing import Any
 from uuid import UUID
 
-from ._corrections import adopts
-from ._iterators import ITERABLES, has_iterators, keeping_iterators
-from ._losses import report_repeated_keys, warn_of_partial_update
+from ._losses import warn_of_iterables, warn_of_partial_update, warn_of_repeated_keys
 from ._sets import order, sort_sets
 
 _SCALARS = frozenset({str, int, float, bool, type(None)})
@@ -34,25 +32,23 @@ def to_plain(value: Any, in_class: bool = False) -> Any:
     if isinstance(value, Enum):
         return to_plain(value.value, in_class)
     if isinstance(value, Mapping):
-        report_repeated_keys(value)
+        warn_of_repeated_keys(value)
         return {_key(key) if in_class else key: to_plain(item, in_class) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
         return [to_plain(item, in_class) for item in value]
     if isinstance(value, (set, frozenset)):
         return sorted((to_plain(item, in_class) for item in value), key=order)
-    kind: Any = type(value)
-    if is_model(kind):
-        if has_iterators(kind) and adopts(ITERABLES):
-            with keeping_iterators(value):
-                return sort_sets(dump_model(value), value)
+    if is_model(type(value)):
         return sort_sets(dump_model(value), value)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        kind: Any = type(value)
         return {name: to_plain(getattr(value, name), True) for name in _field_names(kind)}
     return _scalar(value, in_class)
 
 
 def dump_model(model: Any) -> Any:
     dumped = model.model_dump(mode="json", by_alias=True, round_trip=True)
+    warn_of_iterables(model.__class__)
     warn_of_partial_update(model, dumped)
     return dumped
 

@@ -8,7 +8,6 @@ since a fork would copy the locks of other threads.
 from __future__ import annotations
 
 import asyncio
-import contextvars
 import multiprocessing
 import os
 import pickle
@@ -167,9 +166,8 @@ def _serve(pickled: bytes, pipe: Connection) -> None:
             event, attempt, effect_id, keys = pipe.recv()
             delivery = Delivery(event, attempt, effect_id, _keys=keys, subscription=code.subscription, _on_progress=[send])
             try:
-                context = contextvars.copy_context()
-                begun = context.run(code.begin, delivery)
-                outcome = begun if isinstance(begun, list) else context.run(loop.run_until_complete, code.end(delivery, begun))
+                begun = code.begin_on_thread(delivery)
+                outcome = begun if isinstance(begun, list) else loop.run_until_complete(code.end(delivery, begun))
             except Exception as error:  # noqa: BLE001 (it fails the attempt)
                 outcome = traceback.format_exc(), encode_failure(error)
             _flush()

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple, cast, get_type_hints
 from ._errors import Failure
 from ._failure import RECORDED, decode_failure, describe, encode_failure
 from ._json import from_json, to_json
+from ._losses import warn
 from ._transport import logger
 from ._turns import TurnLoop
 from ._typed import from_plain, hints
@@ -25,8 +26,7 @@ Classes = tuple[type[Exception], ...]
 
 _MAX_FIELD_CHARACTERS = 64 << 10
 _DECLARED = "edri.declared"
-_NAMESAKES = "edri.namesakes"
-"""The version mark of a run that tells exception classes with one name apart."""
+_REMEDY = "catch the exception in the step, and raise your own class with a unique name and JSON fields"
 
 # By the host's message.
 _OPTIONS = {
@@ -62,7 +62,7 @@ class Origin(NamedTuple):
     def exception(self, error: Message, loop: TurnLoop) -> Exception:
         details = error["details"] if isinstance(error.get("details"), dict) else {}
         if isinstance(declared := details.get(_DECLARED), dict):
-            return _rebuild({**error, "details": declared.get("details")}, declared, self.raises, loop)
+            return _rebuild({**error, "details": declared.get("details")}, declared, self.raises)
         if error["type"] != "edri.timeout" or not loop.adopts("edri.timeouts"):  # older runs took another except
             return decode_failure(error)
         message = error.get("message", "")
@@ -85,7 +85,7 @@ def checked_classes(raises: Sequence[type[Exception]]) -> Classes:
         if not (isinstance(cls, type) and issubclass(cls, Exception)) or cls in (Exception, Failure):
             raise TypeError(f"raises has {cls!r}: list specific exception classes")
         _with_failure(cast(Any, cls))
-    if len({cls.__qualname__ for cls in raises}) < len(set(raises)):
+    if len({cls.__name__ for cls in raises}) < len(set(raises)):
         raise TypeError("raises has two classes with one name, which a history cannot tell apart")
     return tuple(raises)
 
@@ -98,14 +98,14 @@ def as_failure(error: BaseException, raises: Classes) -> Failure:
         if _comes_back(value, _hints(cls).get(name, Any)):
             fields[name] = value
         else:
-            remedy = "annotate it, or catch the exception in the step and raise your own class with JSON fields"
-            logger.warning("the workflow gets %s without its field %s: %s", cls.__name__, name, remedy)
+            logger.warning("the workflow gets %s without its field %s: annotate it, or %s", cls.__name__, name, _REMEDY)
     encoded = encode_failure(error)
-    bases = cls.__mro__[: cls.__mro__.index(Exception)]
+    names = [base.__name__ for base in cls.__mro__[: cls.__mro__.index(Exception)]]
+    arrives = _class_named(names, raises)
+    if arrives not in (None, cls) and RECORDED not in vars(cls):
+        warn(cls.__qualname__, f"the workflow gets {arrives.__qualname__}, because two classes share a name: {_REMEDY}")
     declared = {
-        "classes": [base.__name__ for base in bases],
-        "paths": [_path(base) for base in bases],
-        "listed": [listed.__qualname__ for listed in raises if isinstance(error, listed)],
+        "classes": names,
         "args": list(error.args) if _comes_back(list(error.args), Any) else [describe(error)],
         "fields": fields,
         "details": encoded.get("details"),
@@ -141,13 +141,18 @@ def _hints(cls: Any) -> dict[str, Any]:
     return found
 
 
-def _rebuild(error: Message, declared: Message, raises: Classes, loop: TurnLoop) -> Exception:
+def _rebuild(error: Message, declared: Message, raises: Classes) -> Exception:
     """Calls no code of the class, since its constructor may take anything."""
     failure = decode_failure(error)
-    cls = _recorded_class(declared, raises, loop)
+    cls = _class_named(declared.get("classes", ()), raises)
     if cls is None:
         return failure
-    rebuilt = _allocate(cls)
+    builtin: Any = next(base for base in _layouts(cls) if base.__module__ == "builtins")
+    try:
+        rebuilt: Exception = builtin.__new__(_with_failure(cls))
+    except TypeError:
+        warn(cls.__qualname__, f"the SDK cannot rebuild this exception, so the workflow cannot catch it by class: {_REMEDY}")
+        raise
     vars(rebuilt).update(vars(failure), **{RECORDED: failure})
     object.__setattr__(rebuilt, "args", tuple(declared.get("args", ())))
     for name, value in declared.get("fields", {}).items():
@@ -156,45 +161,10 @@ def _rebuild(error: Message, declared: Message, raises: Classes, loop: TurnLoop)
     return rebuilt
 
 
-def _recorded_class(declared: Message, raises: Classes, loop: TurnLoop) -> Any:
-    """Returns the most specific class of a failure, or None. A deploy may move a class, so a path only breaks a tie."""
-    names = declared.get("classes", ())
-    paths = declared.get("paths", ())
-    qualified = [path.partition(":")[2] for path in paths]
-    listed = [cls for cls in raises if cls.__qualname__ in declared.get("listed", ())]
-    named = [found for cls in raises for found in _named(cls, names)]
-    by_name = min(named, key=lambda cls: (names.index(cls.__name__), cls.__qualname__ not in qualified), default=None)
-    below = [found for cls in listed for found in _qualified(cls, qualified, paths) if _can_be_failure(found)]
-    exact = min(below, key=lambda cls: qualified.index(cls.__qualname__), default=None)
-    return exact if exact not in (None, by_name) and loop.adopts(_NAMESAKES) else by_name
-
-
-def _path(cls: type) -> str:
-    return f"{cls.__module__}:{cls.__qualname__}"
-
-
-def _qualified(cls: type, names: Sequence[str], paths: Sequence[str]) -> Iterator[type]:
-    """Is like _named for qualified names. Among siblings with one name, it follows the class with a recorded path."""
-    if cls.__qualname__ in names:
-        yield cls
-        below: list[type] = [sub for sub in cls.__subclasses__() if RECORDED not in vars(sub)]
-        for sub in below:
-            if _path(sub) in paths or sum(other.__qualname__ == sub.__qualname__ for other in below) == 1:
-                yield from _qualified(sub, names, paths)
-
-
-def _can_be_failure(cls: Any) -> bool:
-    """An extension's class, such as Pydantic's ValidationError, may allow no subclass or need its own constructor."""
-    try:
-        _allocate(cls)
-    except TypeError:
-        return False
-    return True
-
-
-def _allocate(cls: Any) -> Exception:
-    builtin: Any = next(base for base in _layouts(cls) if base.__module__ == "builtins")
-    return cast(Exception, builtin.__new__(_with_failure(cls)))
+def _class_named(names: Sequence[str], raises: Classes) -> Any:
+    """Returns the most specific declared class with one of these names, or None."""
+    known = [found for cls in raises for found in _named(cls, names)]
+    return min(known, key=lambda cls: names.index(cls.__name__), default=None)
 
 
 def _named(cls: type[Exception], names: Sequence[str]) -> Iterator[type[Exception]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import decimal
 import inspect
 import threading
 from collections.abc import Callable
@@ -16,6 +17,7 @@ from . import _traces
 from ._asyncio import complete
 from ._effects import Delivery, Effects
 from ._errors import Problem
+from ._losses import warn
 from ._middleware import Middleware, Work, await_within, call_within
 from ._transport import logger
 from ._values import Message
@@ -61,6 +63,19 @@ class Code:
             return span, begun
         span.end()
         return _traces.carry_in_events(begun, span.trace, _traces.trace_of(delivery.event.attributes))
+
+    def begin_on_thread(self, delivery: Delivery) -> Any:
+        """Is like begin. A thread keeps its context variables, because a handler may set them up only once."""
+        before = contextvars.copy_context()
+        try:
+            return self.begin(delivery)
+        finally:
+            for variable, value in contextvars.copy_context().items():
+                if before.get(variable) is not value and not isinstance(value, decimal.Context):  # any arithmetic sets it
+                    warn(
+                        "handler " + self.subscription,
+                        f"later events will see the context variable {variable.name}: reset it if it belongs to one event",
+                    )
 
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
@@ -146,7 +161,7 @@ class OnThreads(Runner):
             threading.Thread(target=self._work, name=f"edri-{self.code.subscription}_{i}", daemon=self._daemon).start()
 
     async def run(self, delivery: Delivery) -> list[Message]:
-        return await self.code.end(delivery, await self._submit(delivery, lambda: self.code.begin(delivery)))
+        return await self.code.end(delivery, await self._submit(delivery, lambda: self.code.begin_on_thread(delivery)))
 
     def close(self) -> None:
         for _ in range(self._count):
@@ -168,7 +183,7 @@ class OnThreads(Runner):
 
     def _work(self) -> None:
         while job := self._jobs.get():
-            contextvars.copy_context().run(job)  # an event must not see the context variables of the previous event
+            job()
 
 
 def runner_for(code: Code, asynchronous: bool, concurrency: int, daemon: bool) -> Runner:

@@ -17,9 +17,8 @@ from typing import Any, Literal
 from uuid import UUID
 
 from ._changes import find_uncompared
-from ._corrections import adopts, outside_workflow
+from ._corrections import outside_workflow
 from ._hints import UNIONS, fields, split
-from ._iterators import ITERABLES, has_iterators
 from ._plain import dump_model, is_model, to_plain
 from ._zones import find_lost_zone, has_zone
 
@@ -44,14 +43,7 @@ def _writer(hint: Any) -> Callable[[Any], str]:
     if is_model(hint) and "set'" not in repr(hint.__pydantic_core_schema__):  # sets must be sorted
         has_times = "time'" in repr(hint.__pydantic_core_schema__)
         has_dataclasses = "'dataclass'" in repr(hint.__pydantic_core_schema__)
-        exhausts = has_iterators(hint)
-
-        def write(value: Any) -> str:
-            if exhausts and adopts(ITERABLES):
-                return ""
-            return outside_workflow(_write_model, value, hint, has_times, has_dataclasses)
-
-        return write
+        return lambda value: outside_workflow(_write_model, value, hint, has_times, has_dataclasses)
     plain = _compile(hint, False)
     return lambda value: _write(plain(value))
 

@@ -10,7 +10,7 @@ from decimal import Decimal
 from typing import Any
 
 from ._digits import remember
-from ._losses import report_repeated_keys
+from ._losses import warn_of_repeated_keys
 from ._plain import to_plain
 
 _quote = json.encoder.encode_basestring
@@ -89,7 +89,7 @@ def _encode(value: Any, other: Callable[[Any], str] | None) -> str:
     parts = []
     if isinstance(value, dict):
         if kind is not dict:
-            report_repeated_keys(value)
+            warn_of_repeated_keys(value)
         for key, item in value.items():
             if not isinstance(key, str):
                 raise TypeError(f"the key {key!r} is not a str: JSON has no other keys, so convert it first")

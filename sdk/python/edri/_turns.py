@@ -96,10 +96,6 @@ class TurnLoop(_Base):
                 self.do({"op": "version", "name": change, "is": 1, "min": 0, "max": 1})
         return self._adopted.get(change, False)
 
-    def will_adopt(self, change: str) -> bool:
-        """Predicts the answer of adopts in the next new turn, so that a validator agrees with its update."""
-        return self._adopted.get(change, self.rules >= _RULES_THAT_ADOPT)
-
     def would_adopt(self, change: str) -> bool:
         is_new = self.rules >= _RULES_THAT_ADOPT and not self.turn.get("replay")
         return self._adopted.get(change, is_new or change in self.turn.get("marks", ()))

@@ -15,8 +15,7 @@ from ._seconds import Seconds, in_seconds
 
 T = TypeVar("T")
 
-_CHANGE = "edri.waits"
-"""With this change, a signal or a condition beats a later timer even if no code has awaited it yet."""
+_REMEDY = "to wait in the background, wrap the call in asyncio.create_task"
 
 
 class Watch(Future[T]):
@@ -27,8 +26,6 @@ class Watch(Future[T]):
 
     _collects = ""  # the name of the signals, in a wait for a batch
     _awaited = False
-    _timely_signals = 0
-    """If the timeout has passed with a signal in the mailbox: how many signals the run had by then."""
 
     def __init__(
         self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: Seconds | None, signal: str = ""
@@ -43,11 +40,9 @@ class Watch(Future[T]):
             self._set_timer()
 
     def done(self) -> bool:
-        if (self._timely_signals or not self._awaited) and not super().done() and self._loop.is_playing():
+        if not self._awaited and not super().done() and self._loop.is_playing():
             caller = sys._getframe(1)
             if not is_in_runtime(caller) or caller.f_code.co_name == "condition_holds":
-                if self._timely_signals:
-                    return self._test()
                 warn_once("done() ignores a signal or condition that no code awaits: use flow.pending or asyncio.create_task")
         return super().done()
 
@@ -80,9 +75,7 @@ class Watch(Future[T]):
     def _test(self) -> bool:
         """Reports whether the wait has ended."""
         try:
-            if self._timely_signals and not self._has_signal_among(self._timely_signals):
-                self._time_out()  # another wait has taken the signal
-            elif self._holds():
+            if self._holds():
                 if self._timer:
                     self._timer.cancel()
                 self.set_result(self._take())
@@ -100,33 +93,28 @@ class Watch(Future[T]):
 
     def _time_out(self) -> None:
         if not self.done():
+            self._warn_if_unwatched()
             what = f"no signal {self._signal} came" if self._signal else "the condition did not hold"
             self.set_exception(WaitTimeout(f"{what} within {self._timeout} s"))
 
-    def _before_timeout(self) -> None:
-        """Is called when the timer fires, before any later signal reaches the mailbox."""
-        if self._callbacks or super().done():
+    def _warn_if_unwatched(self) -> None:
+        if self._callbacks or not self._timer:
             return
-        if not self._signal:
-            if self._loop.adopts(_CHANGE):
-                self._test()
-        elif self._timer and self._has_signal_among(self._loop.signal_count) and self._loop.adopts(_CHANGE):
-            self._timely_signals = self._loop.signal_count
-            self._timer.cancel()
+        if self._has_signal():
+            warn_once(f"flow.receive times out although signal {self._signal} has arrived, because no code awaits it: {_REMEDY}")
+        elif not self._signal and not self._awaited:
+            warn_once(f"flow.until times out even if its condition holds, because no code awaits it: {_REMEDY}")
 
-    def _has_signal_among(self, count: float) -> bool:
-        """Reports whether the next signal for this wait is among the first count signals of the run."""
-        numbers = self._loop.signal_numbers.get(self._signal)
-        return bool(numbers and numbers[0] <= count)
+    def _has_signal(self) -> bool:
+        """Unlike flow.pending, it tells the host nothing."""
+        return bool(getattr(self._loop, "mailbox", {}).get(self._signal))
 
 
 def begin_race(futures: Sequence[asyncio.Future[Any]]) -> None:
-    """If the leftmost done future is a timer, a wait to its left still wins with a signal from before that timer."""
-    done = next((index for index, future in enumerate(futures) if future.done()), 0)
+    """Warns if a timer that has fired beats a wait to its left whose signal has arrived."""
+    winner = next((index for index, future in enumerate(futures) if future.done()), 0)
     for index, future in enumerate(futures):
-        if not isinstance(future, Watch):
-            continue
-        future._awaited = True
-        count = math.inf if future._timely_signals else getattr(futures[done], "_earlier_signals", 0)
-        if index < done and future._has_signal_among(count) and future._loop.adopts(_CHANGE) and future._test():
-            done = index
+        if isinstance(future, Watch):
+            future._awaited = True
+            if index < winner and future._has_signal() and getattr(futures[winner], "_limit_ms", math.inf) != math.inf:
+                warn_once(f"flow.first picks an expired timer, and leaves signal {future._signal} unread: check flow.pending")

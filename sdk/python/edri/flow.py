@@ -19,7 +19,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from . import _guard
-from ._advice import warn_if_discarded, warn_of_timestamp
+from ._advice import warn_if_arguments_change, warn_if_discarded, warn_of_timestamp
 from ._copy import ContinueAsNew, Copy
 from ._define import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
 from ._event_wait import EventWait
@@ -258,10 +258,10 @@ def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwar
     copy = _copy("compensate")
     copy.check_playing()
     name = compensation_name(function)
+    start: Callable[[], Any] = partial(copy.call, function, *args, **kwargs)
     if isinstance(function, Step):
-        copy.compensations.append((name, copy.compensation_arguments.bind(copy, function, (args, kwargs))))
-    else:
-        copy.compensations.append((name, partial(copy.call, function, *args, **kwargs)))
+        start = warn_if_arguments_change(name, start, (args, kwargs))
+    copy.compensations.append((name, start))
     copy.unfinished.add(OWED, name, 1)
 
 

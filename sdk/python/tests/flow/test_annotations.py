@@ -3,6 +3,7 @@
 # ruff: noqa: FA100 (Pydantic evaluates the annotations, also on Python 3.9)
 
 import asyncio
+import decimal
 import unittest
 from collections.abc import Iterable
 from contextlib import contextmanager
@@ -34,9 +35,6 @@ class Order:
 
 class User:
     class DoesNotExist(Missing): ...
-
-
-class ValidationError(Exception): ...
 
 
 @edri.event("paid")
@@ -85,7 +83,7 @@ class Base(unittest.TestCase):
         self.addCleanup(self.player.close)
         return brief(self.player.turn(start=self.player.begin(rules=5), **turn))
 
-    def catches(self, raises, error, cls, **turn):
+    def catches(self, raises, error, cls):
         step = edri.App().step("fail", raises=raises)(lambda: None)
 
         async def code():
@@ -96,41 +94,28 @@ class Base(unittest.TestCase):
 
         self.play(code)
         news = {"seq": 1, "error": encode_failure(as_failure(error, raises))}
-        return self.player.turn(news=[news], **turn)[-1]["value"]
+        return self.player.turn(news=[news])[-1].get("value")
 
 
 class Workflows(Base):
-    def test_a_missing_input_gives_the_default_except_in_an_earlier_history(self):
-        async def code(dry_run=True):
-            return dry_run
+    def test_none_does_not_become_the_default(self):
+        async def code(cursor=""):
+            return cursor
 
-        for turn in {}, {"replay": True, "marks": {"edri.defaults": 1}}:
-            with self.warns("replaces None too"):
-                self.assertEqual(self.play(code, **turn), ["version edri.defaults", "return True"])
-        with self.warns("arrives as None"):
-            self.assertEqual(self.play(code, replay=True), ["return None"])
-
-    def test_an_optional_input_stays_none(self):
-        async def code(limit: Optional[int] = 100):
-            return limit
-
-        with self.warns("arrives as None"):
+        with self.warns("default is not used"):
             self.assertEqual(self.play(code), ["return None"])
 
-    def test_runs_do_not_share_a_default(self):
-        async def code(seen: list = []):  # noqa: B006
-            seen.append(1)
-            flow.on_query("seen", lambda seen=seen: seen)
+    def test_a_default_does_not_make_none_fit(self):
+        async def code(n: int = 5): ...
 
-        self.assertEqual(encode_input(edri.App().workflow()(code), None), "null")
-        for _ in range(2):
-            self.play(code)
-            self.assertEqual(self.player.look("query", "seen")["value"], [1])
+        self.assertRaises(ValueError, encode_input, edri.App().workflow()(code), None)
 
-    def test_exceptions_with_one_name_are_told_apart(self):
-        for raises in [Missing], [User.DoesNotExist, Order.DoesNotExist], [User.DoesNotExist, Missing]:
-            self.assertTrue(self.catches(raises, Order.DoesNotExist(), Order.DoesNotExist))
-        self.assertFalse(self.catches([Missing], Order.DoesNotExist(), Order.DoesNotExist, replay=True))
+    def test_exceptions_with_one_name_warn(self):
+        for raises in [Missing], [User.DoesNotExist, Missing]:
+            with self.warns("share a name"):
+                self.assertFalse(self.catches(raises, Order.DoesNotExist(), Order.DoesNotExist))
+        with self.warns(""):
+            self.assertTrue(self.catches([Order.DoesNotExist], Order.DoesNotExist(), Order.DoesNotExist))
 
     def test_a_step_that_acts_like_a_handler_warns(self):
         with self.warns("not committed"), patch("edri._attempts.encode_as"):
@@ -140,66 +125,64 @@ class Workflows(Base):
 
 
 class Handlers(Base):
-    def test_generators_commit_each_effect_as_it_was(self):
-        async def changing(_):
-            batch = [1]
+    def test_generators_warn_of_changed_and_returned_effects(self):
+        async def filling(_):
+            batch = []
             yield append(batch)
-            batch[0] = 2
-            yield append(batch)
+            batch.append(1)
+
+        async def correct(_):
+            yield append([1])
 
         def returning(_):
-            yield (first := append([1]))
-            return [first, append([2])]
+            yield append([1])
+            return append([2])
 
-        for function in changing, returning:
-            self.assertEqual(handle(function), handle(lambda _: [append([1]), append([2])]))
+        for function, text in (filling, "after yield"), (correct, ""), (returning, "is ignored"):
+            with self.warns(text):
+                self.assertEqual(handle(function), handle(lambda _: append([1])))
 
     def test_events_that_share_an_object_warn(self):
         batch = []
         with self.warns("share one object"):
             handle(lambda _: [append(batch), append(batch)])
 
-    def test_an_event_has_its_own_context(self):
-        tenant = ContextVar("tenant", default="")
+    def test_a_thread_keeps_its_context(self):
+        count = ContextVar("count", default=0)
 
         def handler(_):
-            self.assertEqual(tenant.get(), "")
-            tenant.set("a")
+            count.set(count.get() + 1)
+            decimal.getcontext().prec += 1
+            return append([count.get(), decimal.getcontext().prec])
 
-        handle(handler, events=2)
+        with self.warns("context variable count"):
+            self.assertEqual(handle(handler, events=2), handle(lambda _: append([2, 30])))
 
-    def test_a_union_has_versions_of_one_type(self):
+    def test_a_union_with_versions_of_one_type_warns(self):
         def handler(event: Union[PaidIn, Paid]):
             return event
 
-        for event in Paid(1), PaidIn(1, "JPY"):
-            self.assertEqual(Bound(handler, edri.Delivery, True)(delivery(vars(event))), event)
+        with self.warns("always gets Paid "):
+            self.assertEqual(Bound(handler, edri.Delivery, True)(delivery(vars(PaidIn(1, "JPY")))), Paid(1))
 
     def test_form_data_with_a_repeated_key_is_lossy(self):
         class Form(dict):
             def getlist(self, key):
                 return [1, 2] if key == "many" else [1]
 
-        with self.warns("repeated key"):
+        with self.warns("repeated key"), patch.dict("os.environ", EDRI_STRICT_VALUES="1"):
             to_json(Form(many=2))
-        with patch.dict("os.environ", EDRI_STRICT_VALUES="1"):
-            self.assertEqual(to_json(Form(one=1)), '{"one":1}')
-            self.assertRaisesRegex(ValueError, "repeated key", to_json, [Form(many=2)])
+        with self.warns(""):
+            to_json(Form(one=1))
 
 
 @unittest.skipUnless(pydantic, "needs Pydantic 2")
 class Models(Base):
-    def test_models_keep_the_items_of_an_iterable(self):
-        inner = pydantic.create_model("Inner", x=(Iterable[int], ...))
-        value = pydantic.create_model("Outer", all=(list[inner], ...))(all=[inner(x=[1, 2])])
-        with self.warns(""):
-            self.assertEqual([to_json(value), to_json(value)], ['{"all":[{"x":[1,2]}]}'] * 2)
-
-        async def code() -> inner:
-            return inner(x=[1])
-
-        self.assertEqual(self.play(code), ["version edri.iterables", "return {'x': [1]}"])
-        self.assertEqual(self.play(code, replay=True), ["return {'x': []}"])
+    def test_models_with_an_iterable_warn(self):
+        model = pydantic.create_model("Items", x=(Iterable[int], ...))
+        with self.assertLogs("edri") as logs:
+            to_json(model(x=[1, 2]))
+        self.assertIn("annotate it as a list", logs.output[0])
 
     def test_models_for_partial_updates_warn(self):
         change = pydantic.create_model("Change", a=(Optional[int], None), b=(Optional[int], None))
@@ -235,8 +218,8 @@ class Models(Base):
         with self.warns("/orderId"):
             self.play(code)
 
-    def test_the_error_of_models_is_a_value_error(self):
+    def test_the_error_of_models_warns(self):
         with self.assertRaises(ValueError) as raised:
             pydantic.TypeAdapter(int).validate_python("x")
-        for raises in [ValueError], [ValidationError, ValueError]:
-            self.assertTrue(self.catches(raises, raised.exception, ValueError))
+        with self.warns("cannot rebuild"):
+            self.assertFalse(self.catches([ValueError], raised.exception, ValueError))

@@ -39,7 +39,7 @@ class Awaiting(unittest.TestCase):
     def outcome(self, code, *signals, **fields):
         return brief(self.start(code).turn(signals=signals, news=[{"seq": 1}, {"seq": 2}], **fields))[-1]
 
-    def test_only_a_timely_signal_beats_a_timer(self):
+    def test_a_timer_that_beats_an_unawaited_signal_warns(self):
         async def race():
             approved, timer = flow.receive("ok"), flow.sleep(6)
             await work()
@@ -51,11 +51,18 @@ class Awaiting(unittest.TestCase):
             return "late" if (await asyncio.gather(holds, return_exceptions=True))[0] else 7
 
         for code in approval, race, condition:
-            with self.subTest(code.__name__):
-                self.assertEqual(self.outcome(code, OK), "return 7")
-                self.assertEqual(self.outcome(code, {**OK, "after": 1}), "return late")
-                self.assertEqual(self.outcome(code, OK, replay=True), "return late")
-                self.assertEqual(self.outcome(code, OK, replay=True, marks={"edri.waits": 1}), "return 7")
+            with self.subTest(code.__name__), self.assertLogs("edri") as logs:
+                self.assertEqual(self.outcome(code, OK), "return late")
+                self.assertRegex(logs.output[0], "create_task|flow.pending")
+
+    def test_a_task_waits_in_the_background(self):
+        async def code():
+            approved = asyncio.create_task(flow.receive("ok", timeout=6))
+            await work()
+            return await approved
+
+        self.assertEqual(self.outcome(code, OK), "return 7")
+        self.assertEqual(_rules._warned, set())
 
     def test_an_expired_wait_leaves_its_signal_to_others_and_takes_no_late_signal(self):
         async def code():
@@ -66,33 +73,35 @@ class Awaiting(unittest.TestCase):
 
         self.assertEqual(self.outcome(code, OK, {**OK, "after": 1}), "fail edri.timeout")
 
-    def test_polling_ends_at_the_timeout(self):
-        async def code():
-            approved = flow.receive("ok", timeout=6)
+    def test_a_lost_race_takes_no_signal(self):
+        async def deadline():
+            timer = flow.sleep(6)
             await work()
-            return approved.done() and approved.result()
+            await flow.first(flow.receive("ok"), timer)
+            return flow.pending("ok")
 
-        self.assertEqual(self.outcome(code, OK), "return 7")
+        async def polls():
+            loser = flow.receive("ok", timeout=6)
+            await work()
+            if not loser.done():
+                loser.cancel()
+            return flow.pending("ok")
 
-    def test_the_arguments_of_compensations(self):
-        async def reuses():
-            item = [0]
-            for item[0] in 1, 2:
-                flow.compensate(work, item)
+        for code in deadline, polls:
+            self.assertEqual(self.outcome(code, OK), "return 1")
+
+    def test_a_compensation_gets_the_latest_arguments_with_a_warning(self):
+        async def code():
+            booked = []
+            for item in 1, 2:
+                flow.compensate(work, booked)
+                booked.append(item)
             raise edri.Failure("no")
 
-        async def collects():
-            items = []
-            flow.compensate(work, items)
-            items += 1, 2
-            raise edri.Failure("no")
-
-        with self.assertLogs("edri"):
-            self.assertEqual(brief(self.start(reuses).news(1))[-1], "work [1]")
-            self.assertEqual(brief(self.start(reuses).turn(news=[{"seq": 1}], replay=True)), ["work [2]"])
-        with self.assertLogs("edri"):
-            self.start(collects)
+        with self.assertLogs("edri") as logs:
+            self.start(code)
         self.assertEqual(brief(self.commands)[-1], "work [1, 2]")
+        self.assertIn("deepcopy", logs.output[0])
 
     def test_mistakes_cause_warnings(self):
         async def code():
@@ -122,7 +131,7 @@ class Awaiting(unittest.TestCase):
         async def sleeps():
             await flow.sleep(1)
 
-        for code in approval, plain, sleeps:
+        for code in plain, sleeps:
             self.outcome(code, OK)
             self.assertEqual(_rules._warned, set())
 
