@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
@@ -26,8 +27,8 @@ type ruleFlags struct {
 
 func (f *ruleFlags) register(flags *pflag.FlagSet) {
 	f.flags = flags
-	flags.StringVar(&f.stream, "stream-prefix", "", "only streams with this prefix, such as run/")
-	flags.StringVar(&f.typ, "type-prefix", "", "only types with this prefix, such as log.")
+	flagvalue.SelectVar(flags, &f.stream, "stream-prefix", "only streams with this prefix, such as run/")
+	flagvalue.SelectVar(flags, &f.typ, "type-prefix", "only types with this prefix, such as log.")
 }
 
 // rule returns the rule that is named, false if there is neither prefix. An empty one is no

@@ -57,6 +57,9 @@ without changing anything.`,
 				return err
 			}
 			look := func(ctx context.Context, c *client.Client) (app.Consequences, error) {
+				if change.Age != nil {
+					warnOfOverlaps(ctx, a, c, client.RetentionRule{Age: *change.Age})
+				}
 				return app.ConsequencesOf(c.PreviewRetention(ctx, change))
 			}
 			return a.Deleting(ctx, dryRun, look, func() error { return setRetention(ctx, a, change) })
@@ -68,6 +71,7 @@ without changing anything.`,
 			return err
 		}
 		look := func(ctx context.Context, c *client.Client) (app.Consequences, error) {
+			warnOfOverlaps(ctx, a, c, rule)
 			return app.ConsequencesOf(c.PreviewRetentionRule(ctx, rule))
 		}
 		return a.Deleting(ctx, dryRun, look, func() error { return setRule(ctx, a, rule) })
