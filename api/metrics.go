@@ -113,7 +113,7 @@ func (i *interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) co
 		defer open.Dec()
 		unbuffered(conn.ResponseHeader())
 		err := i.service.failures.rpc(ctx, conn.Peer().Protocol, next(ctx, conn))
-		i.service.metrics.requests.WithLabelValues(procedure, codeLabel(err)).Inc()
+		i.service.metrics.requests.WithLabelValues(procedure, streamCodeLabel(ctx, err)).Inc()
 		return err
 	}
 }
@@ -121,6 +121,15 @@ func (i *interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) co
 // WrapStreamingClient implements connect.Interceptor.
 func (i *interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return next
+}
+
+// streamCodeLabel counts a stream whose caller has hung up as canceled. Clients end their streams in this way when they
+// exit, so it is not a failure of the node.
+func streamCodeLabel(ctx context.Context, err error) string {
+	if connect.CodeOf(err) == connect.CodeUnavailable && errors.Is(ctx.Err(), context.Canceled) {
+		return connect.CodeCanceled.String()
+	}
+	return codeLabel(err)
 }
 
 func codeLabel(err error) string {

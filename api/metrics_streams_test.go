@@ -1,0 +1,20 @@
+package api
+
+import (
+	"context"
+	"testing"
+
+	"connectrpc.com/connect"
+)
+
+func TestAStreamWhoseCallerHangsUpCountsAsCanceled(t *testing.T) {
+	ctx, hangUp := context.WithCancel(t.Context())
+	err := new(failures).rpc(ctx, connect.ProtocolGRPC, context.Canceled)
+	if got := streamCodeLabel(ctx, err); got != "unavailable" {
+		t.Errorf("a stream that the node ends counts as %s", got)
+	}
+	hangUp()
+	if got := streamCodeLabel(ctx, err); got != "canceled" {
+		t.Errorf("a stream that the caller ends counts as %s", got)
+	}
+}
