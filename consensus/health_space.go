@@ -50,6 +50,34 @@ func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]rep
 	}
 }
 
+// losesSpace says why making a joining node a voter could stop writes: the voters with enough free disk space would
+// lose their majority. It returns "" if there is no such risk.
+func (h *health) losesSpace(servers []raft.Server, joining raft.ServerID) string {
+	reports := h.reports.all()
+	keeping := 0
+	for _, server := range servers {
+		r := reports[server.ID]
+		disk, fresh := r.disk, time.Since(r.at) < pulseFresh
+		if server.ID == h.serverID {
+			disk, fresh = *h.disk.latest.Load(), true
+		}
+		if server.Suffrage == raft.Voter && fresh && !disk.low() {
+			keeping++
+		}
+	}
+	all, r := voters(servers), reports[joining]
+	switch {
+	case keeping <= all/2, keeping > (all+1)/2: // one more voter with a full disk would change nothing
+		return ""
+	case r.at.IsZero():
+		h.pulseSoon()
+		return fmt.Sprintf("the free disk space of %s is not known yet", joining)
+	case r.disk.low():
+		return fmt.Sprintf("%s has %d MiB free, %s", joining, r.disk.free>>20, r.disk.shortage())
+	}
+	return ""
+}
+
 // enough reports whether a majority of the voters have the required free disk space. This node need not be among them.
 func (s *voterSpace) enough() bool {
 	keeping := len(s.keeping)

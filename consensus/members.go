@@ -27,6 +27,7 @@ type members struct {
 	bootstrap   func(raft.Configuration) error
 	handOver    func(context.Context)
 	canHandOver func(*raft.Raft) bool
+	losesSpace  func([]raft.Server, raft.ServerID) string // see health.losesSpace
 
 	addresses     *addresses
 	roster        []string                // the other nodes' addresses, as last saved to the disk

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,7 +114,7 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 	if f.new == raft.Nonvoter {
 		f.newSilent, _ = d.silent(newID)
 		f.caughtUp = d.catchUp.reached(ms.peers.Match(newID), ms.raft.Load().LastIndex(), time.Now(), ms.self.election)
-		f.addLoses = ms.losesQuorum(known.with(newID))
+		f.addLoses = cmp.Or(ms.losesQuorum(known.with(newID)), ms.losesSpace(known.servers, newID))
 	}
 	if f.old != absent {
 		f.removeLoses = ms.losesQuorum(known.without(oldID))

@@ -76,6 +76,7 @@ func newNode(cfg Config) *Node {
 	writes.whenApplied = reads.WhenApplied
 	members := newMembers(s, cfg, peers, files, writes, succession)
 	health := newHealth(s, cfg, peers, files, reads, writes, succession)
+	members.losesSpace = health.losesSpace
 	writes.comingLevel = health.comingLevel
 	repair := newRepair(s, cfg, files, reads, members, health.disk)
 	packing := &packing{s, health.disk.measure, files, writes, cfg.Archive.Store != nil}

@@ -228,3 +228,26 @@ func TestASingleNodeRefusesWithoutSpace(t *testing.T) {
 		c.expectAppend("freed")
 	})
 }
+
+func TestAJoiningNodeWithoutSpaceDoesNotStopWrites(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		disks := c.withDisks()
+		c.names = []string{"n1"}
+		c.startAll()
+		c.expectAppend("alone")
+		disks["n2"].Store(0)
+		c.join("n2")
+		time.Sleep(10 * time.Second)
+		c.expectAppend("n2 waits for space")
+		time.Sleep(2 * time.Minute)
+		c.expectAppend("n2 still waits")
+		disks["n2"].Store(simDisk)
+		time.Sleep(time.Minute)
+		disks["n2"].Store(0)
+		settle()
+		c.expectNoSpace("n2 has become a voter", "n2")
+	})
+}
