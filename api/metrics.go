@@ -98,7 +98,7 @@ func (i *interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		response, err := next(ctx, r)
 		err = i.service.failures.rpc(ctx, r.Peer().Protocol, err)
 		procedure := r.Spec().Procedure
-		i.service.metrics.requests.WithLabelValues(procedure, codeLabel(err)).Inc()
+		i.service.metrics.requests.WithLabelValues(procedure, outcomeLabel(ctx, err)).Inc()
 		i.service.metrics.seconds.WithLabelValues(procedure).Observe(time.Since(began).Seconds())
 		return response, err
 	}
@@ -113,7 +113,7 @@ func (i *interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) co
 		defer open.Dec()
 		unbuffered(conn.ResponseHeader())
 		err := i.service.failures.rpc(ctx, conn.Peer().Protocol, next(ctx, conn))
-		i.service.metrics.requests.WithLabelValues(procedure, streamCodeLabel(ctx, err)).Inc()
+		i.service.metrics.requests.WithLabelValues(procedure, outcomeLabel(ctx, err)).Inc()
 		return err
 	}
 }
@@ -123,9 +123,9 @@ func (i *interceptor) WrapStreamingClient(next connect.StreamingClientFunc) conn
 	return next
 }
 
-// streamCodeLabel counts a stream whose caller has hung up as canceled. Clients end their streams in this way when they
+// outcomeLabel counts a call whose caller has hung up as canceled. Clients end their open calls in this way when they
 // exit, so it is not a failure of the node.
-func streamCodeLabel(ctx context.Context, err error) string {
+func outcomeLabel(ctx context.Context, err error) string {
 	if connect.CodeOf(err) == connect.CodeUnavailable && errors.Is(ctx.Err(), context.Canceled) {
 		return connect.CodeCanceled.String()
 	}

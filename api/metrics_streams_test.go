@@ -10,11 +10,11 @@ import (
 func TestAStreamWhoseCallerHangsUpCountsAsCanceled(t *testing.T) {
 	ctx, hangUp := context.WithCancel(t.Context())
 	err := new(failures).rpc(ctx, connect.ProtocolGRPC, context.Canceled)
-	if got := streamCodeLabel(ctx, err); got != "unavailable" {
+	if got := outcomeLabel(ctx, err); got != "unavailable" {
 		t.Errorf("a stream that the node ends counts as %s", got)
 	}
 	hangUp()
-	if got := streamCodeLabel(ctx, err); got != "canceled" {
+	if got := outcomeLabel(ctx, err); got != "canceled" {
 		t.Errorf("a stream that the caller ends counts as %s", got)
 	}
 }
