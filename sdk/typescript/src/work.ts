@@ -153,9 +153,12 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   }
 }
 
-/** Passes on the host's errors, such as a paused run. Its warnings repeat those of the SDK. */
-function log(client: Client, { level, message, fields = {} }: Message): void {
-  if (level !== "error") return;
+/** The host's messages about failed attempts. The SDK reports these itself, with a stack, unless the code intended them. */
+const failedAttempts = new Set<unknown>(["step failed", "event comes again", "event is given up", "tunnel's handler failed"]);
+
+/** Passes on the host's warnings and errors, such as a paused run. */
+function log(client: Client, { message, fields = {} }: Message): void {
+  if (failedAttempts.has(message)) return;
   const details = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
   settingsOf(client).warn(`edri: ${message}: ${details.join(" ")}`, new Error(message));
 }

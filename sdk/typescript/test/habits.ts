@@ -17,6 +17,7 @@ const habits: Record<string, (ctx: Context) => unknown> = {
   "means decades": (ctx) => void ctx.sleep(Date.now() + 1000),
   "never awaited its signal approved": (ctx) => void ctx.receive("approved"),
   "passes no input": (ctx) => ctx.compensate((() => {}) as never, 1),
+  "an event that never comes": (ctx) => ctx.nextEvent("paid", { filter: { exact: { subject: "a*" } }, timeout: "1s" }).catch(() => {}),
   "emitAt: is negative": (ctx) => ctx.emitAt(new Date(), "s", Refused(-1)),
   "each replay sends it again": () => rejects(get("no URL"), { code: "ERR_INVALID_URL" }),
 };
