@@ -265,6 +265,24 @@ func TestALaterAttemptEndsTheEarlier(t *testing.T) {
 	}
 }
 
+func TestALeaseIsExtendedWhileItsHandlerRuns(t *testing.T) {
+	t.Parallel()
+	cluster := newFakeCluster(t, 1)
+	cluster.subscribe("sub", 1).lease = 40 * time.Millisecond
+	extended, release := context.WithCancel(t.Context())
+	defer release()
+	r := consume(t, cluster.client(t, Config{}), managers.Consumer{
+		Timeout: time.Hour,
+		Handle: func(context.Context, managers.Delivery) managers.Settlement {
+			<-extended.Done()
+			return managers.Settlement{Verb: managers.Ack}
+		},
+	})
+	cluster.eventually(t, "the lease is extended five times", func() bool { return cluster.router.extends >= 5 })
+	release()
+	_ = r.end(t)
+}
+
 func TestLeasesLastUntilTheTimeout(t *testing.T) {
 	t.Parallel()
 	cluster := newFakeCluster(t, 1)
@@ -283,7 +301,7 @@ func TestLeasesLastUntilTheTimeout(t *testing.T) {
 	cluster.eventually(t, "it is parked", func() bool { return sub.dead[1] == "too slow" })
 	_ = r.end(t)
 	cluster.with(func() {
-		if p := cluster.router.extends; p < 5 || p > 30 {
+		if p := cluster.router.extends; p > 30 {
 			t.Errorf("the lease of 40ms was extended %d times in 300ms", p)
 		}
 	})
