@@ -71,6 +71,8 @@ class Copy(Loop):
         self.unwanted = False
         """The host has dropped the copy, so its waiting turns are skipped."""
         self.mailbox: dict[str, deque[Any]] = {}
+        self.delivered: dict[str, int] = {}
+        """How many signals of each name have reached the mailbox."""
         self.versions: dict[str, int] = {}
         self.values_mark = 0
         self.compensations: list[tuple[str, Callable[[], Any]]] = []
@@ -212,6 +214,7 @@ class Copy(Loop):
 
     def _deliver(self, signal: Message) -> None:
         self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
+        self.delivered[signal["name"]] = self.delivered.get(signal["name"], 0) + 1
         self.watches.offer(signal["name"])
 
     def _give(self, news: Message) -> None:

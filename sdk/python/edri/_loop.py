@@ -24,6 +24,7 @@ from ._places import place_of_frame, with_place
 from ._turns import Dropped
 from ._values import Message
 from ._wait_for import Waiter, is_timeout
+from ._waits import Watch
 
 _OLD_WAIT_FOR = sys.version_info < (3, 12)
 # Code that catches Dropped gets it again, this often.
@@ -68,6 +69,8 @@ class _Timer(_Handle):
 
     def settle(self, news: Message) -> None:
         if "error" not in news:
+            if self.callback and self.args and isinstance(self.args[0], Watch) and self.args[0]._collects:
+                self.args[0]._timer_fired(self)
             self.loop.timing_out = is_timeout(self.callback)
             self.loop.timeout_depth = self.depth
             self.loop.ready.append(self)

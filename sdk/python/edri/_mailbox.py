@@ -72,7 +72,8 @@ class _BatchWait(Watch[list[Any]]):
         self._quiet_timer: asyncio.TimerHandle | None = None
         self._within_timer: asyncio.TimerHandle | None = None
         self._counted = 0
-        self._expired = False
+        self._last_signal = 0  # once a timer has fired: how many signals with this name came before that timer
+        self._size = 0  # of the complete batch
 
     def cancel(self, msg: Any = None) -> bool:
         self._reset()
@@ -81,7 +82,13 @@ class _BatchWait(Watch[list[Any]]):
     def _is_complete(self) -> bool:
         self._copy.note("peek")
         count = len(self._copy.mailbox.get(self._collects, ()))
-        if not count or count >= self._limit or self._expired or not (self._quiet or self._within):
+        timely = 0
+        if self._last_signal:
+            late = self._copy.delivered[self._collects] - self._last_signal
+            timely = max(0, count - late)
+            self._reset()  # if other waits have taken the timely signals, the later signals begin a new batch
+        if timely or not count or count >= self._limit or not (self._quiet or self._within):
+            self._size = min(timely or count, self._limit)
             self._reset()
             return count > 0
         if self._within and not self._within_timer:
@@ -97,8 +104,12 @@ class _BatchWait(Watch[list[Any]]):
         self._reset()  # if the host has refused one timer, the other timer must not end the wait again
         super().set_exception(exception)
 
+    def _timer_fired(self, timer: object) -> None:
+        if timer in (self._quiet_timer, self._within_timer):
+            self._expire()
+
     def _expire(self) -> None:
-        self._expired = True
+        self._last_signal = self._last_signal or self._copy.delivered[self._collects]
 
     def _reset(self) -> None:
         for timer in self._quiet_timer, self._within_timer:
@@ -106,12 +117,12 @@ class _BatchWait(Watch[list[Any]]):
                 timer.cancel()
         self._quiet_timer = self._within_timer = None
         self._counted = 0
-        self._expired = False
+        self._last_signal = 0
 
     def _take_batch(self) -> list[Any]:
         batch = [take_signal(self._copy, self._collects, self._cls)]
         waiting = self._copy.mailbox[self._collects]
-        while waiting and len(batch) < self._limit:
+        while waiting and len(batch) < self._size:
             try:
                 batch.append(from_plain(waiting[0], self._cls))
             except Exception:  # noqa: BLE001 (the next wait raises it, so that this batch is not lost)

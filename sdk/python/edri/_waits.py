@@ -91,6 +91,9 @@ class Watch(Future[T]):
         else:
             self._time_out()
 
+    def _timer_fired(self, timer: object) -> None:
+        """Lets a wait for a batch close the batch before later signals reach the mailbox."""
+
     def _time_out(self) -> None:
         if not self.done():
             self._warn_if_unwatched()

@@ -32,6 +32,16 @@ class Batches(unittest.TestCase):
             self.assertEqual(player.answers[0]["awaits"], ["n"])
             self.assertEqual(brief(player.turn(**turn)), want)
 
+    def test_a_signal_after_the_time_limit_belongs_to_the_next_batch(self):
+        async def code(limits):
+            return [await flow.receive_batch("n", **limits), flow.pending("n")]
+
+        player = self.play(code)
+        for limits in {"within": 20}, {"quiet": 20}, {"within": 20, "max": 2}:
+            player.start(limits, signals=[{"name": "n", "input": "a"}])
+            commands = player.turn(news=[{"seq": 1}], signals=[{"name": "n", "input": "b", "after": 1}])
+            self.assertEqual(commands[-1]["value"], [["a"], 1])
+
     def test_a_bad_signal_costs_no_other_signal(self):
         async def code():
             got = []
