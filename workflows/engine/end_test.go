@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -252,6 +254,25 @@ func TestRetentionByAge(t *testing.T) {
 	*now += int64(runop.DefaultRetention)
 	p.ring()
 	equal(t, "rows", p.rows(), "")
+}
+
+func TestARaisedRetentionKeepsEndedRuns(t *testing.T) {
+	t.Parallel()
+	for level, kept := range map[uint32]int{feature.KeepFailures - 1: 0, feature.KeepFailures: 1} {
+		p, now := setup(t)
+		p.Apply(core.FeatureCommit(level, 0))
+		p.Must(defineOp(&edriv1.DefineWorkflow{Name: "short", Version: 1, RetentionAge: int64(time.Minute)}))
+		p.begin(&edriv1.StartRun{Id: "s", Type: "short"})
+		p.Must(terminateRun("s", ""))
+		p.Must(defineOp(&edriv1.DefineWorkflow{Name: "short", Version: 1, RetentionAge: int64(time.Hour)}))
+		*now += int64(time.Hour) - 1
+		p.ring()
+		equal(t, "runs just before the new period ends", p.count(rows.KindRun), kept)
+		p.check1(t)
+		*now++
+		p.ring()
+		equal(t, "runs after the new period", p.count(rows.KindRun), 0)
+	}
 }
 
 // A repeat of an advance is known, whatever came between, and also when it ended the run.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -70,12 +71,23 @@ func (x *execution) deleteOp(o runop.WithNote) ([]byte, error) {
 	return changed(r), x.forget(r)
 }
 
-// expire deletes a run whose retention period is over.
+// expire deletes a run whose retention period is over. If the retention was raised after the run ended, it sets
+// the timer again instead.
 func (x *execution) expire(r *rows.Run) error {
 	if r == nil {
 		return fmt.Errorf("%w: a run is to be forgotten that there is not", rows.ErrCorrupt)
 	}
 	x.timers.OwnFired(r)
+	if x.tx.Feature() >= feature.KeepFailures {
+		d, _, err := definitions.Read(x.tx, r.Type)
+		if err != nil {
+			return err
+		}
+		if until := rows.Later(r.Ended, d.Keep()); until > max(x.tx.Stamp(), rows.Now(x.tx)) {
+			x.timers.SetOwn(r, until-rows.Now(x.tx), runtimers.Forget)
+			return nil
+		}
+	}
 	return x.forgetByRetention(r)
 }
 
