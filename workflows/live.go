@@ -292,6 +292,7 @@ func (r *live) load() bool {
 	}
 	m.blocks = nil // these blocked steps come from the history, so do not report them again
 	r.m, r.events, r.endedBefore = m, nil, m.end != nil
+	r.warnOfChangedWait()
 	r.pauses.Reset()
 	return true
 }

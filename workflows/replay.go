@@ -55,6 +55,8 @@ type replay struct {
 	seen event.Revision
 	// This is the number of the last operation that is known to match the history.
 	matched uint64
+	// changedWaits has the waits whose arguments differ from the history.
+	changedWaits []changedWait
 	// strayStack is the stack of the first goroutine that used the run's Context although it is not a coroutine, or
 	// nil. onStrayGoroutine is called when that happens.
 	strayStack       atomic.Pointer[[]byte]

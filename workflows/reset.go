@@ -19,6 +19,7 @@ type asked struct {
 
 // emitOpen records the start of an operation with machine.emit. It keeps the record, so that a reset can repeat it.
 func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
+	m.replay.compareWait(o, kind, data)
 	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
 
