@@ -48,6 +48,7 @@ class ContinueAsNew(BaseException):
     """Raise it to end the run, and start the next run with the same id, this input and an empty history.
 
     The next run gets the memo, the attributes and the signals that were not received.
+    It does not get the compensations, so a later failure or cancel does not undo the steps of this run.
 
     version selects the version of the workflow for the next run.
     """

@@ -170,6 +170,7 @@ export interface Context {
   /**
    * Ends the run, and starts a run with the same id and a new history. Return its promise, which never settles.
    * The workflow's schema parses `input` again, so pass it as a client would.
+   * The next run does not get the compensations, so a later failure or cancel does not undo the steps of this run.
    * `version` selects the version of the workflow for the next run.
    */
   continueAsNew(input?: unknown, options?: { version?: number }): Promise<never>;
