@@ -105,6 +105,9 @@ class AsyncClient(Calls):
     async def _write(self, op: bytes) -> Message:
         return await self._batcher.own().write([op])
 
+    async def _write_all(self, ops: list[bytes]) -> Message:
+        return await self._batcher.own().current_round().commit(ops, self._sessions.commit)
+
     def _new_batcher(self) -> Batcher:
         return Batcher(self._commit_each)
 

@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import NamedTuple
 
 from ._errors import Error
+from ._order import Round, outage_of
 from ._values import Message
 
 _MAX_OPS = 500
@@ -28,6 +29,7 @@ Send = Callable[[list[list[bytes]]], Awaitable[Sequence["Message | Error"]]]
 class _Write(NamedTuple):
     ops: list[bytes]
     outcome: asyncio.Future[Message]
+    after: list[asyncio.Future[bool]]  # the separate commits that must end first
 
 
 class Batcher:
@@ -37,11 +39,21 @@ class Batcher:
         self._send = send
         self._queue: deque[_Write] = deque()
         self._sender: asyncio.Task[None] | None = None
+        self._round: Round | None = None
+
+    def current_round(self) -> Round:
+        if not self._round:
+            self._round = Round()
+            asyncio.get_running_loop().call_soon(self._end_round)
+        return self._round
+
+    def _end_round(self) -> None:
+        self._round = None
 
     async def write(self, ops: list[bytes]) -> Message:
         """A write that is canceled may take effect."""
         outcome: asyncio.Future[Message] = asyncio.get_running_loop().create_future()
-        self._queue.append(_Write(ops, outcome))
+        self._queue.append(_Write(ops, outcome, self.current_round().add_batched(ops, outcome)))
         if not self._sender or self._sender.done():
             self._sender = asyncio.create_task(self._send_all())
         return await outcome
@@ -50,6 +62,8 @@ class Batcher:
         batch: list[_Write] = []
         try:
             while self._queue:
+                if after := self._queue[0].after:
+                    await asyncio.wait(after)
                 if batch := self._take():
                     await self._commit(batch)
                 await asyncio.sleep(0)  # the tasks that were just answered join the next commit
@@ -65,6 +79,11 @@ class Batcher:
             ops, size = ops + len(write.ops), size + sum(map(len, write.ops))
             if batch and (ops > _MAX_OPS or size > _MAX_BYTES):
                 break
+            if write.after:
+                if not all(commit.done() for commit in write.after):
+                    break
+                if (error := outage_of(write.after)) and not write.outcome.done():
+                    write.outcome.set_exception(error)
             if not self._queue.popleft().outcome.done():
                 batch.append(write)
         return batch

@@ -50,6 +50,10 @@ class Base:
         result: Message = (await self._sessions.commit([op]))["results"][0]
         return result
 
+    async def _write_all(self, ops: list[bytes]) -> Message:
+        """Commits operations atomically, and returns their edri.v1.CommitResult."""
+        return await self._sessions.commit(ops)
+
     async def _execute(self, op: Op | Message) -> Message:
         encoded = op if isinstance(op, dict) else encode_op(op, self._source)
         if _traces.is_on():
@@ -259,7 +263,7 @@ class EventCalls(Base):
     async def _commit(self, ops: list[Op], key: str) -> Message:
         once = [{"once": {"key": key, "digest": digest(ops, self._source)}}] if key else []
         try:
-            return await self._in_span([*once, *(encode_op(o, self._source) for o in ops)], self._sessions.commit)
+            return await self._in_span([*once, *(encode_op(o, self._source) for o in ops)], self._write_all)
         except Error as error:
             if key and error.code == "exists":
                 return {"position": error.position}

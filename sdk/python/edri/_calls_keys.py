@@ -15,7 +15,7 @@ from ._http import envelope, take_envelope
 from ._ops import Delete, Put
 from ._options import checked
 from ._seconds import Seconds, in_seconds
-from ._transport import Attempt, Tries, encode, error_in
+from ._transport import Attempt, Tries, encode, error_in, logger
 from ._values import Entry, Message, decode_entry, nanoseconds
 
 # A node tells a watch its position at least this often.
@@ -80,6 +80,8 @@ class KeyCalls(Base):
 
         bucket: The name of the bucket. The default is `"default"`.
         """
+        if str(key or prefix).endswith("*"):
+            logger.warning("the * in %r is not a wildcard: use prefix, without the *", key or prefix)
         keys = {"bucket": bucket, "key": key, "prefix": prefix}
         place: Message = {"from": start}
         tries = Tries(math.inf)

@@ -34,6 +34,25 @@ class Writes(AsyncCase):
         events = [e async for e in self.aio.read(self.name)]
         self.assertEqual([(e.data, e.position) for e in events], [(i, d.position) for i, d in enumerate(done)])
 
+    async def test_separate_commits_keep_their_order(self):
+        def write(i):
+            if i % 5 == 4:
+                return self.aio.commit(edri.Append(self.name, self.event(i)))
+            return self.aio.append(self.name, self.event(i), idempotency_key=f"{self.name}{i}" if i % 5 > 1 else "")
+
+        writes = [asyncio.ensure_future(write(i)) for i in range(20)]
+        await asyncio.sleep(0)
+        writes.pop(13).cancel()
+        await asyncio.gather(*writes)
+        self.assertEqual([e.data async for e in self.aio.read(self.name)], [i for i in range(20) if i != 13])
+
+    async def test_an_unknown_outcome_stops_the_waiting_writes(self):
+        client = await self.faulty_async("Commit", "lose,deny,deny")
+        writes = [*(client.commit(edri.Put(self.name, i)) for i in range(2)), client.put(self.name, 2)]
+        outcomes = await asyncio.gather(*writes, return_exceptions=True)
+        self.assertEqual([type(o) for o in outcomes], [edri.OutcomeUnknown, edri.Error, edri.Error])
+        await client.put(self.name, 3)
+
     async def test_writes_of_one_commit_fail_one_by_one(self):
         outcomes = await asyncio.gather(
             self.aio.append(self.name, self.event(1)),

@@ -1,8 +1,13 @@
 // Single operations that begin in one round of the event loop share a commit, in which each
 // succeeds or fails by itself. So many calls cost one request.
+//
+// If a round needs several commits, its writes to the same stream, key or run keep their order.
+// Commits of different rounds run in parallel.
 
 import { setImmediate } from "node:timers";
 import { EdriError, hasCode, NoToken } from "./errors.js";
+import { refuseClient } from "./guards.js";
+import { Order, targetsOf } from "./order.js";
 import { decodeError } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Message } from "./wire.js";
@@ -20,6 +25,8 @@ interface Waiting {
 export class Batcher {
   #batch: Waiting[] = [];
   #bytes = 0;
+  readonly #targets = new Set<string>();
+  #round?: Order;
 
   constructor(
     private readonly transport: Transport,
@@ -31,13 +38,38 @@ export class Batcher {
     const [body] = Object.values(op);
     const bytes = (body.event?.binaryData ?? body.value ?? body.input ?? body.signal?.input ?? "").length;
     if (this.#batch.length === maxOps || this.#bytes + bytes > maxBytes) this.#flush();
-    if (this.#batch.length === 0) setImmediate(() => this.#flush());
+    this.#joinRound();
+    for (const target of targetsOf(op)) this.#targets.add(target);
     this.#bytes += bytes;
     return new Promise((resolve, reject) => this.#batch.push({ op, resolve, reject }));
   }
 
+  /** Sends operations in a commit of their own, and returns its edri.v1.CommitResult. */
+  addCommit(ops: Message[]): Promise<Message> {
+    refuseClient();
+    const targets = ops.flatMap(targetsOf);
+    if (targets.some((target) => this.#targets.has(target))) this.#flush();
+    return this.#joinRound().run(targets, () => this.commit(ops, false, new Tries(this.transport.timeoutMs)));
+  }
+
+  #joinRound(): Order {
+    if (!this.#round) {
+      setImmediate(() => {
+        this.#flush();
+        this.#round = undefined;
+      });
+      this.#round = new Order();
+    }
+    return this.#round;
+  }
+
   #flush(): void {
-    if (this.#batch.length > 0) void this.#send(this.#batch, this.transport.timeoutMs);
+    const batch = this.#batch;
+    if (batch.length === 0) return;
+    this.#joinRound()
+      .run([...this.#targets], () => this.#send(batch, this.transport.timeoutMs))
+      .catch((error: unknown) => batch.forEach(({ reject }) => reject(error)));
+    this.#targets.clear();
     this.#batch = [];
     this.#bytes = 0;
   }
@@ -55,10 +87,11 @@ export class Batcher {
       // One invalid or forbidden operation makes the node refuse the commit, which then had no effect.
       const refused = error instanceof TypeError || (error instanceof EdriError && !(error instanceof NoToken));
       const apart = refused && batch.length > 1 && !hasCode(error, "unavailable");
-      for (const waiting of batch) {
-        if (apart) void this.#send([waiting], tries.leftMs);
-        else waiting.reject(error);
-      }
+      if (!apart) throw error;
+      const order = new Order();
+      const sendAlone = (waiting: Waiting) =>
+        order.run(targetsOf(waiting.op), () => this.#send([waiting], tries.leftMs)).catch(waiting.reject);
+      await Promise.all(batch.map(sendAlone));
     }
   }
 }

@@ -112,8 +112,8 @@ export class Client {
     const encoded = ops.map((op) => wire.encodeOp(op, this.#source));
     const { position } = await sending(this.#transport, encoded, (traced) =>
       idempotencyKey === undefined
-        ? this.#sessions.commit(traced)
-        : commitOnce(this.#sessions, idempotencyKey, ops, traced),
+        ? this.#batcher.addCommit(traced)
+        : commitOnce(this.#batcher, idempotencyKey, ops, traced),
     );
     return Number(position ?? 0);
   }
@@ -454,7 +454,7 @@ export class Client {
     const encoded = wire.encodeOp(op, this.#source);
     if (idempotencyKey === undefined) return sending(this.#transport, [encoded], ([one]) => this.#batcher.add(one));
     const { results, position } = await sending(this.#transport, [encoded], (traced) =>
-      commitOnce(this.#sessions, idempotencyKey, [op], traced),
+      commitOnce(this.#batcher, idempotencyKey, [op], traced),
     );
     return results?.[1] ?? { appended: { position, duplicate: true } };
   }

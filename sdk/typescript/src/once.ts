@@ -1,15 +1,15 @@
 // Commits with an idempotency key.
 
 import { createHash } from "node:crypto";
+import type { Batcher } from "./batcher.js";
 import { EdriError } from "./errors.js";
 import { toJSON } from "./json.js";
-import type { Sessions } from "./sessions.js";
 import type { Op } from "./types.js";
 import type { Message } from "./wire.js";
 
 /** Returns the commit's result. If the key was used before, the result has only the earlier position. */
 export async function commitOnce(
-  sessions: Sessions,
+  batcher: Batcher,
   key: string,
   ops: readonly Op[],
   encoded: Message[],
@@ -17,7 +17,7 @@ export async function commitOnce(
   const stable = encoded.map((op, i) => withoutDefaults(ops[i], Object.values(op)[0]));
   const digest = createHash("sha256").update(toJSON(stable)).digest("base64");
   try {
-    return await sessions.commit([{ once: { key, digest } }, ...encoded]);
+    return await batcher.addCommit([{ once: { key, digest } }, ...encoded]);
   } catch (error) {
     const own = error instanceof EdriError && (error.violations.size ? error.violations.get(0) : error);
     if (own && own.code === "exists") return { position: own.position };
