@@ -195,6 +195,9 @@ func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit i
 }
 
 func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, limit int, o KeyReadOptions) (page KeyPage, err error) {
+	if o.At != 0 && after == "" {
+		b.client.urgent.Warn("a list of keys ignores At and returns the current values: use Get", "bucket", b.name)
+	}
 	request := &edriv1.ListKeysRequest{
 		Bucket: b.name, Prefix: prefix, After: after, Reverse: reverse, Limit: uint32(max(limit, 0)),
 		Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),

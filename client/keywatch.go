@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -11,6 +12,9 @@ import (
 )
 
 const keysWatch download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = edriv1connect.KeysWatchProcedure
+
+// maxWatchStartWait is how long Bucket.Watch waits for the cluster's current position.
+const maxWatchStartWait = 5 * time.Second
 
 // WatchOptions select the keys of a watch and its beginning.
 type WatchOptions struct {
@@ -33,7 +37,30 @@ type WatchOptions struct {
 //
 // The error code is compacted if the history no longer reaches back to the beginning of the watch: list the keys, and
 // watch from after the list's position.
+//
+// Without From and Cursor, Watch waits up to 5 seconds for the cluster's current position, and the watch begins there.
+// If Watch gets no position, the watch begins when Next connects, and the client logs a warning.
 func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
+	w := b.newWatch(ctx, o)
+	if o.From != 0 || o.Cursor != "" {
+		return w
+	}
+	// A server's first response has no changes, only the cursor at which the watch begins.
+	ctx, cancel := context.WithTimeout(ctx, maxWatchStartWait)
+	defer cancel()
+	probe := b.newWatch(ctx, o)
+	if !probe.Next() {
+		w.startErr, w.tried = probe.err, probe.tried
+		return w
+	}
+	probe.Close()
+	probe.disconnect()
+	w.epoch = probe.epoch
+	w.request.Cursor, w.request.MinPosition = probe.request.Cursor, probe.request.MinPosition
+	return w
+}
+
+func (b *Bucket) newWatch(ctx context.Context, o WatchOptions) *KeyWatch {
 	w := &KeyWatch{
 		client: b.client, pause: b.client.newBackoff(maxReadWait),
 		request: edriv1.WatchKeysRequest{Bucket: b.name, Key: o.Key, Prefix: o.Prefix, From: uint64(o.From), Cursor: o.Cursor},
@@ -58,6 +85,7 @@ type KeyWatch struct {
 	changes  []KeyEntry
 	position event.Position
 	err      error
+	startErr error // why Watch got no position; nil after the warning about it
 }
 
 // Next waits for changes, or for the server's periodic notice that there were none. If it returns
@@ -100,6 +128,11 @@ func (w *KeyWatch) Err() error { return w.err }
 func (w *KeyWatch) Close() { w.cancel() }
 
 func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
+	if w.startErr != nil {
+		w.client.urgent.Warn("a watch has started late, and lacks the changes before its first connection",
+			"bucket", w.request.Bucket, "error", w.startErr)
+		w.startErr = nil
+	}
 	w.pause.succeeded()
 	w.tried = tries{}
 	w.changes, w.position = newKeyEntries(m.Changes), event.Position(m.Position)

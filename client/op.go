@@ -19,6 +19,8 @@ type Op struct {
 // AppendOp returns the operation that appends e to a stream. If stream is "", it uses the event's
 // subject, or its source if there is no subject. An event without an ID gets a new one. The commit
 // fails if the event is invalid, or reserved for the cluster itself (event.CheckUnreserved).
+//
+// The ID is part of the operation. If you commit the same Op twice, the second append is a duplicate.
 func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 	e, err := runwire.WithID(e)
 	if err != nil {

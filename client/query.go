@@ -1,6 +1,7 @@
 package client
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -114,7 +115,7 @@ func (q *Query) request() *edriv1.ReadRequest {
 		Subject: q.Subject, Source: q.Source, Correlation: q.Correlation, Actor: q.Actor,
 		EventId: q.EventID, HideOwn: q.HideOwn, Where: q.Where,
 		From: uint64(q.From), To: uint64(q.To),
-		Since: nanoseconds(q.Since), Until: nanoseconds(q.Until),
+		Since: max(timeBound(q.Since), 0), Until: timeBound(q.Until),
 		Reverse: q.Reverse, Limit: q.Limit, Cursor: q.Cursor,
 		Consistency: q.Consistency.wire(), MinPosition: uint64(q.MinPosition),
 	}
@@ -129,6 +130,17 @@ func (c Consistency) wire() edriv1.Consistency {
 		return edriv1.Consistency_CONSISTENCY_LINEARIZABLE
 	}
 	return edriv1.Consistency_CONSISTENCY_STALE
+}
+
+// timeBound converts Since or Until to nanoseconds. A time outside the range of int64 becomes the nearest value.
+func timeBound(t time.Time) int64 {
+	switch {
+	case t.After(time.Unix(0, math.MaxInt64)):
+		return math.MaxInt64
+	case !t.IsZero() && t.Before(time.Unix(0, math.MinInt64)):
+		return math.MinInt64
+	}
+	return nanoseconds(t)
 }
 
 func nanoseconds(t time.Time) int64 {

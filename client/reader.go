@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"connectrpc.com/connect"
 
@@ -24,15 +26,15 @@ const (
 )
 
 // Read returns the events that match and that were there when the read began.
-// The sequence ends after the first error.
+// The sequence ends after the first error. Each loop over the sequence starts a new read.
 func (c *Client) Read(ctx context.Context, q Query) iter.Seq2[event.Recorded, error] {
-	return c.OpenRead(ctx, q).all
+	return func(yield func(event.Recorded, error) bool) { c.OpenRead(ctx, q).all(yield) }
 }
 
 // Tail returns the matching events, and then new ones as they are appended. It stops at Limit or
-// To, or with an error when ctx ends.
+// To, or with an error when ctx ends. Each loop over the sequence starts a new read.
 func (c *Client) Tail(ctx context.Context, q Query) iter.Seq2[event.Recorded, error] {
-	return c.OpenTail(ctx, q).all
+	return func(yield func(event.Recorded, error) bool) { c.OpenTail(ctx, q).all(yield) }
 }
 
 // OpenRead is like Read, but returns a Reader instead of an iterator.
@@ -61,7 +63,9 @@ type Reader struct {
 
 	server *server
 	epoch  event.Epoch // epoch of the first batch; the cursor is valid in no other epoch
-	stream *connect.ServerStreamForClient[responseFrame]
+
+	streamMu sync.Mutex // guards stream, because another goroutine may call Close
+	stream   *connect.ServerStreamForClient[responseFrame]
 
 	// batch[at:] has the events that were received but not yet returned. Two cursors mark the batch's start (before)
 	// and its end (query.Cursor).
@@ -79,8 +83,8 @@ type Reader struct {
 
 	current event.Recorded
 	err     error
-	full    bool // the limit is reached with this batch
-	done    bool // Close was called
+	full    bool        // the limit is reached with this batch
+	done    atomic.Bool // Close was called
 }
 
 func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
@@ -108,16 +112,16 @@ func (r *Reader) Next() bool {
 
 // fill receives batches until an unread event is available. It returns false when the read has ended.
 func (r *Reader) fill() bool {
-	for !r.done && r.at == len(r.batch) {
+	for !r.done.Load() && r.at == len(r.batch) {
 		if r.progress != nil && r.looked > 0 {
 			r.progress(r.looked)
 			r.looked = 0
 		}
-		if !r.receive() {
+		if !r.receive() || r.done.Load() {
 			r.Close()
 		}
 	}
-	return !r.done
+	return !r.done.Load()
 }
 
 // OnProgress sets a callback that reports how far the read has got. Next calls f with a position once the caller has
@@ -141,7 +145,7 @@ func (r *Reader) OnWhereWarnings(f func(warnings []string)) { r.warnOfWhere = f 
 // Event returns the current event.
 func (r *Reader) Event() event.Recorded { return r.current }
 
-// Err is why Next returned false, nil if all was read.
+// Err is why Next returned false, nil if all was read or Close was called.
 func (r *Reader) Err() error { return r.err }
 
 // Cursor lets another reader with the same filter continue from here, without skipping an event.
@@ -156,11 +160,14 @@ func (r *Reader) Cursor() string {
 	return r.query.Cursor
 }
 
-// Close ends the read. It may be called at any time, and more than once.
+// Close ends the read. It may be called at any time, from any goroutine, and more than once.
 func (r *Reader) Close() {
-	r.done = true
+	r.done.Store(true)
 	r.cancel()
-	r.disconnect()
+	if r.streamMu.TryLock() { // otherwise Next is receiving, and calls Close afterwards
+		defer r.streamMu.Unlock()
+		r.disconnect()
+	}
 }
 
 func (r *Reader) disconnect() {
@@ -199,6 +206,8 @@ func (r *Reader) decode() bool {
 // receive gets the next batch, and connects first if no stream is open. It returns false if the read has ended or
 // failed.
 func (r *Reader) receive() bool {
+	r.streamMu.Lock()
+	defer r.streamMu.Unlock()
 	if r.full {
 		return false
 	}
@@ -306,8 +315,11 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 			return true
 		}
 	}
+	if r.done.Load() {
+		return false
+	}
 	r.err = r.tried.explain(e)
-	if r.ctx.Err() != nil && !r.done {
+	if r.ctx.Err() != nil {
 		r.err = ended(r.ctx, r.tried.last)
 	}
 	return false

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"math"
 	"testing"
 	"time"
 
@@ -262,5 +264,48 @@ func TestCloseOfTheClientEndsItsReads(t *testing.T) {
 	}
 	if r := c.OpenRead(testContext(t), Query{}); r.Next() || !errors.Is(r.Err(), ErrClosed) {
 		t.Errorf("a read of a closed client ends with %v", r.Err())
+	}
+}
+
+func TestEachLoopStartsANewRead(t *testing.T) {
+	t.Parallel()
+	cluster := newFakeCluster(t, 1)
+	cluster.fill(t, 3)
+	c, ctx := cluster.client(t, Config{}), testContext(t)
+	read, tail := c.Read(ctx, Query{}), c.Tail(ctx, Query{Limit: 3})
+	for i, events := range []iter.Seq2[event.Recorded, error]{read, read, tail, tail} {
+		n := 0
+		for _, err := range events {
+			if err != nil {
+				t.Fatal(err)
+			}
+			n++
+		}
+		if n != 3 {
+			t.Errorf("loop %d got %d events, want 3", i, n)
+		}
+	}
+}
+
+func TestAnotherGoroutineClosesATail(t *testing.T) {
+	t.Parallel()
+	cluster := newFakeCluster(t, 1)
+	cluster.fill(t, 1)
+	c := cluster.client(t, Config{})
+	for range 20 {
+		r := c.OpenTail(testContext(t), Query{})
+		r.Next()
+		go r.Close()
+		if r.Next() || r.Err() != nil {
+			t.Fatalf("a closed tail continued or failed: %v", r.Err())
+		}
+	}
+}
+
+func TestDistantTimesDoNotOverflow(t *testing.T) {
+	t.Parallel()
+	q := Query{Since: time.Time{}.AddDate(1599, 0, 0), Until: time.Time{}.AddDate(9998, 0, 0)}
+	if r := q.request(); r.Since != 0 || r.Until != math.MaxInt64 {
+		t.Errorf("got the range %d to %d, want all times", r.Since, r.Until)
 	}
 }

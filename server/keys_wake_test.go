@@ -61,3 +61,23 @@ func TestEachChangeWakesItsWatches(t *testing.T) {
 		}
 	}
 }
+
+func TestAWatchBeginsBeforeItsFirstNext(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	c, ctx := withKeys(t)
+	b := c.Bucket("default")
+	for range 2 { // the bucket is empty in the first round
+		w := b.Watch(ctx, client.WatchOptions{Key: "k"})
+		defer w.Close()
+		revision := must[event.Position](t)(b.Put(ctx, "k", nil, client.PutOptions{}))
+		for w.Position() < revision {
+			if !w.Next() {
+				t.Fatal(w.Err())
+			}
+		}
+		if got := w.Changes(); len(got) != 1 || got[0].Revision != revision {
+			t.Errorf("got %+v, want revision %d", got, revision)
+		}
+	}
+}
