@@ -77,6 +77,7 @@ func (r *live) advance() *Advance {
 		a.Signals = m.awaitedSignals()
 	}
 	r.reportUnfinished(a)
+	r.warnOfLostSignals(a)
 	r.locateOutputResult(a)
 	return a
 }

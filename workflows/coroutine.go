@@ -68,7 +68,8 @@ type coroutine struct {
 	panic    any
 	stack    []byte
 
-	lastRead *callFailure // the last failure that this coroutine has read
+	lastRead   *callFailure // the last failure that this coroutine has read
+	lastSignal string       // the name of the last signal that this coroutine has received
 }
 
 func newCoroutines(limit time.Duration) *coroutines {

@@ -33,6 +33,9 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	if !o.isReady() {
 		return result, s.err
 	}
+	if o.unreadSignal != "" && !co.readOnly {
+		o.unreadSignal = ""
+	}
 	if o.err != nil {
 		o.readError()
 		return result, o.err
@@ -56,6 +59,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 func (f *Future[T]) Ready() bool {
 	if !f.o.m.enter().readOnly {
 		f.o.awaited = true // polling, for example in a condition of Await, counts as waiting
+		f.o.unreadSignal = ""
 	}
 	return f.o.isReady()
 }
@@ -93,6 +97,8 @@ type Awaitable interface {
 
 // First waits until one of its arguments is ready, and returns its index. If several are ready, it
 // returns the lowest index. The others continue; cancel their context to stop them.
+//
+// To wait for a signal, pass its Channel. A coroutine that calls Receive takes the next signal even after it has lost.
 func First(ctx Context, of ...Awaitable) (int, error) {
 	ready, err := FirstN(ctx, 1, of...)
 	if err != nil {
@@ -192,6 +198,7 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 			o.resolve(nil, m.coroutineError(err))
 			return
 		}
+		m.noteLateReceiver(o)
 		o.value = value
 		o.resolve(nil, nil)
 	})

@@ -58,6 +58,8 @@ type op struct {
 	// awaited is true if the workflow's code has waited for the operation. lostRace is true if the last
 	// wait ended before the operation did.
 	awaited, lostRace bool
+	// unreadSignal names the signal that a coroutine has received, until the code reads the coroutine's result.
+	unreadSignal string
 
 	// The remaining fields are used only if the operation is a step or a request.
 	begun   bool      // the step counts toward maxSteps

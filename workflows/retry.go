@@ -23,6 +23,7 @@ type Retry struct {
 	// see Step.
 	Attempts int
 	// NonRetryable lists error types that are not retried. Final errors need not be listed.
+	// The name of a Go type includes its package, as in "main.Declined".
 	NonRetryable []string
 	// Exhausted says what happens when the step has no attempt left.
 	Exhausted Exhausted

@@ -151,6 +151,9 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 		return value, false, nil
 	}
 	signal := c.m.unread[i]
+	if c.m.code == nil { // code in another language has no coroutines here
+		c.m.co.current.lastSignal = c.name
+	}
 	if late := i - c.m.timely(); late >= 0 {
 		c.m.arrivals.late = slices.Delete(c.m.arrivals.late, late, late+1)
 	}
@@ -177,5 +180,28 @@ func (m *machine) pauseBySignal(err error) {
 	e := (*Error)(nil)
 	if errors.As(err, &e) && e.signal != "" && !m.replay.expects() {
 		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, e.signal}, err: e})
+	}
+}
+
+// noteLateReceiver is called when a coroutine succeeds. If the coroutine has received a signal and lost a race, the
+// workflow's code may never see the signal.
+func (m *machine) noteLateReceiver(o *op) {
+	if name := m.co.current.lastSignal; name != "" && o.lostRace {
+		o.unreadSignal = name
+		m.unfinished.lateReceivers = append(m.unfinished.lateReceivers, o)
+	}
+}
+
+// warnOfLostSignals logs a warning if the run ends without having read the result of a late receiver.
+func (r *live) warnOfLostSignals(a *Advance) {
+	if !r.m.halted() || r.m.halt != nil || endOf(a) == nil {
+		return
+	}
+	for _, o := range r.m.unfinished.lateReceivers {
+		if o.lostRace && o.unreadSignal != "" {
+			r.h.cfg.Logger.Warn("a signal may be lost: a coroutine that lost a race received it, and the code never read "+
+				"the coroutine's result; pass the signal's Channel to First, or use ReceiveFor", "run", r.run.ID, "signal", o.unreadSignal)
+			return
+		}
 	}
 }

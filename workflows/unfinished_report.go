@@ -26,6 +26,8 @@ type unfinishedWork struct {
 	recorded []callID                // the steps and other calls that the replayed history records after its last reset
 	made     []uint64                // the numbers of the calls that the code has made
 	steps    failedSteps
+
+	lateReceivers []*op // coroutines that received a signal and returned after they had lost a race
 }
 
 type workName struct{ kind, name string }
