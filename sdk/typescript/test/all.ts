@@ -1,6 +1,7 @@
 // The tests need the cluster of integration/sdk_test.go: go test ./integration -run TestSDK/typescript
 // They share its proxy, so they run in one process, one after the other.
 import "./calls.js";
+import "./order.js";
 import "./rotation.js";
 import "./consume.js";
 import "./distance.js";

@@ -55,20 +55,6 @@ test("more writes than sessions wait for their turn", async ({ client, name }) =
   deepEqual(new Set(done.map((d) => d.revision - 1)), new Set(range(100)));
 });
 
-test("writes that begin together keep their order", async ({ client, name }) => {
-  const refused = 290;
-  const write = (i: number) => {
-    const event = { type: i === refused ? "" : name, data: i };
-    if (i === 5) return client.commit([{ op: "append", stream: name, event }]);
-    return client.append(name, event, i < 10 && i % 2 ? { idempotencyKey: name + i } : {});
-  };
-  await Promise.allSettled(range(300).map(write));
-  deepEqual(
-    (await take(client.read({ stream: name }))).map((e) => e.data),
-    range(300).filter((i) => i !== refused),
-  );
-});
-
 test("a signal ends follow", async ({ client, name }) => {
   await rejects(take(client.follow({ stream: name, signal: AbortSignal.timeout(50) })), { name: "TimeoutError" });
 });
