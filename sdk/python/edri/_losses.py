@@ -57,8 +57,11 @@ def warn_of_repeated_keys(mapping: Any) -> None:
     """The form data of a web framework may have several values for a key, of which a reader gets only one."""
     cls = type(mapping)
     values_of = getattr(cls, "getlist", None) or getattr(cls, "getall", None)
-    if values_of and any(len(values_of(mapping, key)) > 1 for key in mapping):
-        warn(cls.__name__, "only one value of a repeated key arrives: send a dict of lists")
+    if not values_of:
+        return
+    with suppress(Exception):  # another class's method of this name may take other arguments
+        if any(len(values_of(mapping, key)) > 1 for key in mapping):
+            warn(cls.__name__, "only one value of a repeated key arrives: send a dict of lists")
 
 
 def warn_of_partial_update(model: Any, dumped: Any) -> None:

@@ -175,6 +175,13 @@ class Handlers(Base):
         with self.warns(""):
             to_json(Form(one=1))
 
+    def test_a_mapping_may_have_an_unrelated_getall(self):
+        class Settings(dict):
+            def getall(self):
+                return list(self.values())
+
+        self.assertEqual(to_json(Settings(a=1)), '{"a":1}')
+
 
 @unittest.skipUnless(pydantic, "needs Pydantic 2")
 class Models(Base):
