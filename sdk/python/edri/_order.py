@@ -78,9 +78,14 @@ def _targets(ops: list[bytes]) -> set[str]:
     for op in ops:
         for kind, body in json.loads(op).items():
             if kind in ("append", "checkStream"):
-                targets.add(f"stream {body.get('stream')}")
+                targets.add(f"stream {body.get('stream') or _default_stream(body.get('event', {}))}")
             elif kind.endswith("Key"):
                 targets.add(f"key {body.get('bucket')}/{body.get('key')}")
             elif kind.endswith("Run"):
                 targets.add(f"run {body.get('id')}")
     return targets
+
+
+def _default_stream(event: Message) -> object:
+    """An append without a stream goes to the stream that the event's subject or source names."""
+    return event.get("attributes", {}).get("subject", {}).get("ceString") or event.get("source")

@@ -46,6 +46,13 @@ class Writes(AsyncCase):
         await asyncio.gather(*writes)
         self.assertEqual([e.data async for e in self.aio.read(self.name)], [i for i in range(20) if i != 13])
 
+    async def test_an_append_without_a_stream_is_ordered_by_its_subject(self):
+        def write(i):
+            event = self.event(i, attributes={"subject": self.name})
+            return self.aio.append(self.name if i < 9 else "", event, idempotency_key=f"{self.name}{i}")
+
+        self.assertEqual([done.revision for done in await asyncio.gather(*map(write, range(10)))], list(range(1, 11)))
+
     async def test_an_unknown_outcome_stops_the_waiting_writes(self):
         client = await self.faulty_async("Commit", "lose,deny,deny")
         writes = [*(client.commit(edri.Put(self.name, i)) for i in range(2)), client.put(self.name, 2)]

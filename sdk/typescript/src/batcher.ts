@@ -67,15 +67,15 @@ export class Batcher {
     const batch = this.#batch;
     if (batch.length === 0) return;
     this.#joinRound()
-      .run([...this.#targets], () => this.#send(batch, this.transport.timeoutMs))
+      .run([...this.#targets], () => this.#send(batch))
       .catch((error: unknown) => batch.forEach(({ reject }) => reject(error)));
     this.#targets.clear();
     this.#batch = [];
     this.#bytes = 0;
   }
 
-  async #send(batch: Waiting[], timeoutMs: number): Promise<void> {
-    const tries = new Tries(timeoutMs);
+  async #send(batch: Waiting[]): Promise<void> {
+    const tries = new Tries(this.transport.timeoutMs);
     try {
       const ops = batch.map(({ op }) => op);
       const { results = [] } = await this.commit(ops, batch.length > 1, tries);
@@ -90,7 +90,7 @@ export class Batcher {
       if (!apart) throw error;
       const order = new Order();
       const sendAlone = (waiting: Waiting) =>
-        order.run(targetsOf(waiting.op), () => this.#send([waiting], tries.leftMs)).catch(waiting.reject);
+        order.run(targetsOf(waiting.op), () => this.#send([waiting])).catch(waiting.reject);
       await Promise.all(batch.map(sendAlone));
     }
   }

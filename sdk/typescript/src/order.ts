@@ -19,7 +19,10 @@ export class Order {
 
 export function targetsOf(op: Message): string[] {
   const [[kind, body]] = Object.entries(op);
-  if (kind === "append" || kind === "checkStream") return [`stream ${body.stream}`];
+  if (kind === "append" || kind === "checkStream") {
+    // An append without a stream goes to the stream that the event's subject or source names.
+    return [`stream ${body.stream || body.event?.attributes?.subject?.ceString || body.event?.source}`];
+  }
   if (kind.endsWith("Key")) return [`key ${body.bucket}/${body.key}`];
   return kind.endsWith("Run") ? [`run ${body.id}`] : [];
 }

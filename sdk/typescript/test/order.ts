@@ -15,3 +15,9 @@ test("writes that begin together keep their order", async ({ client, name }) => 
     range(300).filter((i) => i !== refused),
   );
 });
+
+test("an append without a stream is ordered by its subject", async ({ client, name }) => {
+  const event = { type: name, attributes: { subject: name } };
+  const done = await Promise.all(range(10).map((i) => client.append(i < 9 ? name : "", event, { idempotencyKey: name + i })));
+  deepEqual(done.map(({ revision }) => revision - 1), range(10));
+});
