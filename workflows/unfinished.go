@@ -29,7 +29,7 @@ var unfinishedTexts = map[string]struct{ subject, predicate string }{
 	unfinished.StepNotBegun:       {"step", "was called, but the run ended before it began"},
 	unfinished.StepFailing:        {"step", "has failed, and the run ended before its next attempt"},
 	unfinished.CallDropped:        {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
-	unfinished.CallInterrupted:    {"call", "was interrupted when the run was canceled, and may have taken effect"},
+	unfinished.CallInterrupted:    {"call", "was interrupted, and may have taken effect"},
 	unfinished.SignalDropped:      {"signal", "with pass_signal was neither read nor passed to another run"},
 	unfinished.CauseCompensated:   {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},
 }

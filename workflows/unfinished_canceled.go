@@ -6,8 +6,8 @@ import (
 	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
-// If a run is canceled in the middle of a step or request, the code gets no result, and so registers no compensation.
-// The call may still have changed another system, so the worker reports it as unfinished work.
+// If a run is canceled or fails in the middle of a step or request, the code gets no result, and so registers no
+// compensation. The call may still have changed another system, so the worker reports it as unfinished work.
 
 // notUnderWay is the error message of a step's attempt that was canceled before it began. A replay recognizes such an
 // attempt by this message, so the text must not change.
@@ -44,15 +44,20 @@ func (o *op) attemptError(err *Error) *Error {
 	return err
 }
 
-// reportsInterruptions reports whether the run is canceled, and its workflow has not declared that to be harmless.
+// reportsInterruptions reports whether the workflow has not declared interrupted calls to be harmless.
 func (m *machine) reportsInterruptions() bool {
-	return m.cancelled && !slices.Contains(m.def.options.ExpectedErrors, ErrorCanceled)
+	return !slices.Contains(m.def.options.ExpectedErrors, ErrorCanceled)
 }
 
-// noteInterruption is called when an operation ends with an error.
+// noteInterruption is called when an operation ends with an error. If the workflow's own code has canceled the
+// operation, the interruption counts only if the run fails.
 func (m *machine) noteInterruption(o *op) {
-	if o.canceled && o.inDoubt && m.reportsInterruptions() {
+	switch {
+	case !o.canceled || !o.inDoubt || !m.reportsInterruptions():
+	case m.cancelled:
 		m.unfinished.add(unfinished.CallInterrupted, o.name, 1)
+	default:
+		m.unfinished.interrupted = append(m.unfinished.interrupted, o.name)
 	}
 }
 

@@ -85,3 +85,28 @@ func TestACancelReportsTheCallsThatMayHaveTakenEffect(t *testing.T) {
 		})
 	}
 }
+
+func TestAFailureReportsTheParallelCallsThatItInterrupts(t *testing.T) {
+	t.Parallel()
+	type flow = workflows.Context
+	pay := workflows.NewStep("pay", func(ctx context.Context, _ int) (int, error) { <-ctx.Done(); return 0, ctx.Err() })
+	for name, begin := range map[string]func(flow){
+		"in a branch":       func(ctx flow) { workflows.Go(ctx, func(ctx flow) (int, error) { return pay.Do(ctx, 0) }) },
+		"in the background": func(ctx flow) { pay.Start(ctx, 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			code := func(ctx flow, _ int) (int, error) {
+				begin(ctx)
+				_ = workflows.Sleep(ctx, time.Second)
+				return 0, workflows.NewError("sold_out", "no seat is left", nil)
+			}
+			inWorld(t, func(w *world) {
+				report := w.watchReports()
+				w.start("main", "m", 0)
+				if got, want := report(), "call_interrupted:pay:1 expected"; got != want {
+					w.Errorf("the report is %q, want %q", got, want)
+				}
+			}, workflows.Define("main", 1, code, workflows.Options{ExpectedErrors: []string{"sold_out"}}))
+		})
+	}
+}

@@ -27,7 +27,8 @@ type unfinishedWork struct {
 	made     []uint64                // the numbers of the calls that the code has made
 	steps    failedSteps
 
-	lateReceivers []*op // coroutines that received a signal and returned after they had lost a race
+	lateReceivers []*op    // coroutines that received a signal and returned after they had lost a race
+	interrupted   []string // names of the calls that the code has canceled, and that may have taken effect
 }
 
 type workName struct{ kind, name string }
@@ -177,10 +178,13 @@ func (r *live) reportUnfinished(a *Advance) {
 	if end == nil && r.m.hasCompensated() {
 		report.add(unfinished.Compensating, "", 1)
 	}
-	a.Unfinished = report.items()
 	if end != nil && end.Status == Failed {
+		for _, name := range r.m.unfinished.interrupted {
+			report.add(unfinished.CallInterrupted, name, 1)
+		}
 		a.ExpectedError = r.m.expects(end.Err) && !r.m.hasOtherFailure()
 	}
+	a.Unfinished = report.items()
 }
 
 func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
@@ -188,7 +192,7 @@ func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
 		switch {
 		case o.kind == opChild && succeeds && o.isForgottenChild():
 			report.add(unfinished.ChildNotAwaited, o.name, 1)
-		case r.m.reportsInterruptions() && r.mayTakeEffect(o):
+		case (r.m.cancelled || !succeeds) && r.m.reportsInterruptions() && r.mayTakeEffect(o):
 			report.add(unfinished.CallInterrupted, o.name, 1)
 		case o.kind != opStep || o.canceled:
 		case o.state == opBackoff || o.state == opBlocked:

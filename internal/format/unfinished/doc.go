@@ -22,7 +22,7 @@ const (
 	StepFailing = "step_failing"
 	// CallDropped is a recorded call without a result, which new code has not made again.
 	CallDropped = "call_dropped"
-	// CallInterrupted is a step or request of a canceled run that has no result, and may have taken effect.
+	// CallInterrupted is a step or request of a canceled or failed run that has no result, and may have taken effect.
 	CallInterrupted = "call_interrupted"
 	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
 	CauseCompensated = "cause_compensated"
