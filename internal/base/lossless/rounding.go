@@ -1,6 +1,7 @@
 package lossless
 
 import (
+	"encoding"
 	"encoding/json"
 	"log/slog"
 	"math"
@@ -46,9 +47,15 @@ func hasLongNumber(data []byte) bool {
 	return false
 }
 
-// hasRounded reports whether an interface in v holds a float64 of at least 2^53. It trusts a type's own UnmarshalJSON.
+// hasOwnDecoder reports whether a type decodes itself. Its values may then be cyclic, so they are not searched.
+func hasOwnDecoder(t reflect.Type) bool {
+	p := reflect.PointerTo(t)
+	return p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
+}
+
+// hasRounded reports whether an interface in v holds a float64 of at least 2^53.
 func hasRounded(v reflect.Value) bool {
-	if !v.IsValid() || isNumeric(v.Kind()) || reflect.PointerTo(v.Type()).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+	if !v.IsValid() || isNumeric(v.Kind()) || hasOwnDecoder(v.Type()) {
 		return false
 	}
 	switch v.Kind() {

@@ -7,6 +7,13 @@ import (
 	"testing"
 )
 
+type cyclicText struct{ Next *cyclicText }
+
+func (c *cyclicText) UnmarshalText([]byte) error {
+	c.Next = c
+	return nil
+}
+
 func TestAnIntegerThatDecodingRoundsIsWarnedOfOnce(t *testing.T) {
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
@@ -24,6 +31,7 @@ func TestAnIntegerThatDecodingRoundsIsWarnedOfOnce(t *testing.T) {
 		{large, new(json.RawMessage), 0},
 		{`9007199254740993`, new(any), 1},
 		{`[9007199254740991,"1234567890123456789"]`, new(any), 0},
+		{`"1234567890123456789"`, new(cyclicText), 0},
 		{`1e30`, new(any), 0},
 	} {
 		warned.Clear()
