@@ -142,7 +142,7 @@ func (n *fakeNode) start(address string) {
 	if err != nil {
 		n.cluster.t.Fatalf("listen: %v", err)
 	}
-	n.url = "http://" + listener.Addr().String()
+	n.cluster.with(func() { n.url = "http://" + listener.Addr().String() })
 	if n.wrap != nil {
 		listener = n.wrap(listener)
 	}

@@ -221,7 +221,8 @@ func (g *gate) as(name string) *client.Client {
 	g.Helper()
 	config := client.Config{Servers: []string{g.URL()}, GiveUpAfter: 10 * time.Second, TLS: g.tls}
 	if name != "" {
-		config.Token = func(context.Context) (string, error) { return g.tokens[name], nil }
+		token := g.tokens[name]
+		config.Token = func(context.Context) (string, error) { return token, nil }
 	}
 	c, err := client.New(config)
 	if err != nil {
