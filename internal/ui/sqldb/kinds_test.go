@@ -12,15 +12,15 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 	f.add("a", "t", `{"n":7,"price":"19.99","ok":true,"due":"2026-03-01T09:00:00Z","a":{"b":1},"none":null}`)
 	const count = "select count(*) from events e where "
 	for condition, warning := range map[string]string{
-		"data->>'price' > 100":                       "greater than every number",
-		"json_extract(e.data, '$.price') in (19.99)": "greater than every number",
-		"data->>'n' not in ('7')":                    "less than every text",
-		"e.data->'a'->>'b' = '1'":                    "less than every text",
-		"data->>'ok' = 'true'":                       "less than every text",
-		"data->>'due' < '2026-03-01 12:00'":          "another form",
-		"data->'n' > '10'":                           "write ->>",
-		"1 order by e.data->'n'":                     "write ->>",
-		"(select max(data->'n') from events)":        "write ->>",
+		"data->>'price' > 100":                            "greater than every number",
+		"json_extract(e.data, '$.price') in (19.99)":      "greater than every number",
+		"data->>'n' not in ('7')":                         "less than every text",
+		"e.data->'a'->>'b' = '1'":                         "less than every text",
+		"data->>'ok' = 'true'":                            "less than every text",
+		"data->>'due' < '2026-03-01 12:00'":               "another form",
+		"data->'n' > '10'":                                "write ->>",
+		"1 order by e.data->'n'":                          "write ->>",
+		"(select max(data->'n') from events) is not null": "write ->>",
 	} {
 		f.wantWarning(count+condition, warning)
 	}
