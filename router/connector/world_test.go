@@ -25,6 +25,7 @@ type world struct {
 	t        *testing.T
 	ctx      context.Context
 	running  sync.WaitGroup
+	ending   sync.Mutex // held to cancel ctx, and to admit a call
 	limits   event.Limits
 	clusters sync.Map // by name
 	cut      atomic.Bool
@@ -40,10 +41,26 @@ func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 		ctx, cancel := context.WithCancel(t.Context())
 		w := &world{t: t, ctx: ctx, limits: event.DefaultLimits()}
 		w.commit = func(apply func() []byte) ([]byte, *event.Error) { return apply(), nil }
-		defer w.running.Wait()
-		defer cancel()
+		defer func() {
+			w.ending.Lock()
+			cancel()
+			w.ending.Unlock()
+			w.running.Wait()
+		}()
 		test(t, w)
 	})
+}
+
+// admit adds a call to w.running, unless the test has ended. Connect sends each request from a goroutine of its own,
+// which can outlive the connector.
+func (w *world) admit() bool {
+	w.ending.Lock()
+	defer w.ending.Unlock()
+	if w.ctx.Err() != nil {
+		return false
+	}
+	w.running.Add(1)
+	return true
 }
 
 func (w *world) cluster(name string) *cluster {
@@ -63,7 +80,7 @@ func (w *world) CloseIdleConnections() {}
 // RoundTrip serves a call by the leader of the cluster that the host names.
 func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	c := w.cluster(strings.TrimSuffix(r.URL.Hostname(), ".invalid"))
-	if epoch := r.Header.Get(epochHeader); w.cut.Load() || epoch != "" && epoch != c.Epoch().String() {
+	if epoch := r.Header.Get(epochHeader); w.cut.Load() || epoch != "" && epoch != c.Epoch().String() || !w.admit() {
 		_ = r.Body.Close()
 		return nil, errors.New("connection refused")
 	}
@@ -75,13 +92,14 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	served.ProtoMajor = 2
 	stop := context.AfterFunc(l.ctx, cancel)
 	context.AfterFunc(ctx, func() { _, _ = out.CloseWithError(ctx.Err()), r.Body.Close() })
-	w.running.Go(func() {
+	go func() {
+		defer w.running.Done()
 		defer stop()
 		defer cancel()
 		handlerOf(l.Connector, served.URL.Path).ServeHTTP(answer, served)
 		answer.Flush()
 		_ = out.Close()
-	})
+	}()
 	return <-answer.begun, nil
 }
 
