@@ -85,10 +85,10 @@ DISK  := $(or $(TMPDIR),/tmp)
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
 TESTS := test test-all race race-short compat
-$(TESTS): export GOGC ?= 400
+$(TESTS) soak: export GOGC ?= 400
 $(TESTS): export RAPID_SEED ?= 1
-$(TESTS): export TMPDIR = $(or $(MEMORY),$(DISK))
-$(TESTS): export EDRI_TEST_DISK = $(DISK)
+$(TESTS) soak: export TMPDIR = $(or $(MEMORY),$(DISK))
+$(TESTS) soak: export EDRI_TEST_DISK = $(DISK)
 test test-all: export EDRI_POISON ?= 1
 
 # SUITE runs go test, and ends with a summary. CI names the files MISSING and REMAINING: see integration/suite.
