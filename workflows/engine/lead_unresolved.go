@@ -43,7 +43,7 @@ type failureGroup struct {
 	// lacksRight means that a permission is missing. Only an administrator can fix that, so the leader
 	// raises an alarm immediately.
 	lacksRight bool
-	// onlyInterrupted means that cancellations have interrupted calls. Canceling is routine, so it raises no alarm.
+	// onlyInterrupted means that the only problem is interrupted calls. That is routine, so it raises no alarm.
 	onlyInterrupted bool
 }
 

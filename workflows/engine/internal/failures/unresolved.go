@@ -37,7 +37,7 @@ type Unresolved struct {
 	// ErrorType is the type of the error. For a pause, it is the exception's class, or else the reason for the pause.
 	ErrorType string
 	Blamed    bool // true if the step probably crashes its worker
-	// OnlyInterrupted is true if the run's only problem is that a cancellation has interrupted steps or requests.
+	// OnlyInterrupted is true if the run's only problem is that steps or requests were interrupted.
 	OnlyInterrupted bool
 }
 
