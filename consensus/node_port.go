@@ -78,7 +78,7 @@ func encodeIntroduction(in Introduction) ([]byte, error) {
 // RaftLocal returns the parts of this node that Raft's transport uses.
 func (n *Node) RaftLocal() transport.Local {
 	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Disk: n.files.log, News: &n.files.news,
-		Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Tailed: n.reads.tailed, RoundTrip: n.distances.to}
+		Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.backlog, Tailed: n.reads.tailed, RoundTrip: n.distances.to}
 }
 
 // RaftState returns this node's current Raft state and term.

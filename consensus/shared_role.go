@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
 )
 
@@ -15,6 +16,7 @@ type role struct {
 	apiURL      string                    // the URL that clients use; may be empty
 	raft        atomic.Pointer[raft.Raft] // nil until the node has found its cluster
 	progress    *progress
+	backlog     transport.Backlog
 	raftStopped chan struct{}          // closed when Raft has shut down
 	waiting     atomic.Pointer[string] // why Raft has not started yet
 
@@ -57,7 +59,8 @@ func (o *role) votes() bool {
 }
 
 // inTouch returns nil if this node knows the leader and has nearly caught up. The node must have applied a command from
-// the leader's term, which implies that it has applied all entries of earlier terms.
+// the leader's term, which implies that it has applied all entries of earlier terms. A follower must also have received
+// all entries that were committed while it was down.
 func (o *role) inTouch() error {
 	r := o.raft.Load()
 	if r == nil {
@@ -70,7 +73,11 @@ func (o *role) inTouch() error {
 	if current := r.CurrentTerm(); term != current {
 		return event.Errorf(event.CodeUnavailable, "catching up: applied term %d of %d", term, current)
 	}
-	if commit := r.CommitIndex(); commit > applied+maxReadyLag {
+	first, latest := o.backlog.Commits()
+	if first == 0 && r.State() != raft.Leader {
+		return event.Errorf(event.CodeUnavailable, "catching up: waiting for the leader's entries or snapshot")
+	}
+	if commit := max(r.CommitIndex(), latest); r.AppliedIndex() < first || commit > applied+maxReadyLag {
 		return event.Errorf(event.CodeUnavailable, "catching up: applied %d of %d entries", applied, commit)
 	}
 	return nil

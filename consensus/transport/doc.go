@@ -31,6 +31,7 @@
 //     that is still fetching segments. conn.go waits as long as the peer answers heartbeats.
 //   - A follower commits entries of its own log that the call did not compare with the
 //     leader's: compared.go bounds the commit index.
+//   - A follower cannot tell how far it lags behind the leader: backlog.go records the leader's commit index.
 //   - If a follower has copied its state outside Raft, the leader steps back through its whole log, one entry per
 //     call. base.go prevents that.
 //   - A voter refuses a candidate whose promotion to voter it has not seen yet, although no other candidate may be

@@ -36,6 +36,7 @@ type Local struct {
 	// is 0, Raft's own interval applies.
 	Beat    time.Duration
 	Receive Receiver    // receives snapshots
+	Backlog *Backlog    // records the commit indexes that leaders send; may be nil
 	Tailed  func() bool // reports whether readers are waiting for new events; may be nil
 	// RoundTrip returns the network's round-trip time to a peer, or 0 if it is unknown. If it is nil, all round trips
 	// count as 0.
@@ -50,6 +51,7 @@ type Raft struct {
 	base      Base
 	voter     Voter
 	disk      Disk
+	backlog   *Backlog
 	tailed    func() bool
 	roundTrip func(raft.ServerID) time.Duration
 	idle      idling
@@ -86,6 +88,7 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 		base:      local.Base,
 		voter:     local.Voter,
 		disk:      local.Disk,
+		backlog:   local.Backlog,
 		tailed:    local.Tailed,
 		roundTrip: local.RoundTrip,
 		idle:      idling{news: local.News, stop: lifetime.Done(), told: map[raft.ServerID]told{}, noticing: map[raft.ServerID]bool{}},
@@ -114,6 +117,7 @@ func (t *Raft) pump() {
 	for {
 		select {
 		case rpc := <-t.Inner.Consumer():
+			t.backlog.record(rpc)
 			if req, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
 				t.done.Go(func() { t.receive(rpc, req) })
 				continue
