@@ -112,7 +112,7 @@ func (r *recipes) killEachLine(recipe string, others ...*cluster.Process) {
 // awaitExact waits until the read model has the sums of the outbox. Then each row must be one event, with all its digits.
 func (r *recipes) awaitExact(running ...*cluster.Process) {
 	r.Helper()
-	ctx := within(r.T, 30*time.Second)
+	ctx := within(r.T, 3*time.Minute) // the long campaign rebuilds thousands of rows, with one commit each
 	want := r.sql("select data->>'item', sum((data->'total_cents')::int) from outbox group by 1 order by 1")
 	for {
 		got := r.sql("select item, cents from sales order by 1")
