@@ -22,7 +22,8 @@
 //  5. Each failure is handled by code, expected, repaired, dismissed, listed or counted. No run is stuck unlisted.
 //  6. Every history replays with unchanged code.
 //  7. A plain failure is retried without a question, and ends like a run with a slow step. Without this
-//     invariant, an edri that refuses every repair would pass.
+//     invariant, an edri that refuses every repair would pass. The only question allowed is about a step that
+//     may have been a cleanup.
 //
 // # Excuses
 //

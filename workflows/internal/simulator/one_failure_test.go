@@ -1,12 +1,15 @@
 package simulator
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
@@ -118,6 +121,9 @@ func (w *world) playOutage() string {
 			ask.Accept = workflows.RiskRepeat
 		}
 		w.decideWires(&ask)
+		for _, each := range w.runs {
+			ask.Repeat = append(ask.Repeat, w.possibleCleanups(each)...)
+		}
 		if err := w.executeRetry(ask); err != nil {
 			w.breach(notRetried, order, "%v", err)
 		}
@@ -129,4 +135,24 @@ func (w *world) playOutage() string {
 		w.breach(endsOtherwise, order, "%v is %s", r, r.Status)
 	}
 	return fmt.Sprint(string(r.details.Result), w.bank.balances)
+}
+
+// possibleCleanups names the steps that began after a failure, and completed while the run stopped its branches. In a
+// history, such a step looks like a refund in a finally block, so a retry rightly asks about it.
+func (w *world) possibleCleanups(r *run) (names []string) {
+	isFinal := func(e event.Recorded) bool { return !bytes.Contains(e.Data, []byte(`"retry_in"`)) }
+	failures := where(r.events(workflows.KindStepFailed, workflows.KindChildFailed), isFinal)
+	stopping := false
+	for _, e := range r.events(workflows.KindVersionMarked, workflows.KindStepCompleted) {
+		var data struct {
+			Name, Change string
+			Started      time.Time
+		}
+		w.must(json.Unmarshal(e.Data, &data))
+		if stopping && len(failures) > 0 && !data.Started.Before(failures[0].Time) {
+			names = append(names, data.Name)
+		}
+		stopping = stopping || data.Change == replayrules.ChangeCleanup
+	}
+	return names
 }

@@ -139,3 +139,18 @@ func TestAResetAmidOrAfterARefundHasTheRiskUndone(t *testing.T) {
 		})
 	}
 }
+
+func TestAStepThatOutlastsTheRunsEndIsBookedOnceInAConfirmedRetry(t *testing.T) {
+	t.Parallel()
+	g := newGenerator(0, time.Minute)
+	taking := func(p *part, minutes time.Duration) *part {
+		p.takes, p.onCancel = minutes*time.Minute, ignores
+		return p
+	}
+	endsLate := g.part(joinWait, taking(g.failing(charge), 1), taking(g.part(sleep), 10))
+	beginsLate := g.part(series, taking(g.part(sleep), 9), taking(g.part(charge), 2))
+	s := newScenario(g.part(order, g.part(joinEnd, endsLate, beginsLate)))
+	if r := playOneFailure(t, s); len(r.breaches) > 0 {
+		t.Error(describe(s, r))
+	}
+}
