@@ -58,7 +58,7 @@
 // with the checksum over the table's name, the key's length, the key and the
 // value (row.go), checked at every read from the file. Reads do not go through
 // bbolt's cursors, which trust every page, but through our own (cursor.go): each
-// page must fit the branch that leads to it, and a row that is not found must
+// page must be in use and fit the branch that leads to it, and a row that is not found must
 // lie between sound neighbours, so that damage does not hide rows either. At open
 // the skeleton of the file is checked (CheckBolt). So damage is ErrCorrupt, and
 // neither a wrong value nor a wrong "there is none".

@@ -34,3 +34,19 @@ func (l freelist) has(id pageID) bool {
 	i := sort.Search(l.len(), func(i int) bool { return l.at(i) >= id })
 	return i < l.len() && l.at(i) == id
 }
+
+// pageSet has one bit for each page. Every read consults it, and a search of a long freelist would be too slow.
+type pageSet []uint64
+
+// set returns the free pages below highWater.
+func (l freelist) set(highWater pageID) pageSet {
+	s := make(pageSet, highWater/64+1)
+	for i := range l.len() {
+		if id := l.at(i); id < highWater {
+			s[id/64] |= 1 << (id % 64)
+		}
+	}
+	return s
+}
+
+func (s pageSet) has(id pageID) bool { return id/64 < uint64(len(s)) && s[id/64]&(1<<(id%64)) != 0 }

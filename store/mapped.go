@@ -20,7 +20,8 @@ type mapped struct {
 	data      []byte // all pages of this state
 	pageSize  uint64
 	highWater pageID
-	free      pageID // of the freelist; 0: its meta page is damaged
+	free      pageID  // of the freelist; 0: its meta page is damaged
+	unused    pageSet // the pages on the freelist; empty if the freelist is missing or damaged
 }
 
 // newMapped returns the pages that tx sees. They are valid while tx is open:
@@ -43,6 +44,9 @@ func newMapped(path string, tx *bbolt.Tx) mapped {
 			m.free = meta.freelist
 		}
 	}
+	if free, err := m.freelist(); err == nil { // Check and Scrub report a damaged freelist
+		m.unused = free.set(m.highWater)
+	}
 	return m
 }
 
@@ -61,6 +65,10 @@ func (m *mapped) freelist() (freelist, error) {
 
 // page returns page id of a tree with its overflow, if its header is sound.
 func (m *mapped) page(id pageID) (page, error) {
+	// A free page may be an outdated copy of the right page, with the same first key and valid checksums.
+	if m.unused.has(id) {
+		return page{}, m.corrupt("page %d is referred to but is free", id)
+	}
 	p, err := m.anyPage(id)
 	if err != nil {
 		return page{}, err
