@@ -11,6 +11,7 @@ from enum import Enum
 from typing import Any, NamedTuple
 
 from ._hints import MAPPINGS, SEQUENCES, SETS, Form, alternatives, fields, has_fields, is_row, late_fields
+from ._losses import warn
 from ._plain import is_model, to_plain
 from ._sets import order
 
@@ -57,6 +58,7 @@ def find_change(sent: Any, got: Any, forms: list[Form], lenience: Lenience | Non
     only_members = lenience is not None and lenience.only_members
     if before is None or after is None or not _same_shape(sent, got):
         if _is_conversion(sent, got, forms, lenience):
+            _warn_of_lost_set(sent, got, forms)
             return ""
         if not only_members or _is_wrong_member(sent, got, forms):
             return (f"{path}: " if path else "") + _describe(sent, got, forms)
@@ -177,6 +179,13 @@ def _is_conversion(sent: Any, got: Any, forms: list[Form], lenience: Lenience | 
     if type(sent) is type(got) or isinstance(sent, (bytes, bytearray)) or (_is_instance(sent) and _is_instance(got)):
         return False
     return bool(forms) and not any(_admits(cls, args, sent) for cls, args in forms)
+
+
+def _warn_of_lost_set(sent: Any, got: Any, forms: list[Form]) -> None:
+    """A union may allow the set, and still choose a list. No item is lost, so the strict mode only warns too."""
+    is_lost = isinstance(sent, (set, frozenset)) and isinstance(got, (list, tuple))
+    if is_lost and any(cls in SETS for cls, _ in forms):
+        warn("a set in a union", f"it would arrive as {type(got).__name__}: annotate only one kind of collection")
 
 
 def _order(item: Any) -> Any:

@@ -69,6 +69,13 @@ class Lossy(unittest.TestCase):
         self.warns(UUID(int=7), Union[UUID, str], str(UUID(int=7)), "UUID would arrive as str")
         self.warns(Taxed(1), Taxed, Taxed(2), "/cents")
 
+    def test_a_set_warns_only_if_a_union_makes_it_a_list(self):
+        with STRICT, patch("edri._losses._warned", set()) as warned, self.assertLogs("edri") as logs:
+            self.assertEqual([arrives({1}, list[int]), arrives({1}, Optional[set[int]])], [[1], {1}])
+            self.assertFalse(warned)
+            self.assertEqual(arrives({1}, Union[list[int], set[int]]), [1])
+        self.assertRegex(logs.output[0], "a set in a union: it would arrive as list")
+
     def test_a_field_that_is_not_compared_is_checked(self):
         with patch("edri._losses._warned", set()), self.assertLogs("edri") as logs:
             arrives((Noted(Declined("a")), Noted(FRAUD)), tuple[Noted, ...])

@@ -1,4 +1,4 @@
-"""Draws annotations and values. Each value must come back as it was, or be refused where it is sent."""
+"""Draws annotations and values. Each value must come back as it was, or its sender must refuse it or warn."""
 
 import dataclasses
 import enum
@@ -169,11 +169,14 @@ class RoundTrip(unittest.TestCase):
 
     def comes_back(self, value, hint, risky):
         try:
-            text = encode_as(value, hint, "it")
+            with patch("edri._changes.warn") as warn_of_lost_set:
+                text = encode_as(value, hint, "it")
         except Unsendable:
             if risky:
                 return False
             raise
+        if risky and warn_of_lost_set.called:
+            return False
         self.assertEqual(shape(from_plain(from_json(text), hint), not risky), shape(value, not risky))
         return True
 
