@@ -115,8 +115,9 @@ func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 }
 
 func (r *eventRead) boundPosition(c condition) {
-	n, err := strconv.ParseFloat(fmt.Sprint(c.value), 64)
-	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
+	text := fmt.Sprint(c.value)
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil || strings.Trim(text, "0123456789+-.eE") != "" { // SQLite compares '1_0', '0x1p2' and 'inf' as texts
 		return
 	}
 	from, to := math.Ceil(n), math.Floor(n)

@@ -51,6 +51,16 @@ func TestTheNodeSelectsTheRows(t *testing.T) {
 	}
 }
 
+func TestAPositionIsLessThanATextThatOnlyGoReadsAsANumber(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("s", "t", "{}")
+	for _, text := range []string{"0_0", "0x0p0", "-inf", "nan"} {
+		if err := f.run("select 1 from events where stream = 's' and position < '" + text + "'"); err != nil || len(f.rows) != 1 {
+			t.Errorf("%s: got %d rows and %v, want 1 row", text, len(f.rows), err)
+		}
+	}
+}
+
 type generator struct{ *rand.Rand }
 
 func (g generator) pick(options ...string) string { return options[g.IntN(len(options))] }
