@@ -92,6 +92,9 @@ func (a analyst) condition(depth int) phrase {
 	if orders && (column == "placed" || column == "due") && a.IntN(3) == 0 {
 		value = phrase{"'1d'", duckTime(time.Now().Add(-24 * time.Hour)), true}
 	}
+	if _, err := time.Parse("'"+time.DateOnly+"'", value.edri); err == nil && (operator == "<=" || !orders) {
+		value.plain = false // the analyst may mean the whole day, but a date means only its first moment
+	}
 	switch {
 	case column == "placed":
 		path = "time"
