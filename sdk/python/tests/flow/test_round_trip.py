@@ -175,7 +175,8 @@ class RoundTrip(unittest.TestCase):
             if risky:
                 return False
             raise
-        if risky and warn_of_lost_set.called:
+        if warn_of_lost_set.called:
+            self.assertTrue(risky, "a safe value has caused a warning")
             return False
         self.assertEqual(shape(from_plain(from_json(text), hint), not risky), shape(value, not risky))
         return True
