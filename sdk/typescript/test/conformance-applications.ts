@@ -9,10 +9,17 @@ type Traced = <In, Out>(
 ) => Step<In, Out>;
 
 const current = new AsyncLocalStorage<string>();
+let openScopes = 0;
 
-/** It leaves the other steps alone, because async hooks keep the watchdog from interrupting stuck code. */
-export const setScope: Middleware = ({ name, memo }, next) => {
-  return name === "scope" ? current.run(`${name}:${(memo as { tenant?: string })?.tenant ?? ""}`, next) : next();
+/** Async hooks keep the watchdog from interrupting stuck code, so they are on only while a step needs them. */
+export const setScope: Middleware = async ({ name, memo }, next) => {
+  if (name !== "scope") return next();
+  openScopes++;
+  try {
+    return await current.run(`${name}:${(memo as { tenant?: string })?.tenant ?? ""}`, next);
+  } finally {
+    if (--openScopes === 0) current.disable();
+  }
 };
 
 export function applicationFlows(traced: Traced, record: Step<unknown>): Workflow[] {
