@@ -59,6 +59,7 @@ func (b *bank) enter(c call) {
 	b.balances[label]++
 	switch {
 	case b.balances[label] == 1:
+	case len(known) > 0: // A real bank drops this call, so the shared id is the only breach.
 	case c.work.is(wire):
 		b.report.breach(begunTwice, c.work, "it runs at most once")
 	case c.work.is(update):

@@ -75,7 +75,7 @@ func (w *world) wiresToCome(flow *part) (wires []*part) {
 	return wires
 }
 
-// excuseReset excuses the repeats that a reset asks for. It covers a second refund only if the plan names that step.
+// excuseReset excuses the repeats that a reset asks for. It covers a second refund only if the plan warns of that step.
 func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
 	cutOff := where(r.flow.walk(), func(p *part) bool { return !r.hasEnded(p, to) })
 	repeats := strings.Join(plan.Repeats, " ")
@@ -87,6 +87,16 @@ func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
 	w.excuse("a reset", cutOff, bookedTwice, begunTwice, refundOwed)
 	named := where(r.flow.find(book, lock), func(p *part) bool { return strings.Contains(repeats, p.refundName()) })
 	w.excuse("a reset's warning", named, refundedTwice)
+	for _, p := range r.flow.find(wire) { // The reset may keep a failure of the step, and discard a later attempt.
+		if slices.Contains(plan.Repeats, "step "+p.label+", which had not finished and is meant to run at most once") {
+			w.excuse("a reset's warning", []*part{p}, begunTwice)
+		}
+	}
+	if strings.Contains(repeats, "any step that was under way") {
+		for _, c := range w.bank.callsWhere(func(c call) bool { return c.refund && r.isUnderWay(c) }) {
+			w.excuse("a reset's warning", []*part{c.work}, refundedTwice)
+		}
+	}
 	if strings.Contains(strings.Join(plan.Warnings, " "), "keeps its first result") {
 		w.excuse("a reset's warning", r.flow.walk(), undoneByChild, refundedTwice)
 	}

@@ -112,11 +112,21 @@ func (w *world) judgeDecisions() {
 	}
 	for _, f := range w.facts.like(fact{kind: canceled}) {
 		for _, r := range w.runsAfter(f) {
+			if w.repairsOtherSpawn(r, f) {
+				continue
+			}
 			if r.flow == f.flow && r.is(workflows.Completed, workflows.Continued, workflows.Failed) && len(r.events(workflows.KindCancelRequested)) == 0 {
 				w.breach(uncanceled, f.flow, "by %v", r)
 			}
 		}
 	}
+}
+
+// repairsOtherSpawn reports whether r repairs a spawned run that already existed under another id at a decision.
+// A reset can repeat a spawn. The two runs then share a label, but canceling one run does not cancel the other.
+func (w *world) repairsOtherSpawn(r *run, decision fact) bool {
+	existed := w.lastWhere(func(old *run) bool { return old.ID == r.ID && old.Number <= decision.newest }) != nil
+	return r.flow.is(spawn) && r.lastReset().From != "" && existed && r.ID != w.run(decision.run).ID
 }
 
 // runsAfter returns the runs of a flow and of its awaited children that have begun since a decision.

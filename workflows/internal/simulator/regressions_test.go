@@ -154,3 +154,50 @@ func TestAStepThatOutlastsTheRunsEndIsBookedOnceInAConfirmedRetry(t *testing.T) 
 		t.Error(describe(s, r))
 	}
 }
+
+func TestCancelingOneCopyOfASpawnLeavesTheOtherCopyFreeToRetry(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(spawn, g.failing(charge))} }, func(w *world) {
+		w.resetLater(order, workflows.KindStarted)
+		w.do(act{verb: cancel, after: time.Second})
+		w.do(act{verb: retry, after: time.Minute, consent: noRisks})
+	})
+}
+
+func TestAResetToAnEarlierFailureNamesTheAtMostOnceAttemptThatItDiscards(t *testing.T) {
+	playScript(t, func(g *generator) []*part {
+		p := g.part(wire)
+		p.fault = refused
+		return []*part{p}
+	}, func(w *world) {
+		repeat := act{verb: retryAll, after: time.Minute, consent: consent{accept: workflows.RiskRepeat, strict: true}}
+		w.do(act{verb: endOutage, after: time.Minute})
+		w.do(repeat)
+		w.pass(time.Second)
+		r := w.lastRun(w.program.parts[0])
+		w.must(w.resetTo(r, r.events(workflows.KindStepFailed)[0], noRisks))
+		w.do(repeat)
+	})
+}
+
+func TestAResetWarnsOfARunningRefundWhoseResultARestoreHasLost(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(lock, g.part(charge))} }, func(w *world) {
+		w.do(act{verb: restore, after: 26 * time.Second}) // The backup is taken at 13 s, during the refund.
+		w.pass(3 * time.Second)
+		r := w.lastRun(w.program.parts[0])
+		w.must(w.resetTo(r, r.events(workflows.KindStepCompleted)[0], noRisks))
+	})
+}
+
+func TestACallUnderAnotherLabelsIDIsOnlyASharedID(t *testing.T) {
+	t.Parallel()
+	g := newGenerator(0, time.Second)
+	skipped, next := g.part(charge), g.part(charge)
+	b := bank{report: new(report), balances: map[string]int{}}
+	b.enter(call{id: "1", work: skipped})
+	b.enter(call{id: "2", work: next})
+	b.enter(call{id: "1", work: next})
+	b.enter(call{id: "3", work: next})
+	if got := b.report.breaches; len(got) != 2 || got[0].rule != sharedID || got[1].rule != bookedTwice {
+		t.Errorf("got the breaches %v, want the shared id 1, and a second booking under the id 3", got)
+	}
+}

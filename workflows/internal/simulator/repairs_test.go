@@ -83,6 +83,7 @@ func (w *world) resetTo(r *run, to event.Recorded, c consent) error {
 		return err
 	}
 	w.excuseRisks(r, plan.Risks, c.covers()&^workflows.RiskRepeat)
+	w.log("  the plan repeats %q", plan.Repeats)
 	w.excuseReset(r, to.Revision, &plan)
 	return w.hooks.Execute(w.t.Context(), ops.ResetRun, op)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
@@ -65,6 +66,23 @@ func (r *run) hasEnded(work *part, to event.Revision) bool {
 		}
 	}
 	return failed
+}
+
+// isUnderWay reports whether the history has the id of a call, but no outcome of its step.
+func (r *run) isUnderWay(c call) bool {
+	var seq uint64
+	for _, e := range r.history {
+		for recorded := range ids.CallsOf(&e.Event) {
+			if ids.Step(r.ID, recorded.Hash) == c.id {
+				seq = recorded.Seq
+			}
+		}
+	}
+	outcomes := r.events(workflows.KindStepCompleted, workflows.KindStepResolved, workflows.KindStepFailed)
+	return seq != 0 && !slices.ContainsFunc(outcomes, func(e event.Recorded) bool {
+		var step struct{ Seq uint64 }
+		return json.Unmarshal(e.Data, &step) == nil && step.Seq == seq
+	})
 }
 
 // lastReset returns the retry or reset that has made the run, or the zero value.
