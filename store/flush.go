@@ -169,13 +169,16 @@ func (db *DB) fill(tx *bbolt.Tx, rows layer) error {
 		b.FillPercent = table.fill
 		var err error
 		sound := db.current.file.cursor(Table(t), nil) // only Flush replaces the file: no lock needed
+		merges := mergeCheck{changes: rows, table: Table(t), fill: table.fill}
 		tr.Scan(func(key string, value []byte) bool {
 			k := viewBytes(key)
 			if err = sound.ascend(k); err != nil {
 				return false
 			}
 			if value == nil {
-				err = b.Delete(k)
+				if err = merges.beforeDelete(&sound); err == nil {
+					err = b.Delete(k)
+				}
 			} else {
 				// Nobody else looks at the bytes behind the value.
 				err = b.Put(k, sealRow(table.seed, k, value))
