@@ -50,9 +50,12 @@ func (c *cursor) row() (key, raw []byte, err error) {
 func (c *cursor) begin() (err error) {
 	p := c.root.inline
 	if c.root.id != 0 {
-		if p, err = c.pages.page(c.root.id); err != nil {
-			return err
-		}
+		p, err = c.pages.page(c.root.id)
+	} else {
+		err = c.pages.layout(p)
+	}
+	if err != nil {
+		return err
 	}
 	c.stack = append(c.stack[:0], frame{page: p})
 	return nil

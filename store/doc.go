@@ -63,7 +63,9 @@
 // the skeleton of the file is checked (CheckBolt). So damage is ErrCorrupt, and
 // neither a wrong value nor a wrong "there is none".
 //
-// One kind of damage remains: a write that the disk reported and never made leaves a
+// Two kinds of damage remain. A flush checks the direct neighbours of a page that it may
+// merge (merge.go), but a chain of merges can reach a damaged branch beyond them. And
+// a write that the disk reported and never made leaves a
 // page that is old but whole. Check, which reads everything, finds some of these, and
 // so does Scrub, at a pace. Only comparing digests between nodes shows the rest.
 //

@@ -92,14 +92,14 @@ func (m *mapped) anyPage(id pageID) (page, error) {
 
 // layout checks a page's kind, and its count by where its rows start.
 func (m *mapped) layout(p page) error {
-	start, ok := p.rowStart(), true
+	start, ok := p.rowStart(), false
 	switch {
 	case p.flags() == flagBranch && p.count() > 0:
 		_, _, start, ok = p.branchElem(0)
 	case p.flags() == flagLeaf && p.count() > 0:
 		_, _, _, start, ok = p.leafElem(0)
-	case p.flags() != flagLeaf: // only a leaf may be empty
-		ok = false
+	default: // bbolt stores an empty table inline, as a leaf that is only a header
+		ok = p.flags() == flagLeaf && len(p.buf) == pageHeader
 	}
 	if !ok || start != p.rowStart() {
 		return m.corrupt("page %d: flags %#x, %d elements that do not fit its rows", p.id, p.flags(), p.count())
@@ -132,9 +132,6 @@ func (m *mapped) child(parent page, i int) (page, error) {
 	p, err := m.page(id)
 	if err != nil {
 		return page{}, err
-	}
-	if p.count() == 0 {
-		return page{}, m.corrupt("page %d is empty", id)
 	}
 	first, err := m.key(p, 0)
 	if err != nil {

@@ -44,7 +44,6 @@ func subtreesAt(t *testing.T, db *DB, level int) (pages []subtree) {
 func TestAFlushDoesNotMergeADamagedPage(t *testing.T) {
 	t.Parallel()
 	const branches, leaves = 1, 2
-	const countOffset = 10
 	for name, tt := range map[string]struct{ level, shrunk, damaged, kept int }{
 		"the leaf on the left":    {leaves, 2, 1, 2},
 		"the leaf on the right":   {leaves, 0, 1, 2},
