@@ -226,7 +226,7 @@ type simPort struct {
 	heart   func(raft.RPC)
 
 	mu    sync.Mutex
-	links map[string]chan func()
+	links map[string]chan func() // nil once the port is closed
 }
 
 var _ consensus.Network = (*simPort)(nil)
@@ -332,6 +332,9 @@ func (p *simPort) Close() error {
 			}
 		}
 		p.net.mu.Unlock()
+		p.mu.Lock()
+		p.links = nil
+		p.mu.Unlock()
 		close(p.stop)
 		_ = p.raft.Close()
 		p.done.Wait()
@@ -371,6 +374,10 @@ func (p *simPort) Go(id raft.ServerID, kind byte, payload []byte, done func([]by
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.links == nil {
+		done(nil, fmt.Errorf("%w: the port is closed", transport.ErrNotSent))
+		return
+	}
 	queue := p.links[to]
 	if queue == nil {
 		queue = make(chan func(), 1024)
