@@ -121,7 +121,7 @@ func awaitMore(t *testing.T, n *cluster.Node) {
 func (d damage) await(t *testing.T, n *cluster.Node, path string, said int) string {
 	t.Helper()
 	ctx := within(t, 40*time.Second)
-	scrubs := 0
+	damaged := logLength(t, n) - said // a running node may finish several rounds while the test reads its file
 	for {
 		text := logSince(t, n, said)
 		switch {
@@ -139,7 +139,7 @@ func (d damage) await(t *testing.T, n *cluster.Node, path string, said int) stri
 			return "repaired"
 		}
 		// Two whole rounds since the damage have met nothing.
-		if scrubs = strings.Count(text, "scrub has read all"); scrubs > 2 && !strings.Contains(text, "data is corrupt") {
+		if strings.Count(text[damaged:], "scrub has read all") > 2 && !strings.Contains(text, "data is corrupt") {
 			proveSound(t, ctx, n)
 			return "harmless"
 		}
