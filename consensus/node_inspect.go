@@ -41,7 +41,8 @@ type InspectedSegment struct {
 	log.SegmentInfo
 	File string // relative to the data directory
 	// Outside is true if the file is a leftover. Its events are either older than the oldest event that the state
-	// keeps, or newer than the state's last event. The node deletes the file at its next start.
+	// keeps, or newer than the state's last event. The node deletes the file at its next start. If the state is damaged,
+	// no file counts as a leftover, because the journal may be all that remains of the events.
 	Outside bool
 	Err     error
 }
@@ -77,6 +78,8 @@ type inspector struct {
 	dir       string
 	id        identity
 	addresses map[string]string // Raft addresses by server id
+
+	stateIsSound bool
 }
 
 // note adds the error to i.Damage if the error means that the file is corrupt. It returns any other error.
@@ -171,6 +174,7 @@ func (i *inspector) state(ctx context.Context) error {
 		return nil
 	}
 	err := withFile(path, func(r io.ReaderAt, size int64) error { return store.CheckStateIn(ctx, r, size, path, i.row) })
+	i.stateIsSound = err == nil
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: it is missing", store.ErrCorrupt)
 	}
@@ -233,11 +237,16 @@ func (i *inspector) journal(ctx context.Context) error {
 		if len(i.Damage) > noted {
 			s.Err = i.Damage[noted].Err
 		}
-		mark := i.Meta.Mark
-		s.Outside = s.Err == nil && (s.First > mark.Segment || s.Last < mark.First && s.First != mark.Segment)
+		s.Outside = i.stateIsSound && s.Err == nil && i.outsideMark(s.SegmentInfo)
 		i.Segments = append(i.Segments, s)
 	}
 	return i.complete(dir)
+}
+
+// outsideMark reports whether the segment lies before or after the part of the journal that the state refers to.
+func (i *inspector) outsideMark(s log.SegmentInfo) bool {
+	mark := i.Meta.Mark
+	return s.First > mark.Segment || s.Last < mark.First && s.First != mark.Segment
 }
 
 // complete checks that the journal's files cover all positions that the state expects. It records a gap in i.Damage.
@@ -251,7 +260,7 @@ func (i *inspector) complete(dir string) error {
 		switch {
 		case s.Err != nil:
 			return nil // the positions of a damaged segment are unknown, so the check cannot continue
-		case s.Outside:
+		case i.outsideMark(s.SegmentInfo):
 		case s.First > next:
 			return i.note(dir, fmt.Errorf("%w: positions %d to %d are missing", store.ErrCorrupt, next, s.First-1))
 		default:

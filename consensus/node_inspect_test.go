@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
@@ -136,6 +137,30 @@ func TestInspectFindsMissingSegments(t *testing.T) {
 			t.Errorf("%v, %v", i.Damage, err)
 		}
 	})
+}
+
+func TestInspectCallsNoSegmentALeftoverWithoutASoundState(t *testing.T) {
+	t.Parallel()
+	for name, damage := range map[string]func(path string) error{
+		"missing":   os.Remove,
+		"truncated": func(path string) error { return os.Truncate(path, 8192) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			dir, _ := inspectable(t, false)
+			if err := damage(filepath.Join(dir, "data-000001", core.StateFile)); err != nil {
+				t.Fatal(err)
+			}
+			i, err := consensus.Inspect(t.Context(), dir)
+			if err != nil || len(i.Damage) != 1 || len(i.Segments) < 2 {
+				t.Fatalf("%s state: got %+v, %v", name, i, err)
+			}
+			for _, s := range i.Segments {
+				if s.Outside {
+					t.Errorf("%s state: %s counts as a leftover", name, s.File)
+				}
+			}
+		})
+	}
 }
 
 // A node does not open a generation that it has marked, whatever is in it.
