@@ -119,6 +119,18 @@ func (m *Mux) Decode(number uint32, body []byte) (err error) {
 	return err
 }
 
+// Admits reports whether an operation that Decode has read also passes the checks for a client's operation.
+func (m *Mux) Admits(number uint32, body []byte) bool {
+	if e, ok := m.find(number); ok {
+		return e.checkBody(body) == nil
+	}
+	if number == ops.Append {
+		_, err := checkAppend(nil, body, event.DefaultLimits())
+		return err == nil
+	}
+	return true
+}
+
 func (o *Operation[T]) needs() bool { return o.rights != nil }
 
 func (o *Operation[T]) decodes(body []byte) error {

@@ -55,6 +55,21 @@ func TestEveryOperationDeclaresItsRights(t *testing.T) {
 	}
 }
 
+// siblingsField lists the operations that share a decoder with another operation, and the one field that only the other
+// operation has. Raft logs may contain these fields, so the decoders must go on reading them.
+var siblingsField = map[uint32]protowire.Number{ops.DeleteQueue: 2, ops.DeleteRun: 3, ops.SetWorkflowVersion: 3, ops.CheckStream: 4}
+
+// A node would misread a new field that has the number of a sibling's field.
+func TestNoMessageReusesItsSiblingsField(t *testing.T) {
+	t.Parallel()
+	fields := (&edriv1.Op{}).ProtoReflect().Descriptor().Fields()
+	for number, field := range siblingsField {
+		if f := fields.ByNumber(protoreflect.FieldNumber(number)).Message().Fields().ByNumber(field); f != nil {
+			t.Errorf("%s has number %d, which nodes read as another operation's field", f.FullName(), field)
+		}
+	}
+}
+
 // FuzzOperations holds all decoders to the generated code: they take the messages that it takes,
 // if nothing in them is unknown or repeated, and leave the bytes as they are. Its seeds are the
 // operations that released versions have in their logs.
@@ -79,19 +94,34 @@ func FuzzOperations(f *testing.F) {
 		var op edriv1.Op
 		outer := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(number&0xff), protowire.BytesType), body)
 		known := proto.Unmarshal(outer, &op) == nil && op.Op != nil
-		if err == nil && known && hasUnknown(op.ProtoReflect()) {
-			t.Errorf("operation %d takes %x, which has fields that the schema does not know", number, body)
-		}
 		if err != nil || !known {
 			return
 		}
+		whole := op.ProtoReflect()
+		message := whole.Get(whole.Descriptor().Fields().ByNumber(protoreflect.FieldNumber(number))).Message()
 		again, _ := proto.MarshalOptions{Deterministic: true}.Marshal(&op)
+		dropUnknown(message, siblingsField[number])
+		// A decoder must refuse unknown fields of its own message. It may leave nested messages to the operation's check.
+		if len(message.GetUnknown()) > 0 || hasUnknown(message) && mux.Admits(number, body) {
+			t.Errorf("operation %d takes %x, which has fields that the schema does not know", number, body)
+		}
 		_, _, n := protowire.ConsumeTag(again)
 		inner, _ := protowire.ConsumeBytes(again[n:])
 		if err := mux.Decode(number, inner); err != nil {
 			t.Errorf("operation %d takes %x, and not what generated code makes of it, %x: %v", number, body, inner, err)
 		}
 	})
+}
+
+// dropUnknown drops the leading unknown fields of a message that have a given number.
+func dropUnknown(m protoreflect.Message, number protowire.Number) {
+	for {
+		field, _, n := protowire.ConsumeField(m.GetUnknown())
+		if n < 0 || field != number {
+			return
+		}
+		m.SetUnknown(m.GetUnknown()[n:])
+	}
 }
 
 func hasUnknown(m protoreflect.Message) (found bool) {
