@@ -142,8 +142,10 @@ func (p *Packet) decodePart(b []byte) (err error) {
 		return p.Join.decode(b)
 	case IsLeave:
 		f := wire.Walk(b)
-		for f.Next() && f.Number == 1 {
-			f.SetBool(&p.Revoked)
+		for f.Next() {
+			if f.Number == 1 {
+				f.SetBool(&p.Revoked)
+			}
 		}
 		return f.Err()
 	case IsAck:
