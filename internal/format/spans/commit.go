@@ -127,7 +127,7 @@ func Carry(commit []byte, c, inherited Context, starts func() bool) []byte {
 		case !f.Next():
 		case f.Number == ops.StartRun:
 			return rewrite(op, f.Number, func(start []byte) []byte {
-				if field(start, startParent) != nil || field(start, startParent+1) != nil || !starts() {
+				if !lacksContext(start) || !starts() {
 					return start
 				}
 				return wire.AppendBytes(wire.AppendBytes(start[:len(start):len(start)], startParent, c.Parent), startParent+1, c.State)
@@ -144,6 +144,18 @@ func Carry(commit []byte, c, inherited Context, starts func() bool) []byte {
 		return commit
 	}
 	return carried
+}
+
+// lacksContext reports whether an encoded StartRun is well-formed, and has neither traceparent nor tracestate.
+// Bytes that are added to a truncated message could become the rest of its last field.
+func lacksContext(start []byte) bool {
+	f := wire.Walk(start)
+	for f.Next() {
+		if f.Number == startParent || f.Number == startParent+1 {
+			return false
+		}
+	}
+	return f.Err() == nil
 }
 
 // inEvent returns an encoded event with the context, unless the event has its own traceparent or tracestate.
