@@ -47,7 +47,11 @@ func parseBackfill(row []byte) (backfillRow, error) {
 	switch version {
 	case rowVersion:
 	case backfillVersion:
-		b.overlap, b.waits = overlap(r.Byte()), r.Byte() != 0
+		policy, waits := r.Byte(), r.Byte()
+		if waits > 1 {
+			r.Fail()
+		}
+		b.overlap, b.waits = overlap(policy), waits == 1
 	default:
 		r.Fail()
 	}
