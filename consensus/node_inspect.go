@@ -41,7 +41,7 @@ type InspectedSegment struct {
 	log.SegmentInfo
 	File string // relative to the data directory
 	// Outside is true if the file is a leftover. Its events are either older than the oldest event that the state
-	// keeps, or newer than the state's last event. The node deletes the file at its next start. If the state is damaged,
+	// keeps, or newer than the state's last event. The node deletes the file at its next start. If anything is damaged,
 	// no file counts as a leftover, because the journal may be all that remains of the events.
 	Outside bool
 	Err     error
@@ -70,6 +70,9 @@ func Inspect(ctx context.Context, dir string) (_ *Inspection, err error) {
 			return nil, fmt.Errorf("inspect %s: %w", dir, err)
 		}
 	}
+	for n, s := range i.Segments {
+		i.Segments[n].Outside = len(i.Damage) == 0 && i.outsideMark(s.SegmentInfo)
+	}
 	return i.Inspection, nil
 }
 
@@ -78,8 +81,6 @@ type inspector struct {
 	dir       string
 	id        identity
 	addresses map[string]string // Raft addresses by server id
-
-	stateIsSound bool
 }
 
 // note adds the error to i.Damage if the error means that the file is corrupt. It returns any other error.
@@ -174,7 +175,6 @@ func (i *inspector) state(ctx context.Context) error {
 		return nil
 	}
 	err := withFile(path, func(r io.ReaderAt, size int64) error { return store.CheckStateIn(ctx, r, size, path, i.row) })
-	i.stateIsSound = err == nil
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: it is missing", store.ErrCorrupt)
 	}
@@ -237,7 +237,6 @@ func (i *inspector) journal(ctx context.Context) error {
 		if len(i.Damage) > noted {
 			s.Err = i.Damage[noted].Err
 		}
-		s.Outside = i.stateIsSound && s.Err == nil && i.outsideMark(s.SegmentInfo)
 		i.Segments = append(i.Segments, s)
 	}
 	return i.complete(dir)

@@ -163,6 +163,36 @@ func TestInspectCallsNoSegmentALeftoverWithoutASoundState(t *testing.T) {
 	}
 }
 
+// A node deletes nothing from a generation that it has marked as damaged.
+func TestInspectCallsNoSegmentALeftoverInAMarkedGeneration(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		dir, _ := inspectable(t, false)
+		longer, _ := loneNode(t, 300)
+		longer.end("n1", false)
+		segments, err := filepath.Glob(filepath.Join(longer.dir, "n1", "data-000001", core.JournalDir, "*.seg"))
+		if err != nil || len(segments) < 2 {
+			t.Fatal(segments, err)
+		}
+		later := segments[len(segments)-2]
+		if err := os.Rename(later, filepath.Join(dir, "data-000001", core.JournalDir, filepath.Base(later))); err != nil {
+			t.Fatal(err)
+		}
+		wantLeftover := func(want bool) {
+			t.Helper()
+			i, err := consensus.Inspect(t.Context(), dir)
+			if err != nil || i.Segments[len(i.Segments)-1].Outside != want {
+				t.Fatalf("got %+v, %v; want Outside to be %v for the last segment", i, err, want)
+			}
+		}
+		wantLeftover(true)
+		if err := os.WriteFile(filepath.Join(dir, "data-000001", "DAMAGED"), []byte("a row made no sense\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		wantLeftover(false)
+	})
+}
+
 // A node does not open a generation that it has marked, whatever is in it.
 func TestInspectTellsOfTheMark(t *testing.T) {
 	t.Parallel()
