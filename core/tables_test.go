@@ -70,6 +70,21 @@ func TestNoMessageReusesItsSiblingsField(t *testing.T) {
 	}
 }
 
+// The checks refuse a sibling's field. DeleteRun is the exception: released nodes accept and ignore its field 3.
+func TestChecksRefuseASiblingsField(t *testing.T) {
+	t.Parallel()
+	mux := golden(t)
+	for number, c := range map[uint32]struct{ valid, field string }{
+		ops.DeleteQueue:        {"\x0a\x01a", "\x10\x01"},
+		ops.SetWorkflowVersion: {"\x0a\x01a", "\x18\x01"},
+		ops.CheckStream:        {"\x0a\x01a\x10\x01", "\x22\x01a"},
+	} {
+		if without, with := mux.Admits(number, []byte(c.valid)), mux.Admits(number, []byte(c.valid+c.field)); !without || with {
+			t.Errorf("operation %d is admitted without the field: %v, and with it: %v", number, without, with)
+		}
+	}
+}
+
 // FuzzOperations holds all decoders to the generated code: they take the messages that it takes,
 // if nothing in them is unknown or repeated, and leave the bytes as they are. Its seeds are the
 // operations that released versions have in their logs.
