@@ -240,7 +240,7 @@ func FuzzToken(f *testing.F) {
 		if got, err := parseToken(want.appendTo(nil)); err != nil || got != want {
 			t.Errorf("%+v became %+v, %v", want, got, err)
 		}
-		if got, err := parseToken(b); err == nil && b[8]&0x80 != 0 && !bytes.Equal(got.appendTo(nil), b) ||
+		if got, err := parseToken(b); err == nil && b[8]&0x80 != 0 && !bytes.Equal(got.appendTo(nil), b[:tokenBytes]) ||
 			err == nil && b[8]&0x80 == 0 && got != (token{generation: binary.BigEndian.Uint64(b)}) {
 			t.Errorf("%x became %+v", b, got)
 		}

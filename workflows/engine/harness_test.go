@@ -69,9 +69,13 @@ type rowWriter struct{}
 
 const opPutRow = 99
 
-func (rowWriter) Name() string               { return "rowwriter" }
-func (rowWriter) Ops() (first, last uint32)  { return opPutRow, opPutRow }
-func (rowWriter) Check(uint32, []byte) error { return nil }
+func (rowWriter) Name() string              { return "rowwriter" }
+func (rowWriter) Ops() (first, last uint32) { return opPutRow, opPutRow }
+
+// Check refuses the operation in a client's commit, so that a fuzzer cannot write rows with it.
+func (rowWriter) Check(uint32, []byte) error {
+	return event.Errorf(event.CodeInvalid, "only putRow writes rows")
+}
 
 func (rowWriter) Apply(tx *core.Tx, _ uint32, body []byte) ([]byte, error) {
 	b := wire.ReadRow(bytes.Clone(body))
