@@ -65,7 +65,7 @@ func (v *versions) load(view *core.View) error {
 		if err != nil {
 			return err
 		}
-		d, err := runop.DecodeDefinition(b)
+		d, err := runop.DecodeStoredDefinition(b)
 		if err != nil {
 			return rows.ErrCorrupt
 		}

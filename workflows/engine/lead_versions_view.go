@@ -84,7 +84,7 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 		if err != nil {
 			return nil, false, err
 		}
-		def, err := runop.DecodeDefinition(b)
+		def, err := runop.DecodeStoredDefinition(b)
 		if err != nil {
 			return nil, false, rows.ErrCorrupt
 		}

@@ -433,3 +433,23 @@ func backlog() int {
 	}
 	return 3000
 }
+
+// Protobuf allows an encoder to write an empty string, although Go's generated code omits it.
+func TestADefinitionWithAnEmptyKeyAttributeKeepsItsQueue(t *testing.T) {
+	p, _ := queued(t, &queueLimits{})
+	again := &edriv1.DefineWorkflow{Name: "import", Version: 1}
+	again.ProtoReflect().SetUnknown([]byte{8<<3 | 2, 0})
+	p.Must(defineOp(again))
+	p.imports("a-1")
+	v := p.Core.View()
+	defer v.Close()
+	for b, err := range Definitions(v) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		d, err := runop.DecodeStoredDefinition(b)
+		if err != nil || string(d.Name) == "import" && string(d.KeyAttribute) != "customer" {
+			t.Errorf("workflow %s has the key attribute %q, %v", d.Name, d.KeyAttribute, err)
+		}
+	}
+}

@@ -29,7 +29,7 @@ func Parse(row []byte) (runop.Definition, error) {
 	if err := b.Done(rows.ErrCorrupt, "workflow"); err != nil {
 		return runop.Definition{}, err
 	}
-	d, err := runop.DecodeDefinition(message)
+	d, err := runop.DecodeStoredDefinition(message)
 	if err != nil {
 		err = rows.ErrCorrupt
 	}

@@ -90,7 +90,13 @@ type Attribute struct {
 }
 
 // DecodeDefinition decodes an edri.v1.DefineWorkflow.
-func DecodeDefinition(b []byte) (Definition, error) {
+func DecodeDefinition(b []byte) (Definition, error) { return decodeDefinition(b, false) }
+
+// DecodeStoredDefinition decodes the message in a workflow's row. That message may have key_attribute twice: empty from
+// the client, and then with the value that KeepQueue has added.
+func DecodeStoredDefinition(b []byte) (Definition, error) { return decodeDefinition(b, true) }
+
+func decodeDefinition(b []byte, stored bool) (Definition, error) {
 	d := Definition{Wire: b}
 	f := wire.Walk(b)
 	for f.Next() {
@@ -115,7 +121,9 @@ func DecodeDefinition(b []byte) (Definition, error) {
 			d.Queue.declare(&f)
 			d.QueueField = append([]byte{}, f.Bytes...)
 		case 8:
-			f.SetBytes(&d.KeyAttribute)
+			if f.WantBytes() && (!stored || len(f.Bytes) > 0) {
+				f.SetBytes(&d.KeyAttribute)
+			}
 		default:
 			f.Unknown()
 		}
