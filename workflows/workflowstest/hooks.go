@@ -9,6 +9,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/workflows/internal/hooks"
 )
 
@@ -17,7 +19,7 @@ type hooksHolder = hooks.Holder
 
 func (c *Cluster) makeHooks() hooks.Hooks {
 	return hooks.Hooks{
-		Engine: c.engine, Node: c.node, Settle: c.settle, Restore: c.restore,
+		Engine: c.engine, Node: c.node, Settle: c.settle, Restore: c.restore, CallOf: c.callOf,
 		Execute: func(ctx context.Context, op int32, body []byte) error {
 			_, err := c.commit(ctx, wire.AppendOp(nil, op, body, nil))
 			return err
@@ -28,6 +30,22 @@ func (c *Cluster) makeHooks() hooks.Hooks {
 			return slices.Clip(c.entries)
 		},
 	}
+}
+
+// callOf implements hooks.Hooks.CallOf.
+func (c *Cluster) callOf(request event.Event) (string, error) {
+	for _, e := range c.mustRead(log.Query{Types: []string{request.Type}}) {
+		if e.ID == request.ID && e.Source == request.Source {
+			v := c.state.View()
+			r, _, err := router.RequestOf(v, e.Position)
+			v.Close()
+			if err != nil || r.Call.IsZero() {
+				return "", err
+			}
+			return r.Call.String(), nil
+		}
+	}
+	return "", event.Errorf(event.CodeNotFound, "the journal has no request %s", request.ID)
 }
 
 // restore implements hooks.Hooks.Restore.

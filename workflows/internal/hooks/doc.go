@@ -24,6 +24,8 @@ type Hooks struct {
 	// Entries returns the log entries that Restore got, and all later entries. Each prefix of the list can
 	// serve as a backup.
 	Entries func() []Entry
+	// CallOf returns the hash from which the router derives a request's effect id, or "" if there is none.
+	CallOf func(request event.Event) (string, error)
 }
 
 // Entry is an entry of the cluster's log.

@@ -201,3 +201,17 @@ func TestACallUnderAnotherLabelsIDIsOnlyASharedID(t *testing.T) {
 		t.Errorf("got the breaches %v, want the shared id 1, and a second booking under the id 3", got)
 	}
 }
+
+func TestARetryDoesNotRepeatTheWorkOfADroppedRequest(t *testing.T) {
+	for name, after := range map[string]time.Duration{"before its answer": 2 * time.Second, "after its answer": time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			playScript(t, func(g *generator) []*part {
+				quote, pause := g.part(request), g.part(sleep)
+				quote.takes, pause.takes = 10*time.Second, time.Second
+				return []*part{g.part(joinCancel, quote, g.part(child, pause, g.part(fail)))}
+			}, func(w *world) {
+				w.do(act{verb: retryAll, after: after, consent: noRisks})
+			})
+		})
+	}
+}

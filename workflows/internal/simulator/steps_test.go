@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -108,12 +107,4 @@ func (c *code) work(ctx context.Context, takes time.Duration, onCancel reaction)
 		return c.work(ctx, time.Millisecond, ignores)
 	}
 	return ctx.Err()
-}
-
-// quote answers requests. It books without an id, because an answered request must not come again.
-func (c *code) quote(e event.Event) (any, error) {
-	p := c.flowOf(e.Data, runInput{})
-	c.bank.enter(call{work: p})
-	<-time.After(p.takes)
-	return p.label, nil
 }

@@ -80,7 +80,7 @@ func (w *world) open(entries []hooks.Entry) {
 	w.cluster = workflowstest.NewCluster()
 	w.must(hooks.Of(w.cluster).Restore(entries))
 	w.hooks = hooks.Of(w.cluster)
-	w.cluster.Handle("quote", w.code.quote)
+	w.cluster.Handle("quote", w.quotes())
 	w.startWorker()
 }
 
