@@ -10,8 +10,8 @@
 // its label from a closure, and a run from its metadata (memo).
 //
 // Labels stay out of inputs, because different inputs give different effect ids, which would hide collisions. Only
-// requests carry the label in their input, and the bank ignores their ids. The bank survives restores, and treats
-// ids as opaque.
+// requests carry the label in their input, and the bank ignores their ids. Attempts of a request count as one only
+// if they overlap and have the same effect id. The bank survives restores, and treats ids as opaque.
 //
 // # Invariants
 //
