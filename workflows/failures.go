@@ -58,6 +58,19 @@ func (m *machine) holdForRetry(in input) bool {
 // discards the failure.
 func (o *op) awaitsRetry() bool { return o.retriedAt > max(o.m.replay.reset, 1) }
 
+// restartsLater reports whether a blocked at-most-once step must wait for the retry that discards its failure. It
+// covers the failures that name no operation, such as a lost worker.
+//
+// Such a step restarts at an earlier reset if the history allows that, because workers of all releases must record
+// its start in the same place.
+func (o *op) restartsLater() bool {
+	r := &o.m.replay
+	if !o.step.once() || o.restartsBy <= max(r.reset, 1) {
+		return false
+	}
+	return r.expects() && !r.recorded(KindStepStarted, o.seq) && !r.recorded(KindPermitAsked, o.seq)
+}
+
 // loadResets finds a run's resets before a replay, and passes them to machine.readResets. A reset follows discarded
 // events, so it always starts a new range of Run.History. Therefore loadResets reads only the first event of each
 // later range.

@@ -81,6 +81,8 @@ type op struct {
 	suspicion suspicion
 	// retriedAt is the revision of the retry that discards the operation's failure, or 0.
 	retriedAt event.Revision
+	// restartsBy is like retriedAt, for a step whose failure may not name its number. See restartsLater.
+	restartsBy event.Revision
 	// This flag is true if the step holds or waits for a permit to run from its queue.
 	claims bool
 	// inputRecorded is true if the history has the step's input. replayed is true if the result came from the history.

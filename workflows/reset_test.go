@@ -133,3 +133,35 @@ func TestAResetBetweenTheInputsOfOneCall(t *testing.T) {
 		t.Errorf("without the step: %v", err)
 	}
 }
+
+func TestAnAtMostOnceStepRestartsWhereTheHistorySays(t *testing.T) {
+	pay := NewStep("pay", func(context.Context, int) (int, error) { return 0, nil }, StepOptions{Retry: Retry{Attempts: 1}})
+	order := Define("order", 1, func(ctx Context, _ struct{}) (int, error) {
+		wait, paid := After(ctx, time.Hour), pay.Start(ctx, 0)
+		if err := get(ctx, wait); err != nil {
+			return 0, err
+		}
+		return paid.Get(ctx)
+	})
+	const (
+		timer  = `timer.set {"seq":1,"for":"1h0m0s"}`
+		fired  = `timer.fired {"seq":1}`
+		start  = `step.started {"seq":2,"name":"pay","attempt":1}`
+		queued = `permit.asked {"seq":2,"name":"pay","attempt":1,"queue":"bank"}`
+		reset  = `reset {}`
+		retry  = `reset {"retry":true,"failures":[4]}`
+	)
+	for _, failure := range []string{`worker.lost {}`, `step.resolved {"name":"pay","error":{"type":"down"}}`} {
+		for name, rest := range map[string][]string{
+			"not at a reset":              {reset, timer, fired, retry, start},
+			"not at a paused run's retry": {`retry.requested {}`, fired, retry, start},
+			"at a reset":                  {reset, timer, retry, start, timer},
+			"in its queue at a reset":     {reset, timer, retry, queued, timer},
+		} {
+			lines := append([]string{`started {"type":"order","version":1,"seed":"1"}`, timer, start, failure}, rest...)
+			if err := Check(order, told(lines...)); err != nil {
+				t.Errorf("%s, after %s: %v", name, failure, err)
+			}
+		}
+	}
+}

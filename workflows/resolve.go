@@ -51,6 +51,7 @@ func (m *machine) applyResolved(in input, r StepResolved) {
 			m.underway--
 		}
 		o.state, o.blockedBy = opBlocked, r.Error
+		o.restartsBy = m.replay.undone[in.at]
 		return
 	}
 	if r.Error != nil {

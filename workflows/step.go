@@ -227,6 +227,7 @@ func (m *machine) applyWorkerLost(in input) {
 			// The lost worker cannot have run this step. The workflow's code asks for it only now, and its
 			// start must be committed first.
 		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:
+			o.restartsBy = m.replay.undone[in.at]
 			o.block(lost)
 		case o.step.once():
 			o.resolve(nil, outcomeUnknown(o.name))
@@ -258,7 +259,7 @@ func outcomeUnknown(step string) *Error {
 // applyRetry restarts the blocked steps from their first attempt.
 func (m *machine) applyRetry() {
 	for _, o := range m.openSteps() {
-		if o.state == opBlocked && !o.awaitsRetry() {
+		if o.state == opBlocked && !o.awaitsRetry() && !o.restartsLater() {
 			o.attempt = 1
 			o.suspicion = suspicion{losses: o.suspicion.losses}
 			o.startTotalTimeout()

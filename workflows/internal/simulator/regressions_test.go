@@ -215,3 +215,19 @@ func TestARetryDoesNotRepeatTheWorkOfADroppedRequest(t *testing.T) {
 		})
 	}
 }
+
+func TestARetryRepeatsALostStepAfterAResetThatHasKeptTheLoss(t *testing.T) {
+	playScript(t, func(g *generator) []*part {
+		wait := g.part(sleep)
+		wait.takes = 20 * time.Second
+		return []*part{g.part(joinWait, wait, g.part(wire))}
+	}, func(w *world) {
+		w.do(act{verb: crash, after: time.Second})
+		w.resetLater(order, workflows.KindWorkerLost)
+		w.do(act{verb: retry, after: time.Minute, variant: 2}) // This variant repeats the wire.
+		w.pass(time.Minute)
+		if r := w.lastRun(w.program.parts[0]); !r.is(workflows.Completed) {
+			w.breach(notRetried, r.flow, "it is %s", r.Status)
+		}
+	})
+}
