@@ -55,6 +55,8 @@ type play struct {
 	p     *plant
 	m     *model
 	count int // of things made: for their ids and times, so that no two are alike
+	// stored counts the inbox entries that the machine has while an advance is drawn. The advance causes the rest.
+	stored int
 }
 
 var playIDs = []string{"a", "b", "c", "d"}
@@ -321,6 +323,7 @@ func (g *play) advance(r *modelRun) {
 			r.updates[id] = "done"
 		}
 	}
+	g.stored = len(r.inbox)
 	for range rapid.IntRange(0, 3).Draw(g.T, "records") {
 		g.do(r, add)
 	}
@@ -456,7 +459,8 @@ func (g *play) respond(r *modelRun) {
 		}
 		g.p.Must(respondOp(position, cloudEvent(g.name(), "answer", event.KindResponse, "")))
 		delete(r.open, seq)
-		r.inbox = append(r.inbox, "request.completed")
+		r.inbox = slices.Insert(r.inbox, g.stored, "request.completed")
+		g.stored++
 		return
 	}
 }
