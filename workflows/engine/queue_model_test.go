@@ -31,6 +31,8 @@ type queueModel struct {
 	// inSteps: timers of runs have fired one after the other. A permit may rightly have gone out before
 	// a more urgent claim came, or had room.
 	inSteps bool
+	// unseen has the last time at which a step may have got a permit between two timers, just before its run timed out.
+	unseen  map[string]int64
 	hadRoom map[[2]uint64]bool // the waiting claims whose keys had room at the last judgement
 
 	atOnce, perKey, rate, keyRate int
@@ -61,7 +63,7 @@ func TestQueuesKeepTheirPromises(t *testing.T) {
 		now := start2026
 		m := &queueModel{
 			plant: openPlant(t, dir, func() int64 { return now }), t: t, now: &now, atOnce: 1,
-			own: map[string]int{}, grants: map[string][]int64{}, passed: map[[2]uint64]int{},
+			own: map[string]int{}, grants: map[string][]int64{}, passed: map[[2]uint64]int{}, unseen: map[string]int64{},
 		}
 		defer func() { _ = m.Core.Close() }()
 		m.Apply(core.FeatureCommit(feature.Newest, 0))
@@ -212,12 +214,17 @@ func (m *queueModel) allClaims() map[[2]uint64]queuerows.Claim {
 // rested reports whether a rate surely allows another permit.
 func (m *queueModel) rested(key string, rate int) bool {
 	times := m.grants[key]
-	return rate == 0 || len(times) > 0 && *m.now-times[len(times)-1] > int64(1040*time.Millisecond)/int64(rate)
+	return rate == 0 || len(times) > 0 && *m.now-max(times[len(times)-1], m.unseen[key]) > int64(1040*time.Millisecond)/int64(rate)
 }
 
 func (m *queueModel) judge() {
 	before, claims := m.claims, m.allClaims()
 	m.claims = claims
+	for id, was := range before {
+		if _, remains := claims[id]; m.inSteps && !remains && was.State == queuerows.ClaimWaits {
+			m.unseen["*"], m.unseen[string(was.Key)] = *m.now, *m.now
+		}
+	}
 	held := map[string]int{}
 	var granted []queuerows.Claim
 	for id, c := range claims {
