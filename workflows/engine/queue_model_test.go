@@ -31,7 +31,7 @@ type queueModel struct {
 	// inSteps: timers of runs have fired one after the other. A permit may rightly have gone out before
 	// a more urgent claim came, or had room.
 	inSteps bool
-	// unseen has the last time at which a step may have got a permit between two timers, just before its run timed out.
+	// unseen has the last time at which a step got a permit between two timers, just before its run timed out.
 	unseen  map[string]int64
 	hadRoom map[[2]uint64]bool // the waiting claims whose keys had room at the last judgement
 
@@ -211,6 +211,26 @@ func (m *queueModel) allClaims() map[[2]uint64]queuerows.Claim {
 	return all
 }
 
+// readLastPermits reads when the queue and a key have last used their rates.
+func (m *queueModel) readLastPermits(key []byte) {
+	v := m.Core.View()
+	defer v.Close()
+	name := []byte("imports")
+	row, _ := v.Get(rows.Table, rows.NameKey(rows.KindQueue, name))
+	q, err := queuerows.ParseQueue(name, row)
+	if err != nil {
+		m.Fatalf("queue: %v", err)
+	}
+	m.unseen["*"] = int64(q.Pace.Last)
+	if row, _ = v.Get(rows.Table, q.KeyRow(key)); row != nil {
+		k, err := queuerows.ParseKey(key, row)
+		if err != nil {
+			m.Fatalf("key: %v", err)
+		}
+		m.unseen[string(key)] = int64(k.Pace.Last)
+	}
+}
+
 // rested reports whether a rate surely allows another permit.
 func (m *queueModel) rested(key string, rate int) bool {
 	times := m.grants[key]
@@ -222,7 +242,7 @@ func (m *queueModel) judge() {
 	m.claims = claims
 	for id, was := range before {
 		if _, remains := claims[id]; m.inSteps && !remains && was.State == queuerows.ClaimWaits {
-			m.unseen["*"], m.unseen[string(was.Key)] = *m.now, *m.now
+			m.readLastPermits(was.Key)
 		}
 	}
 	held := map[string]int{}
