@@ -14,7 +14,7 @@ import (
 )
 
 // level is the feature level of edri-server.
-const level = 6
+const level = 7
 
 var nextLevel = fmt.Sprint(level + 1)
 

@@ -16,7 +16,7 @@ const (
 	// First is the level of a new state, and of all that has no name below.
 	First = 1
 	// Newest is the highest level that this binary supports.
-	Newest = 6
+	Newest = 7
 )
 
 // Level 2, closed.
@@ -225,7 +225,7 @@ const (
 	Archive = 5
 )
 
-// Level 6, open.
+// Level 6, closed.
 const (
 	// FilterLosses makes a subscription keep a replaced filter, and adds the operation that tells how many
 	// events the new one skips.
@@ -280,4 +280,18 @@ const (
 	EncryptedArchive = 6
 	// ArchiveKeepUndo says that every leader waits a day before it applies a shorter time to keep.
 	ArchiveKeepUndo = 6
+)
+
+// Level 7, open.
+const (
+	// Defaults07 is the level that a program needs if it declares the defaults of 0.7. It lets a run have the
+	// replay rules for these defaults.
+	Defaults07 = 7
+	// FailDuplicates lets an append fail if its event is a duplicate.
+	FailDuplicates = 7
+	// SameWorkflow lets a start refuse to use an open run of another workflow.
+	SameWorkflow = 7
+	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
+	// worker sets the other limits.
+	DeclaredLimits = 7
 )
