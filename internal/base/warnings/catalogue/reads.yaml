@@ -1,0 +1,21 @@
+title: Reads
+warnings:
+  - code: deleted-events
+    in: [go, python, typescript, cli]
+    meaning: The result lacks events that were deleted, or that you may not read.
+    remedy: Begin the read after the gap, or keep the events for longer.
+
+  - code: doubtful-where
+    in: [go, cli]
+    meaning: A `where` condition may select other events than you mean.
+    remedy: Check the field and the value that the message names.
+
+  - code: literal-star
+    in: [python, typescript]
+    meaning: A name contains `*`, which is not a wildcard.
+    remedy: Use the option for a prefix, without the `*`.
+
+  - code: reverse-start
+    in: [python, typescript]
+    meaning: A reverse read begins at the newest event, and ends at the start position.
+    remedy: To page backwards, use a batch's cursor.

@@ -1,0 +1,30 @@
+title: Schedules
+warnings:
+  - code: cron-step-too-large
+    in: [go, python, typescript, cli]
+    error: "0.7"
+    meaning: A step in a cron expression exceeds its field. `*/90 * * * *` fires every hour, and not every 90 minutes.
+    remedy: Use an interval instead of a cron expression.
+    text: "a cron step exceeds its field, so the schedule fires more often: use an interval"
+
+  - code: catch-up-skipped
+    in: [go, python, typescript, cli]
+    meaning: The schedule fires all missed times at once, so its overlap policy skips most of them.
+    remedy: Choose the overlap policy that buffers all fires.
+    text: "the overlap policy skips most missed times: use the policy that buffers all fires"
+
+  - code: schedule-limit-restarts
+    in: [go, python, typescript]
+    meaning: A limit that you add to a schedule does not count the earlier fires.
+    remedy: Subtract the earlier fires from the limit.
+    text: "the new limit does not count the fires so far"
+
+  - code: schedule-ended
+    in: [go, python]
+    meaning: The schedule does not fire, because it has reached its limit or its end.
+    remedy: Raise the limit, or give a later end.
+
+  - code: schedule-not-fired
+    in: [python, typescript]
+    meaning: A triggered schedule did not fire.
+    remedy: Fix the cause that the message names, and trigger the schedule again.
