@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/workflows"
 )
@@ -24,9 +25,10 @@ const (
 
 // Client talks to one cluster. Call Close when you no longer need it.
 type Client struct {
-	cfg     Config
-	ownHTTP bool // the client created its own HTTP client, because Config had none
-	callers callers
+	cfg      Config
+	ownHTTP  bool // the client created its own HTTP client, because Config had none
+	callers  callers
+	declared defaults.Version // Config.Defaults
 	// checking is true if the program only replays workflow histories and connects to no cluster. See noCluster.
 	checking bool
 	servers  *servers
@@ -57,12 +59,16 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	declared, err := defaults.Parse(cfg.Defaults)
+	if err != nil {
+		return nil, err
+	}
 	checking := os.Getenv(workflows.CheckEnv) != ""
 	callers := newCallers(cfg)
 	if checking {
 		callers.network, callers.sockets = &http.Client{Transport: noCluster{}}, nil
 	}
-	c := &Client{cfg: cfg, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, monitorPatience: leastPatience}
+	c := &Client{cfg: cfg, declared: declared, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, monitorPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.urgent, c.epochs.logger = urgent, urgent
 	c.pool.client, c.servers.client = c, c

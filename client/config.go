@@ -65,6 +65,11 @@ type Config struct {
 	// Source is the source attribute of the events that the functions Append, Call and Send create. It is a URI
 	// reference for your program, such as "/shop". Default: "/edri/client".
 	Source string
+	// Defaults declares the release whose defaults the program wants. New programs set "0.7", which needs a cluster
+	// with feature level 7; docs/reference/defaults.md lists the differences. Managers and runners that use this
+	// client share the declaration. Default: the behaviour of 0.6, except in the handlers and steps of a worker that
+	// has a declaration.
+	Defaults string
 
 	err error // an error from FromEnv, which New returns
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/filter"
 )
 
@@ -57,6 +58,9 @@ type Config struct {
 	Logger *slog.Logger
 	// Around is the middleware around each Go handler, outermost first. It does not wrap processes.
 	Around []Middleware
+	// Defaults declares the release whose defaults the program wants, such as "0.7"; see client.Config. One
+	// declaration is enough for a manager and its client, and Run fails if the two differ.
+	Defaults string
 }
 
 // Manager handles the events of one durable subscription. Register its handlers, then call Run.
@@ -88,6 +92,9 @@ func New(name string, cfg Config) (*Manager, error) {
 func (m *Manager) Name() string { return m.name }
 
 func (cfg Config) normalised() (Config, error) {
+	if _, err := defaults.Parse(cfg.Defaults); err != nil {
+		return cfg, err
+	}
 	if _, err := cfg.Subscription.Normalised(); err != nil {
 		return cfg, err
 	}

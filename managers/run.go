@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
@@ -44,6 +45,11 @@ func (m *Manager) Run(ctx context.Context, c Cluster) error {
 }
 
 func (m *Manager) runOn(ctx context.Context, c Cluster) error {
+	version, err := defaults.OfWorker(m.cfg.Defaults, c)
+	if err != nil {
+		return err
+	}
+	ctx = defaults.With(ctx, version) // the contexts of all handlers derive from this one
 	s, err := m.subscription()
 	if err != nil {
 		return err

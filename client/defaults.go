@@ -1,0 +1,21 @@
+package client
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/internal/base/defaults"
+)
+
+var _ defaults.Declarer = (*Client)(nil)
+
+// Defaults returns Config.Defaults. Managers and runners use it to share their client's declaration.
+func (c *Client) Defaults() string { return c.cfg.Defaults }
+
+// defaults returns the version that a call follows: the client's declaration, or else that of the worker whose
+// handler or step makes the call.
+func (c *Client) defaults(ctx context.Context) defaults.Version {
+	if c.declared != defaults.Undeclared {
+		return c.declared
+	}
+	return defaults.Of(ctx)
+}
