@@ -15,3 +15,6 @@ type Warning struct {
 func (w Warning) IsError(v defaults.Version) bool {
 	return w.errorFrom != defaults.Undeclared && v >= w.errorFrom
 }
+
+// Label appends the warning's code to a message.
+func (w Warning) Label(message string) string { return message + " [" + w.Code + "]" }
