@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/managers/kv"
@@ -137,7 +138,7 @@ func (s *service) bucketToWatch(name string) error {
 	defer v.Close()
 	_, err := v.Stream(kv.StreamPrefix + name)
 	if event.CodeOf(err) == event.CodeNotFound && name != kv.DefaultBucket {
-		return event.Errorf(event.CodeNotFound, "bucket %q does not exist", name)
+		return nobucket.Error(name)
 	}
 	if event.CodeOf(err) == event.CodeNotFound {
 		return nil

@@ -62,7 +62,8 @@ type Error struct {
 	Message string
 
 	// Stream, Expected and Actual are set for revision_conflict. If a run's advance is refused,
-	// with any code, Stream is the stream of the run's history.
+	// with any code, Stream is the stream of the run's history. If a read finds no bucket, Stream is "kv/"
+	// and the bucket's name.
 	Stream   string
 	Expected Expected
 	Actual   Revision

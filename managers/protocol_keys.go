@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 const (
@@ -57,6 +58,8 @@ type valueMessage struct {
 	ContentType string          `json:"contentType,omitempty"`
 	Revision    uint64          `json:"revision,string"`
 	Expires     string          `json:"expires,omitempty"`
+	// NoBucket says that the key was not found because its bucket does not exist.
+	NoBucket bool `json:"noBucket,omitempty"`
 	// Error is why it could not be read.
 	Error string `json:"error,omitempty"`
 }
@@ -165,6 +168,8 @@ func (g *workerGet) read(ctx context.Context, keys KeyReader) hostMessage {
 	switch {
 	case err == nil:
 		m.take(&k)
+	case nobucket.Is(err):
+		m.NoBucket = true
 	case errors.As(err, &known) && known.Code == event.CodeNotFound:
 	default:
 		m.Error = cut(err.Error(), maxLogLine)

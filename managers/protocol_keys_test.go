@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 func TestKeysOfAnAck(t *testing.T) {
@@ -95,6 +96,8 @@ func (r reader) ReadKey(_ context.Context, bucket, key string) (Key, error) {
 	switch {
 	case bucket == r.key.Bucket && key == r.key.Key:
 		return r.key, nil
+	case bucket == "missing":
+		return Key{}, nobucket.Error(bucket)
 	case bucket == "broken":
 		return Key{}, errors.New("it is broken")
 	}
@@ -119,6 +122,7 @@ func TestLinesThatAnswerAGet(t *testing.T) {
 		{key("", ""), workerGet{Key: "k"}, `"found":true,"value":""`},
 		{key("", ""), workerGet{ID: 2, Bucket: "b", Key: "k"}, `{"value":{"id":2,"found":false,"revision":"0"}}`},
 		{key("", ""), workerGet{Bucket: "broken", Key: "k"}, `"error":"it is broken"`},
+		{key("", ""), workerGet{ID: 3, Bucket: "missing", Key: "k"}, `{"value":{"id":3,"found":false,"revision":"0","noBucket":true}}`},
 		{nil, workerGet{Key: "k"}, `"error":"keys cannot be read here"`},
 	} {
 		line, err := c.get.read(t.Context(), c.keys).encode()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // Reader reads keys of one view, of which it looks a bucket up once for all keys of it
@@ -61,7 +62,7 @@ func (r *Reader) open(name []byte) error {
 			return err
 		}
 	case string(name) != DefaultBucket:
-		return noBucket(name)
+		return nobucket.Error(string(name))
 	}
 	r.bucket, r.id = name, b.id
 	return nil

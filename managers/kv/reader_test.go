@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // A reader that goes from bucket to bucket, some of which are not there, takes no key for
@@ -30,6 +31,9 @@ func TestAReaderGoesFromBucketToBucket(t *testing.T) {
 	} {
 		b, err := r.AppendEntry(dst[:0], []byte(step.bucket), []byte(step.key))
 		dst = b
+		if got, want := nobucket.Is(err), step.bucket == "none"; got != want {
+			t.Errorf("%s/%s: the bucket is reported as missing: got %v, want %v", step.bucket, step.key, got, want)
+		}
 		e := &edriv1.KeyEntry{}
 		if err := proto.Unmarshal(b, e); err != nil {
 			t.Fatal(err)

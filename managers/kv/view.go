@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // Entry is a key as it is or was.
@@ -239,7 +240,7 @@ func BucketOf(v *core.View, name string) (Bucket, error) {
 		return Bucket{}, err
 	}
 	if row == nil {
-		return Bucket{}, noBucket(name)
+		return Bucket{}, nobucket.Error(name)
 	}
 	return readBucket(v, name, row)
 }
@@ -299,7 +300,7 @@ func contentOf(v *core.View, name string) (c content, id uint64, err error) {
 		return content{name: []byte(name)}, 0, nil
 	}
 	if row == nil {
-		return c, 0, noBucket(name)
+		return c, 0, nobucket.Error(name)
 	}
 	b, err := parseBucket(row)
 	if err != nil {
