@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -188,6 +189,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		Attributes: string(d.Attributes), Memo: string(d.Memo), Correlation: r.Correlation,
 		Result: string(d.Result), Error: string(d.Failure), Parent: d.Parent, Next: r.Next, Unread: r.Unread, Busy: r.Busy,
 		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs, Fault: d.Fault, Unfinished: unfinishedMessages(d),
+		Defaults: replayrules.DefaultsOf(r.Rules).String(),
 	}
 	m.AwaitedSignals = r.Signals
 	if r.Ended == 0 { // afterwards the history names them

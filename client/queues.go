@@ -28,6 +28,19 @@ func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits workf
 	return err
 }
 
+// DeclareQueue applies the limits that the code gives a queue, except for the limits that SetQueue has set. A worker
+// with the defaults of 0.7 calls it when it starts.
+func (c *Client) DeclareQueue(ctx context.Context, q *workflows.Queue) error {
+	_, err := c.commitOne(ctx, keyOp(ops.DeclareQueue, &edriv1.DeclaredQueue{Name: q.Name(), Limits: runwire.LimitsMessage(q.Limits())}))
+	return err
+}
+
+// ResetQueue hands the limits that SetQueue has set back to the code. They stay in force until the next DeclareQueue.
+func (c *Client) ResetQueue(ctx context.Context, name string) error {
+	_, err := c.commitOne(ctx, keyOp(ops.ResetQueue, &edriv1.ResetQueue{Name: name}))
+	return err
+}
+
 // PauseQueue stops a queue from admitting runs and steps. Work that is already admitted continues, and new work
 // waits.
 func (c *Client) PauseQueue(ctx context.Context, name string) error {

@@ -235,7 +235,8 @@ func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error
 			Attributes: map[string]workflows.AttributeType{},
 		}
 		if q := m.Queue; q.GetName() != "" {
-			d.Queue, d.KeyAttribute = workflows.NewQueue(q.Name, runwire.LimitsOf(q.Limits)), m.KeyAttribute
+			d.Queue = workflows.QueueStatus{Name: q.Name, Limits: runwire.LimitsOf(q.Limits)}.Queue()
+			d.KeyAttribute = m.KeyAttribute
 		}
 		for _, a := range m.Attributes {
 			d.Attributes[a.Name] = runwire.AttributeTypeOf(a.Type)

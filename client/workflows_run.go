@@ -51,6 +51,8 @@ type Run struct {
 	Worker string // the worker that holds the run
 	// HashedIDs is true if the effect ids of the run's steps are hashes. Otherwise they are made from counters.
 	HashedIDs bool
+	// Defaults is the version of the defaults with which the run began, such as "0.7". It is empty for earlier defaults.
+	Defaults string
 	// Queued is true if the run waits for its workflow's queue to admit it.
 	//
 	// A permit is a queue's permission to execute. Permits lists the permits that the run and its steps hold or wait
@@ -113,6 +115,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 	r.Signals, r.Queued = m.AwaitedSignals, m.Queued
 	r.PausedBy, r.CanceledBy = m.PausedBy, m.CanceledBy
 	r.HashedIDs = m.HashedIds
+	r.Defaults = m.Defaults
 	for _, p := range m.Permits {
 		r.Permits = append(r.Permits, runwire.PermitOf(p))
 	}

@@ -115,6 +115,10 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 		if err != nil {
 			return opResult{}, err
 		}
+		// An event that stands twice in this commit has no earlier commit whose changes could be repeated.
+		if duplicate && a.failIfDuplicate && first <= c.meta.Mark.Last {
+			return opResult{}, duplicateError(a.event, stream.name, first)
+		}
 		if duplicate {
 			c.dropRefusal(idOf(f))
 			c.noteFirst(first)
@@ -152,6 +156,18 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 		}
 	}
 	return opResult{kind: resultAppended, position: position, revision: stream.revision}, nil
+}
+
+// duplicateError returns the error for a duplicate event in an append with fail_if_duplicate.
+func duplicateError(encoded []byte, stream string, first event.Position) error {
+	h, err := event.ScanHeader(encoded)
+	if err != nil {
+		return fmt.Errorf("%w: event: %w", ErrUndecodable, err)
+	}
+	return &event.Error{
+		Code: event.CodeExists, Stream: stream, Position: first,
+		Message: fmt.Sprintf("event %s of source %s is a duplicate of the event at position %d, so the commit has no effect", h.ID, h.Source, first),
+	}
 }
 
 // expectRevision returns a conflict error unless the stream is at the expected revision.

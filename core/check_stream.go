@@ -1,19 +1,30 @@
 package core
 
 import (
+	"fmt"
+
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // checkStreamEntry defines the operation check_stream, which fails unless a stream is at an expected revision. The
 // operation is available whichever state machines are configured. It is encoded like an append without an event. It
 // changes nothing, so its state machine has no table.
 func checkStreamEntry() entry {
-	row := Op(ops.CheckStream, "check_stream", decodeAppend, validateStreamCheck, applyStreamCheck).
+	row := Op(ops.CheckStream, "check_stream", decodeStreamCheck, validateStreamCheck, applyStreamCheck).
 		Since(feature.CheckStream).Spares().
 		Needs(func(o appendOp) []Right { return []Right{{Verb: Read, Object: Streams, Name: string(o.stream)}} })
 	return entry{row, &StateMachine{Name: "streams"}}
+}
+
+func decodeStreamCheck(b []byte) (appendOp, error) {
+	o, err := decodeAppend(b)
+	if err == nil && o.failIfDuplicate {
+		err = fmt.Errorf("%w: unknown field 5", wire.ErrMalformed)
+	}
+	return o, err
 }
 
 func validateStreamCheck(o appendOp) error {

@@ -185,6 +185,8 @@ type appendOp struct {
 	stream   []byte // if empty, the stream is the event's subject, or else its source
 	expected event.Expected
 	event    []byte // nil if the field is absent
+
+	failIfDuplicate bool
 }
 
 func decodeAppend(b []byte) (appendOp, error) {
@@ -214,6 +216,11 @@ func decodeAppend(b []byte) (appendOp, error) {
 		case 4:
 			if f.WantBytes() {
 				a.event = f.Bytes
+			}
+		case 5:
+			a.failIfDuplicate = true
+			if f.WantVarint() && f.Value == 0 { // an older node could not decode the field
+				f.Failf("fail_if_duplicate can only be true")
 			}
 		default:
 			f.Unknown()

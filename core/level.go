@@ -13,6 +13,11 @@ func (m *Mux) level(o op) uint32 {
 	if e, ok := m.find(o.number); ok {
 		return e.levelOfBody(o.body)
 	}
+	if o.number == ops.Append {
+		if a, _ := decodeAppend(o.body); a.failIfDuplicate {
+			return feature.FailDuplicates
+		}
+	}
 	if o.number == ops.SetRule || o.number == ops.PassRules {
 		return feature.RetentionRules
 	}

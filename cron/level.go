@@ -17,7 +17,7 @@ func (m *Machine) levelOfSpec(spec []byte) uint32 {
 	}
 	for _, text := range append(s.excludeCron, s.cron) {
 		if text != "" && isNewer(text) {
-			return feature.CronDialects
+			return max(feature.CronDialects, m.levelOfAction(s.action))
 		}
 	}
 	return m.levelOfAction(s.action)

@@ -30,6 +30,8 @@ type RunChange struct {
 	// PassSignal starts the next run with the signal if the existing run ends without reading it.
 	// It needs ID, Workflow and Signal, and no Cause.
 	PassSignal bool
+	// SameWorkflow refuses a start with a signal if the existing run belongs to another workflow. The defaults of 0.7 set it.
+	SameWorkflow bool
 }
 
 // CheckPassSignal refuses PassSignal if the other fields would lose the signal or its work. Workers call it before

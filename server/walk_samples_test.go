@@ -60,6 +60,8 @@ var samples = map[protoreflect.Name]string{
 	"CompleteStep":             `{"id":"r","step":"s","result":"1"}`,
 	"SetQueue":                 `{"name":"q"}`,
 	"PauseQueue":               `{"name":"q"}`,
+	"DeclaredQueue":            `{"name":"q"}`,
+	"ResetQueue":               `{"name":"q"}`,
 	"DeleteQueue":              `{"name":"q"}`,
 	"GetQueueRequest":          `{"name":"q"}`,
 	"OpenTunnel":               `{"keyHash":"` + sampleHash + `","ticket":"` + sampleTicket + `","event":` + sampleOpening + `}`,

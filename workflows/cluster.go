@@ -63,6 +63,9 @@ type Worker struct {
 	// Rules is the newest version of the replay algorithm that the worker supports; 0 means 1. Package
 	// internal/format/replayrules describes the versions.
 	Rules uint32
+	// FirstRules is the version of the replay algorithm with which the worker begins runs, which depends on its
+	// defaults. Up to version 5, the leader chooses by Rules instead.
+	FirstRules uint32
 	// Epoch is the cluster epoch to which the worker's workflow definitions and the runs in Held belong.
 	// Zero matches any epoch.
 	Epoch event.Epoch

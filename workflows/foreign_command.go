@@ -125,10 +125,10 @@ func queueOf(q *foreign.Queue) *Queue {
 	if q == nil {
 		return nil
 	}
-	return NewQueue(q.Name, Limits{
+	return &Queue{q.Name, Limits{
 		AtOnce: q.AtOnce, AtOncePerKey: q.AtOncePerKey, Rate: q.Rate, RatePerKey: q.RatePerKey, Per: q.PerMs.Duration(),
 		MaxWaiting: q.MaxWaiting, AlarmAfter: q.AlarmAfterMs.Duration(),
-	})
+	}}
 }
 
 // refuse starts an operation and fails it at once. So even an invalid operation uses a sequence number.

@@ -11,9 +11,16 @@ type Queue struct {
 	limits Limits
 }
 
-// NewQueue declares a queue. Its first use creates it with these limits. The limits in the code never
-// change a queue that exists: use `edri queues set` for that.
-func NewQueue(name string, limits Limits) *Queue { return &Queue{name, limits} }
+// NewQueue declares a queue. With the defaults of 0.7, Runner.Run applies the limits of all queues that the program
+// has declared by then, except for limits that an operator has set. Otherwise the limits apply only if the queue's
+// first use creates the queue.
+func NewQueue(name string, limits Limits) *Queue {
+	q := &Queue{name, limits}
+	if limits != (Limits{}) {
+		programQueues.Store(name, q)
+	}
+	return q
+}
 
 // Name returns the queue's name.
 func (q *Queue) Name() string { return q.name }
@@ -65,7 +72,12 @@ type QueueStatus struct {
 	Keys   []KeyStatus
 	// PausedBy is the principal that paused the queue. It is empty if the caller had no name.
 	PausedBy string
+	// Overridden names the limits that an operator has set, such as "at_once". The code does not change them.
+	Overridden []string
 }
+
+// Queue returns a Queue with the same name and limits. Unlike NewQueue, it does not declare the queue as the program's own.
+func (s QueueStatus) Queue() *Queue { return &Queue{s.Name, s.Limits} }
 
 // KeyStatus is the current state of one key in a queue.
 type KeyStatus struct {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -204,9 +203,7 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	m := newMachine(def, run, DefaultStuckAfter)
 	defer m.close()
-	if slices.ContainsFunc(history, func(e event.Recorded) bool { return ids.BeginsCounting(&e.Event) }) {
-		m.replay.rules = replayrules.HashedIDs // only runs with hashed effect ids have that marker; see announcesCounts
-	}
+	m.replay.rules = rulesOfHistory(history)
 	m.inputs.protection.on = true
 	if slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed }) {
 		m.inputs.protection.failed = map[uint64]bool{}

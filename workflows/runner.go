@@ -14,6 +14,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -43,6 +45,9 @@ type Config struct {
 	Grace time.Duration
 	// Logger gets failures, such as blocked runs or an unreachable cluster; default slog.Default().
 	Logger *slog.Logger
+	// Defaults is the version of the defaults with which the worker begins runs, such as "0.7". A run keeps these defaults,
+	// whichever worker continues it. Default: the declaration of the client, or else the behaviour of 0.6.
+	Defaults string
 }
 
 func (c Config) normalised() (Config, error) {
@@ -50,6 +55,9 @@ func (c Config) normalised() (Config, error) {
 		return c, event.Errorf(event.CodeInvalid,
 			"runner config: CacheSize (%d), Steps (%d), StuckAfter (%v) and Grace (%v) must not be negative",
 			c.CacheSize, c.Steps, c.StuckAfter, c.Grace)
+	}
+	if _, err := defaults.Parse(c.Defaults); err != nil {
+		return c, err
 	}
 	if c.Name == "" {
 		host, _ := os.Hostname() // the name is only for display, so an error does not matter
@@ -137,6 +145,11 @@ const longSilence = 5 * time.Second
 //
 // If CheckEnv is set, Run replays the histories in that folder instead, and returns.
 func (r *Runner) Run(ctx context.Context, c Cluster) error {
+	version, err := defaults.OfWorker(r.cfg.Defaults, c)
+	if err != nil {
+		return err
+	}
+	ctx = defaults.With(ctx, version)
 	if check := checking.Of(ctx); check != nil {
 		return r.checkInstead(check)
 	}
@@ -144,6 +157,11 @@ func (r *Runner) Run(ctx context.Context, c Cluster) error {
 		epoch, err := r.define(ctx, c)
 		if ctx.Err() != nil {
 			return nil
+		}
+		if _, tooOld := errors.AsType[*defaults.LevelError](err); tooOld { // the client has already waited for some seconds
+			r.cfg.Logger.Warn("worker waits until the cluster is upgraded", "error", err)
+			_ = timing.Sleep(ctx, longSilence) // define notices the end of ctx
+			continue
 		}
 		if err == nil {
 			err = r.work(ctx, c, epoch)
@@ -155,7 +173,7 @@ func (r *Runner) Run(ctx context.Context, c Cluster) error {
 	}
 }
 
-// define registers the workflows, and returns the cluster's epoch. The epoch is zero if c cannot report it.
+// define registers the workflows and queues, and returns the cluster's epoch. The epoch is zero if c cannot report it.
 func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err error) {
 	// Read the epoch first. If the cluster is replaced while the workflows are registered, Work then notices the
 	// change.
@@ -165,6 +183,11 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 			return err
 		})
 		if err != nil {
+			return epoch, err
+		}
+	}
+	if defaults.Of(ctx) >= defaults.V07 {
+		if err := r.declareQueues(ctx, c); err != nil {
 			return epoch, err
 		}
 	}

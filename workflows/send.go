@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/managers"
 )
@@ -67,6 +68,7 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 		if err := start.CheckPassSignal(); err != nil {
 			return refusal(err)
 		}
+		start.SameWorkflow = start.Conflict == ConflictUse && m.defaults() >= defaults.V07
 		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
 		if s := start.Signal; s != nil {
 			err = checkName("signal", s.Name)

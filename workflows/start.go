@@ -39,6 +39,9 @@ type Start struct {
 	// then executes this start again, so that the next run gets the signal. PassSignal needs ConflictUse,
 	// ReuseAlways, no Cause, and feature level 5.
 	PassSignal bool
+	// SameWorkflow makes ConflictUse fail with the code exists if the existing run belongs to another workflow. The
+	// defaults of 0.7 set it. It needs feature level 7.
+	SameWorkflow bool
 }
 
 // CheckPassSignal returns an error if PassSignal is combined with options that would lose the signal or its work.

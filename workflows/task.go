@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -154,7 +155,7 @@ func (r *live) newTask(o *op) *task {
 	t.output.origin = r.outputOrigin(o.seq)
 	t.returned = make(chan struct{})
 	t.memo, t.around = o.m.begun.Memo, o.m.def.options.Around
-	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
+	t.ctx, t.cancel = context.WithCancelCause(defaults.With(r.h.base, r.run.defaults()))
 	t.takeSuspicion(o)
 	return t
 }
@@ -350,6 +351,9 @@ func (t *task) completeStart(c *managers.RunChange, index int) {
 			chosenID = ""
 		}
 		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
+	}
+	if c.Signal != "" && t.r.run.defaults() >= defaults.V07 {
+		c.SameWorkflow = true
 	}
 	c.ID = cmp.Or(c.ID, t.ids.run(index))
 	c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)

@@ -183,7 +183,9 @@ func (x *KeyLimits) GetWeight() uint32 {
 	return 0
 }
 
-// DeclaredQueue is a queue as the code of a workflow names it. The limits apply only if the queue must be created.
+// DeclaredQueue is a queue as the code of a workflow names it. In a definition or an advance, the limits apply only if
+// the queue must be created. The operation declare_queue replaces all limits that no SetQueue has set; it exists from
+// feature level 7 on.
 type DeclaredQueue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -405,6 +407,51 @@ func (x *DeleteQueue) GetName() string {
 	return ""
 }
 
+// ResetQueue lets the next declare_queue replace the limits that SetQueue has set. From feature level 7 on.
+type ResetQueue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetQueue) Reset() {
+	*x = ResetQueue{}
+	mi := &file_edriv1_queue_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetQueue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetQueue) ProtoMessage() {}
+
+func (x *ResetQueue) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_queue_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetQueue.ProtoReflect.Descriptor instead.
+func (*ResetQueue) Descriptor() ([]byte, []int) {
+	return file_edriv1_queue_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ResetQueue) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 var File_edriv1_queue_proto protoreflect.FileDescriptor
 
 const file_edriv1_queue_proto_rawDesc = "" +
@@ -451,6 +498,9 @@ const file_edriv1_queue_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\"!\n" +
 	"\vDeleteQueue\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\" \n" +
+	"\n" +
+	"ResetQueue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04nameB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
 
 var (
@@ -465,7 +515,7 @@ func file_edriv1_queue_proto_rawDescGZIP() []byte {
 	return file_edriv1_queue_proto_rawDescData
 }
 
-var file_edriv1_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_edriv1_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_edriv1_queue_proto_goTypes = []any{
 	(*QueueLimits)(nil),   // 0: edri.v1.QueueLimits
 	(*KeyLimits)(nil),     // 1: edri.v1.KeyLimits
@@ -473,6 +523,7 @@ var file_edriv1_queue_proto_goTypes = []any{
 	(*SetQueue)(nil),      // 3: edri.v1.SetQueue
 	(*PauseQueue)(nil),    // 4: edri.v1.PauseQueue
 	(*DeleteQueue)(nil),   // 5: edri.v1.DeleteQueue
+	(*ResetQueue)(nil),    // 6: edri.v1.ResetQueue
 }
 var file_edriv1_queue_proto_depIdxs = []int32{
 	0, // 0: edri.v1.DeclaredQueue.limits:type_name -> edri.v1.QueueLimits
@@ -498,7 +549,7 @@ func file_edriv1_queue_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_queue_proto_rawDesc), len(file_edriv1_queue_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -209,7 +209,9 @@ type Queue struct {
 	Oldest int64       `protobuf:"varint,8,opt,name=oldest,proto3" json:"oldest,omitempty"`
 	Keys   []*QueueKey `protobuf:"bytes,9,rep,name=keys,proto3" json:"keys,omitempty"`
 	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
-	PausedBy      string `protobuf:"bytes,15,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
+	PausedBy string `protobuf:"bytes,15,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
+	// The fields of limits that an operator has set, and that the code does not change. From feature level 7 on.
+	Overridden    []string `protobuf:"bytes,16,rep,name=overridden,proto3" json:"overridden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -312,6 +314,13 @@ func (x *Queue) GetPausedBy() string {
 		return x.PausedBy
 	}
 	return ""
+}
+
+func (x *Queue) GetOverridden() []string {
+	if x != nil {
+		return x.Overridden
+	}
+	return nil
 }
 
 type QueueKey struct {
@@ -490,7 +499,7 @@ const file_edriv1_queues_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"\x13\n" +
 	"\x11ListQueuesRequest\"<\n" +
 	"\x12ListQueuesResponse\x12&\n" +
-	"\x06queues\x18\x01 \x03(\v2\x0e.edri.v1.QueueR\x06queues\"\xa3\x02\n" +
+	"\x06queues\x18\x01 \x03(\v2\x0e.edri.v1.QueueR\x06queues\"\xc3\x02\n" +
 	"\x05Queue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x06limits\x18\x02 \x01(\v2\x14.edri.v1.QueueLimitsR\x06limits\x12\x16\n" +
@@ -501,7 +510,10 @@ const file_edriv1_queues_proto_rawDesc = "" +
 	"\agranted\x18\a \x01(\x04R\agranted\x12\x16\n" +
 	"\x06oldest\x18\b \x01(\x03R\x06oldest\x12%\n" +
 	"\x04keys\x18\t \x03(\v2\x11.edri.v1.QueueKeyR\x04keys\x12\x1b\n" +
-	"\tpaused_by\x18\x0f \x01(\tR\bpausedBy\"v\n" +
+	"\tpaused_by\x18\x0f \x01(\tR\bpausedBy\x12\x1e\n" +
+	"\n" +
+	"overridden\x18\x10 \x03(\tR\n" +
+	"overridden\"v\n" +
 	"\bQueueKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12*\n" +
 	"\x06limits\x18\x02 \x01(\v2\x12.edri.v1.KeyLimitsR\x06limits\x12\x12\n" +

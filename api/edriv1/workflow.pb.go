@@ -538,6 +538,8 @@ type StartRun struct {
 	// Why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same cause, workflow
 	// and input give their steps the same effect ids. Empty: the run is new work. From feature level 5 on.
 	Cause string `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
+	// With the conflict policy USE, a run of another workflow that is under way gives exists. From feature level 7 on.
+	SameWorkflow bool `protobuf:"varint,17,opt,name=same_workflow,json=sameWorkflow,proto3" json:"same_workflow,omitempty"`
 	// If a run that is under way gets the signal and ends without reading it, this start is executed again.
 	// Subscriptions that start and signal runs set it. From feature level 5 on.
 	PassSignal    bool `protobuf:"varint,30,opt,name=pass_signal,json=passSignal,proto3" json:"pass_signal,omitempty"`
@@ -685,6 +687,13 @@ func (x *StartRun) GetCause() string {
 		return x.Cause
 	}
 	return ""
+}
+
+func (x *StartRun) GetSameWorkflow() bool {
+	if x != nil {
+		return x.SameWorkflow
+	}
+	return false
 }
 
 func (x *StartRun) GetPassSignal() bool {
@@ -3562,7 +3571,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04TIME\x10\x03\"B\n" +
 	"\x12SetWorkflowVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"\xe9\x04\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"\x8e\x05\n" +
 	"\bStartRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -3584,7 +3593,8 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\n" +
 	"tracestate\x18\x0f \x01(\tR\n" +
 	"tracestate\x12\x14\n" +
-	"\x05cause\x18\x10 \x01(\tR\x05cause\x12\x1f\n" +
+	"\x05cause\x18\x10 \x01(\tR\x05cause\x12#\n" +
+	"\rsame_workflow\x18\x11 \x01(\bR\fsameWorkflow\x12\x1f\n" +
 	"\vpass_signal\x18\x1e \x01(\bR\n" +
 	"passSignal\"-\n" +
 	"\x05Reuse\x12\n" +

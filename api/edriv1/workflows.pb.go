@@ -983,6 +983,8 @@ type WorkflowRun struct {
 	CanceledBy string `protobuf:"bytes,51,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
 	// The effect ids of its steps are hashes. Otherwise they are counted.
 	HashedIds bool `protobuf:"varint,52,opt,name=hashed_ids,json=hashedIds,proto3" json:"hashed_ids,omitempty"`
+	// The version of the defaults with which it began, such as "0.7"; empty: 0.6 or earlier, or it has not begun.
+	Defaults string `protobuf:"bytes,53,opt,name=defaults,proto3" json:"defaults,omitempty"`
 	// The signals in its history that its code has not read; only of Get, until it ends.
 	UnreadSignals []*UnreadSignals `protobuf:"bytes,70,rep,name=unread_signals,json=unreadSignals,proto3" json:"unread_signals,omitempty"`
 	// The work that it has left undone, or would if it ended now.
@@ -1261,6 +1263,13 @@ func (x *WorkflowRun) GetHashedIds() bool {
 		return x.HashedIds
 	}
 	return false
+}
+
+func (x *WorkflowRun) GetDefaults() string {
+	if x != nil {
+		return x.Defaults
+	}
+	return ""
 }
 
 func (x *WorkflowRun) GetUnreadSignals() []*UnreadSignals {
@@ -1892,7 +1901,9 @@ type WorkRequest struct {
 	// and assigns it the runs of that stream again.
 	Resumes bool `protobuf:"varint,21,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	// Of the first: the language and version of its SDK, such as "go 1.2.0".
-	Sdk           string `protobuf:"bytes,30,opt,name=sdk,proto3" json:"sdk,omitempty"`
+	Sdk string `protobuf:"bytes,30,opt,name=sdk,proto3" json:"sdk,omitempty"`
+	// Of the first: the rules with which the worker begins runs, if they are above 5. From feature level 7 on.
+	FirstRules    uint32 `protobuf:"varint,31,opt,name=first_rules,json=firstRules,proto3" json:"first_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2016,6 +2027,13 @@ func (x *WorkRequest) GetSdk() string {
 		return x.Sdk
 	}
 	return ""
+}
+
+func (x *WorkRequest) GetFirstRules() uint32 {
+	if x != nil {
+		return x.FirstRules
+	}
+	return 0
 }
 
 // WorkLoad is how busy a worker is.
@@ -3147,7 +3165,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xa6\t\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xc2\t\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3187,7 +3205,8 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\vcanceled_by\x183 \x01(\tR\n" +
 	"canceledBy\x12\x1d\n" +
 	"\n" +
-	"hashed_ids\x184 \x01(\bR\thashedIds\x12=\n" +
+	"hashed_ids\x184 \x01(\bR\thashedIds\x12\x1a\n" +
+	"\bdefaults\x185 \x01(\tR\bdefaults\x12=\n" +
 	"\x0eunread_signals\x18F \x03(\v2\x16.edri.v1.UnreadSignalsR\runreadSignals\x127\n" +
 	"\n" +
 	"unfinished\x18P \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
@@ -3242,7 +3261,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x0fWaitRunsRequest\x12+\n" +
 	"\x04runs\x18\x01 \x03(\v2\x17.edri.v1.WaitRunRequestR\x04runs\">\n" +
 	"\vRunOutcomes\x12/\n" +
-	"\boutcomes\x18\x01 \x03(\v2\x13.edri.v1.RunOutcomeR\boutcomes\"\xb4\x03\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x13.edri.v1.RunOutcomeR\boutcomes\"\xd5\x03\n" +
 	"\vWorkRequest\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x126\n" +
 	"\tworkflows\x18\x02 \x03(\v2\x18.edri.v1.WorkflowVersionR\tworkflows\x12$\n" +
@@ -3256,7 +3275,9 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x04load\x18\t \x01(\v2\x11.edri.v1.WorkLoadR\x04load\x12\x1a\n" +
 	"\binstance\x18\x14 \x01(\tR\binstance\x12\x18\n" +
 	"\aresumes\x18\x15 \x01(\bR\aresumes\x12\x10\n" +
-	"\x03sdk\x18\x1e \x01(\tR\x03sdk\"R\n" +
+	"\x03sdk\x18\x1e \x01(\tR\x03sdk\x12\x1f\n" +
+	"\vfirst_rules\x18\x1f \x01(\rR\n" +
+	"firstRules\"R\n" +
 	"\bWorkLoad\x12\x14\n" +
 	"\x05steps\x18\x01 \x01(\rR\x05steps\x12\x1a\n" +
 	"\bassigned\x18\x02 \x01(\x04R\bassigned\x12\x14\n" +

@@ -20,7 +20,7 @@ import (
 // chooses a version that makes effect ids from a hash. An older worker makes them from a counter.
 func (s *Session) firstRules() uint32 {
 	if s.rules >= replayrules.HashedIDs {
-		return replayrules.HashedIDs
+		return max(replayrules.HashedIDs, s.declaredRules)
 	}
 	return max(replayrules.EachInput, min(s.rules, replayrules.AllInputs))
 }

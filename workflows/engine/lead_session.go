@@ -7,6 +7,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
@@ -16,15 +18,16 @@ import (
 
 // Session is the leader's record of one connected worker.
 type Session struct {
-	dispatcher *dispatcher
-	name       string
-	workflows  []workflows.Workflow
-	rules      uint32
-	ready      chan struct{}
-	near       bool // the worker is in the leader's own process; see JoinNear
-	instance   string
-	sdk        string
-	joined     int64 // when the worker joined, in cluster time
+	dispatcher    *dispatcher
+	name          string
+	workflows     []workflows.Workflow
+	rules         uint32
+	declaredRules uint32 // see workflows.Worker.FirstRules
+	ready         chan struct{}
+	near          bool // the worker is in the leader's own process; see JoinNear
+	instance      string
+	sdk           string
+	joined        int64 // when the worker joined, in cluster time
 
 	// The dispatcher's mu guards this group of fields.
 	credits int
@@ -64,10 +67,15 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		return nil, event.Errorf(event.CodeNotLeader, "this node no longer leads")
 	case !d.loaded.Load():
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
+	case w.FirstRules > replayrules.HashedIDs && (w.FirstRules != replayrules.Defaults07 || w.FirstRules > w.Rules):
+		return nil, check.Invalid("first_rules: the leader or the worker does not know the rules %d", w.FirstRules)
+	case w.FirstRules == replayrules.Defaults07 && v.Feature < feature.Defaults07:
+		return nil, event.Errorf(event.CodeUnavailable, "the worker's defaults need feature level %d, and the cluster has %d; upgrade all nodes", feature.Defaults07, v.Feature)
 	}
 	s := &Session{
 		dispatcher: d, name: w.Name, sdk: fmt.Sprintf("%.64s", w.SDK), workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
-		near: near, instance: w.Instance, rules: w.Rules, credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
+		near: near, instance: w.Instance, rules: w.Rules, declaredRules: w.FirstRules,
+		credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
 	}
 	s.joined = s.heard
 	d.sessions[s] = true

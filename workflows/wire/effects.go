@@ -86,7 +86,7 @@ func encodeRunChange(c *managers.RunChange) ([]byte, error) {
 	}
 	start := workflows.Start{
 		ID: c.ID, Type: c.Workflow, Input: c.Input, Attributes: c.Attributes, Priority: c.Priority, Correlation: c.Correlation, Signal: signal,
-		Cause: c.Cause, PassSignal: c.PassSignal,
+		Cause: c.Cause, PassSignal: c.PassSignal, SameWorkflow: c.SameWorkflow,
 	}
 	if signal != nil {
 		start.Conflict = workflows.ConflictUse

@@ -51,7 +51,7 @@ func KeyLimitsMessage(l workflows.KeyLimits) *edriv1.KeyLimits {
 // QueueMessage converts a queue's status to its protobuf message.
 func QueueMessage(q workflows.QueueStatus) *edriv1.Queue {
 	m := &edriv1.Queue{
-		Name: q.Name, Limits: LimitsMessage(q.Limits), Paused: q.Paused, PausedBy: q.PausedBy,
+		Name: q.Name, Limits: LimitsMessage(q.Limits), Paused: q.Paused, PausedBy: q.PausedBy, Overridden: q.Overridden,
 		Held: q.Held, Waiting: q.Waiting, Suspended: q.Suspended, Granted: q.Granted,
 	}
 	if !q.Oldest.IsZero() {
@@ -66,7 +66,7 @@ func QueueMessage(q workflows.QueueStatus) *edriv1.Queue {
 // QueueOf is the inverse of QueueMessage.
 func QueueOf(m *edriv1.Queue) workflows.QueueStatus {
 	q := workflows.QueueStatus{
-		Name: m.Name, Limits: LimitsOf(m.Limits), Paused: m.Paused, PausedBy: m.PausedBy,
+		Name: m.Name, Limits: LimitsOf(m.Limits), Paused: m.Paused, PausedBy: m.PausedBy, Overridden: m.Overridden,
 		Held: m.Held, Waiting: m.Waiting, Suspended: m.Suspended, Granted: m.Granted, Oldest: timeOf(m.Oldest),
 	}
 	for _, k := range m.Keys {

@@ -20,7 +20,7 @@ func Hello(w workflows.Worker) (frame, header []byte, err error) {
 	for _, h := range w.Held {
 		hello.Held = append(hello.Held, &edriv1.HeldRun{Number: h.Number, Advance: h.Advance})
 	}
-	if header, err = proto.Marshal(&edriv1.WorkRequest{Rules: w.Rules, Instance: w.Instance, Resumes: w.Resumes, Sdk: w.SDK}); err != nil {
+	if header, err = proto.Marshal(&edriv1.WorkRequest{Rules: w.Rules, FirstRules: w.FirstRules, Instance: w.Instance, Resumes: w.Resumes, Sdk: w.SDK}); err != nil {
 		return nil, nil, err
 	}
 	frame, err = proto.Marshal(hello)
@@ -29,7 +29,7 @@ func Hello(w workflows.Worker) (frame, header []byte, err error) {
 
 // WorkerOf returns the worker that a first frame describes. It is the inverse of Hello.
 func WorkerOf(m *edriv1.WorkRequest) workflows.Worker {
-	w := workflows.Worker{Name: m.Worker, Credits: int(min(m.Credits, 1<<20)), Rules: m.Rules, Instance: m.Instance, Resumes: m.Resumes, SDK: m.Sdk}
+	w := workflows.Worker{Name: m.Worker, Credits: int(min(m.Credits, 1<<20)), Rules: m.Rules, FirstRules: m.FirstRules, Instance: m.Instance, Resumes: m.Resumes, SDK: m.Sdk}
 	for _, v := range m.Workflows {
 		w.Workflows = append(w.Workflows, workflows.Workflow{Type: v.Type, Version: v.Version})
 	}

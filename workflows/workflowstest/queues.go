@@ -16,6 +16,12 @@ func (c *Cluster) SetQueue(ctx context.Context, name string, limits workflows.Li
 	return err
 }
 
+// DeclareQueue applies the limits that the code gives a queue, like the method of package client.
+func (c *Cluster) DeclareQueue(ctx context.Context, q *workflows.Queue) error {
+	_, err := c.execute(ctx, ops.DeclareQueue, &edriv1.DeclaredQueue{Name: q.Name(), Limits: wire.LimitsMessage(q.Limits())})
+	return err
+}
+
 // Queue returns a queue's status, including the status of the given key. If the key is empty, it includes the
 // busiest keys.
 func (c *Cluster) Queue(_ context.Context, name, key string) (workflows.QueueStatus, error) {

@@ -161,6 +161,8 @@ const (
 	AdvanceBulkRepair = 195
 
 	DismissForgottenFailures = 200
+	DeclareQueue             = 201
+	ResetQueue               = 202
 
 	// Package router/tunnels. The leader's own.
 	SuspendTunnel = 208

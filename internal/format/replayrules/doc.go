@@ -37,5 +37,5 @@ const (
 	// Current are the rules that a worker chooses for a new run, unless the leader offers others.
 	Current = AllInputs
 	// Newest are the newest rules that this version's workers know.
-	Newest = HashedIDs
+	Newest = Defaults07
 )

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
@@ -210,6 +211,7 @@ type stepMessage struct {
 	Heartbeat json.RawMessage `json:"heartbeat,omitempty"`
 	Attach    bool            `json:"attach,omitempty"`
 	Rules     uint32          `json:"rules,omitempty"`
+	Defaults  string          `json:"defaults,omitempty"`
 
 	MaxAttempts int    `json:"maxAttempts"`
 	TraceParent string `json:"traceparent,omitempty"`
@@ -265,6 +267,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 	c.send("step", &stepMessage{
 		ID: id, Key: k.key, Name: a.Name, Attempt: a.Number, EffectID: a.EffectID, Run: r.id, Workflow: r.workflow.Type,
 		Input: a.Input, Ref: a.Ref, Memo: a.Memo, Heartbeat: a.Heartbeat, Attach: attach, Rules: a.Rules,
+		Defaults:    replayrules.DefaultsOf(a.Rules).String(),
 		MaxAttempts: a.MaxAttempts, TraceParent: a.TraceParent, TraceState: a.TraceState, Origin: a.Origin,
 	})
 	return id, k

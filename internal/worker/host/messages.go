@@ -9,13 +9,15 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 const protocol = 1
 
 // features names the options that a host of the first version of the protocol would ignore.
-var features = []string{"queues", "sends", "digests", "memo", "passSignal", "move"}
+var features = []string{"queues", "sends", "digests", "memo", "passSignal", "move", "defaults"}
 
 // Limits of a hello.
 const (
@@ -57,6 +59,19 @@ type hello struct {
 	GraceMs       foreign.Ms                         `json:"graceMs"`
 	Held          foreign.List[heldAttempt]          `json:"held"`
 	Subscriptions foreign.List[foreign.Subscription] `json:"subscriptions"`
+	// Defaults is the worker's declaration, and NewestDefaults the latest version that its SDK can replay.
+	Defaults       string `json:"defaults"`
+	NewestDefaults string `json:"newestDefaults"`
+}
+
+// replayRules returns the rules with which the worker begins runs, and the newest rules that it can replay.
+func (h *hello) replayRules() (first, newest uint32) {
+	declared, _ := defaults.Parse(h.Defaults) // checked with the hello
+	known, err := defaults.Parse(h.NewestDefaults)
+	if err != nil { // the SDK is newer than the host
+		known = defaults.Newest
+	}
+	return replayrules.For(declared), replayrules.For(max(declared, known))
 }
 
 type heldAttempt struct {
@@ -159,6 +174,9 @@ func (h *hello) check() error {
 		return invalid("hello: graceMs %v is not within 0 and %d", h.GraceMs, maxGrace.Milliseconds())
 	case len(h.Instance) > maxInstance:
 		return invalid("hello: instance has %d bytes, and may have %d", len(h.Instance), maxInstance)
+	}
+	if _, err := defaults.Parse(h.Defaults); err != nil {
+		return invalid("hello: this host does not know the defaults %.20q; upgrade edri", h.Defaults)
 	}
 	return event.CheckName("hello: name", h.Name)
 }

@@ -31,17 +31,17 @@ type body struct {
 	Signals []workflows.SignalReceived
 	News    []item
 	Start   *struct {
-		Workflow, ID, Seed, Position, Parent string
-		Version                              int
-		Input, Memo                          json.RawMessage
-		Trace                                bool
+		Workflow, ID, Seed, Position, Parent, Defaults string
+		Version                                        int
+		Input, Memo                                    json.RawMessage
+		Trace                                          bool
 	}
-	Kind, Name, Key, EffectID, Reason, Run string
-	ID                                     uint64
-	Attempt                                int
-	Attach, Retry                          bool
-	Input, Heartbeat, Event, Value         json.RawMessage
-	Code, Message, Subscription, Text      string
+	Kind, Name, Key, EffectID, Reason, Run      string
+	ID                                          uint64
+	Attempt                                     int
+	Attach, Retry                               bool
+	Input, Heartbeat, Event, Value              json.RawMessage
+	Code, Message, Subscription, Text, Defaults string
 }
 
 type item struct {

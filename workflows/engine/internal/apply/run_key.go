@@ -94,8 +94,11 @@ func passKey(tx *core.Tx, r, next *rows.Run, retry bool, data *jsonwrite.Object)
 // takeRules stores which version of the replay algorithm a run uses. The worker names that version in its first commit
 // for the run.
 func takeRules(r *rows.Run, rules uint32) error {
-	if rules == replayrules.HashedIDs && !r.Undecided() && !r.Marked(rows.MarkHashed) {
+	if rules >= replayrules.HashedIDs && !r.Undecided() && !r.Marked(rows.MarkHashed) {
 		return event.Errorf(event.CodeRevisionConflict, "run %s has counted ids: an older worker may have begun it", r.Name())
+	}
+	if rules != 0 && r.Rules() != 0 && r.Marked(rows.MarkRules7) != (rules == replayrules.Defaults07) {
+		return event.Errorf(event.CodeRevisionConflict, "run %s has the replay rules %d, and not %d: another worker has begun it", r.Name(), r.Rules(), rules)
 	}
 	if rules >= replayrules.AllInputs {
 		r.SetRules(rules)

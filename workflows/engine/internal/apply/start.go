@@ -168,6 +168,9 @@ func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.R
 		return false, nil
 	}
 	switch {
+	case o.Conflict == runop.ConflictUse && o.SameWorkflow && string(other.Type) != string(o.Type):
+		return false, event.Errorf(event.CodeExists,
+			"run %s is under way, and belongs to another workflow than %s. All workflows share their run ids: give each workflow its own prefix", other.Name(), o.Type)
 	case o.Conflict == runop.ConflictUse && from.parent == nil:
 		if o.Signal != nil {
 			err = sendSignal(x.tx, other, o.Signal, o.KeptFor(other))

@@ -67,6 +67,11 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.SetQueue, "set_queue", runop.DecodeQueue, runop.CheckQueue, execute(m, inQueues((*queues.Permits).SetQueue))).Since(feature.Queues).
 			Audits(func(o runop.Queue) core.Act { return actOnQueue("set", o.Name) }).
 			Needs(func(o runop.Queue) []core.Right { return rights.OnQueue(core.Define, o.Name) }),
+		core.Op(ops.DeclareQueue, "declare_queue", runop.DecodeDeclaredQueue, runop.CheckQueue, execute(m, inQueues((*queues.Permits).DeclareQueue))).Since(feature.DeclaredLimits).
+			Needs(func(o runop.Queue) []core.Right { return rights.OnQueue(core.Use, o.Name) }),
+		core.Op(ops.ResetQueue, "reset_queue", runop.DecodeResetQueue, runop.CheckQueue, execute(m, inQueues((*queues.Permits).ResetQueue))).Since(feature.DeclaredLimits).
+			Audits(func(o runop.Queue) core.Act { return actOnQueue("set", o.Name) }).
+			Needs(func(o runop.Queue) []core.Right { return rights.OnQueue(core.Define, o.Name) }),
 		core.Op(ops.PauseQueue, "pause_queue", runop.DecodePauseQueue, runop.CheckPauseQueue, execute(m, inQueues((*queues.Permits).PauseQueue))).Since(feature.Queues).
 			Audits(func(o runop.PauseQueue) core.Act { return actOnQueue(core.PausedOrResumed(o.Paused), o.Name) }).
 			Needs(func(o runop.PauseQueue) []core.Right { return rights.OnQueue(core.Control, o.Name) }),

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -32,7 +33,7 @@ const (
 // EncodeEvent encodes the newest event of a run's history in the format of event.AppendEvent. The data is JSON, and the
 // extra attributes are already encoded. Speed matters here: this is most of the work that a run causes on a node.
 func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attributes []byte) []byte {
-	const rest = 200 // an upper bound for the parts of fixed length
+	const rest = 220 // an upper bound for the parts of fixed length
 	b := make([]byte, 0, rest+len(r.ID)+3*len(r.Type)+len(r.Correlated())+len(data)+len(attributes))
 	var space [3 * event.MaxNameBytes]byte
 	b = wire.AppendBytes(b, ceID, appendEventID(space[:0], r, again))
@@ -42,6 +43,9 @@ func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attribu
 	b = AppendTextAttribute(b, event.AttrCorrelation, r.Correlated())
 	if data != nil {
 		b = AppendTextAttribute(b, "datacontenttype", []byte("application/json"))
+	}
+	if rules := r.Rules(); rules >= replayrules.Defaults07 {
+		b = AppendTextAttribute(b, replayrules.Attribute, strconv.AppendUint(space[:0], uint64(rules), 10))
 	}
 	b = AppendTextAttribute(b, "subject", r.ID)
 	seconds, nanos := at/1e9, at%1e9

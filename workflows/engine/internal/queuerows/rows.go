@@ -34,7 +34,13 @@ const (
 	DefaultAlarmAfter = int64(time.Hour)
 )
 
-// Indexes into Queue.Limits. Each index is the field's number in edri.v1.QueueLimits, minus one.
+// Limits are the limits of a queue. 0 means no limit, or the default.
+type Limits [LimitCount]uint64
+
+// Per returns the period of the rate limits, in nanoseconds.
+func (l *Limits) Per() int64 { return cmp.Or(int64(l[LimitPer]), defaultPer) }
+
+// Indexes into Limits. Each index is the field's number in edri.v1.QueueLimits, minus one.
 const (
 	LimitAtOnce = iota
 	LimitAtOncePerKey
@@ -58,6 +64,7 @@ const (
 const (
 	flagPaused = 1 << iota
 	flagAwaitsLimits
+	flagHasOverridden
 )
 
 // Queue is the row of a queue. The stored layout is: version | flags | the fields in numbers(), as uvarints | text:
@@ -65,12 +72,15 @@ const (
 type Queue struct {
 	Name   []byte
 	ID     uint64
-	Limits [LimitCount]uint64
+	Limits Limits
 	Paused bool
 	// PausedBy names who paused the queue. It is stored as a prefix of the row; see wire.AppendActor.
 	PausedBy string
 	// AwaitsLimits is true if no code has used the queue yet, and nobody has set a concurrency limit or rate limit.
 	AwaitsLimits bool
+	// overridden is a LimitSet. It is stored only if hasOverridden is true; see Overridden.
+	overridden    uint64
+	hasOverridden bool
 
 	Held, Waiting, Suspended uint64 // how many runs and steps are admitted, wait, or are paused
 	Granted                  uint64
@@ -108,12 +118,15 @@ func (q *Queue) numbers() []*uint64 {
 		w := &q.Orders[i]
 		list = append(list, &w.Turns, &w.Round, &w.Serial, &w.Began)
 	}
+	if q.hasOverridden {
+		list = append(list, &q.overridden)
+	}
 	return list
 }
 
 // Append appends the encoded row to dst.
 func (q *Queue) Append(dst []byte) []byte {
-	flags := rows.BoolByte(q.Paused)*flagPaused | rows.BoolByte(q.AwaitsLimits)*flagAwaitsLimits
+	flags := rows.BoolByte(q.Paused)*flagPaused | rows.BoolByte(q.AwaitsLimits)*flagAwaitsLimits | rows.BoolByte(q.hasOverridden)*flagHasOverridden
 	dst = wire.AppendActor(dst, []byte(q.PausedBy))
 	return wire.AppendText(appendNumbers(append(dst, rows.Version, flags), q.numbers()), q.Sweep)
 }
@@ -125,13 +138,14 @@ func ParseQueue(name, row []byte) (*Queue, error) {
 	b.Version(rows.Version)
 	flags := b.Byte()
 	q := &Queue{Name: rows.Clone(name), Paused: flags&flagPaused != 0, AwaitsLimits: flags&flagAwaitsLimits != 0, PausedBy: string(pausedBy)}
+	q.hasOverridden = flags&flagHasOverridden != 0
 	readNumbers(&b, q.numbers())
 	q.Sweep = rows.Clone(b.Text())
 	return q, b.Done(rows.ErrCorrupt, "queue")
 }
 
 // Per returns the period of the queue's rate limits, in nanoseconds.
-func (q *Queue) Per() int64 { return cmp.Or(int64(q.Limits[LimitPer]), defaultPer) }
+func (q *Queue) Per() int64 { return q.Limits.Per() }
 
 // MaxWaiting returns how many runs and steps may wait before the queue refuses new work.
 func (q *Queue) MaxWaiting() uint64 {

@@ -48,6 +48,9 @@ func (p *Permits) queueForCode(o *runop.Queue) (*queuerows.Queue, error) {
 
 func (p *Permits) newQueue(o *runop.Queue) *queuerows.Queue {
 	q := &queuerows.Queue{Name: rows.Clone(o.Name), ID: p.tx.Incarnation(), Limits: o.Limits.Values}
+	if p.tx.Feature() >= feature.DeclaredLimits {
+		q.SetOverridden(0)
+	}
 	p.queues = append(p.queues, q)
 	// Write the row now, so that it counts towards maxQueues.
 	p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil))
@@ -84,14 +87,10 @@ func (p *Permits) SetQueue(o runop.Queue) ([]byte, error) {
 	if o.Limits.SetsThroughput() {
 		q.AwaitsLimits = false
 	}
-	p.tx.Note(note.Queue{})
-	was := q.Limits
-	o.Limits.ApplyTo(q.Limits[:])
-	for _, i := range [...]int{queuerows.LimitAtOncePerKey, queuerows.LimitRatePerKey, queuerows.LimitPer} {
-		if was[i] != q.Limits[i] {
-			q.Sweep = q.KeyRow(nil)
-		}
-	}
+	p.override(q, &o)
+	changed := q.Limits
+	o.Limits.ApplyTo(changed[:])
+	p.setLimits(q, changed)
 	if len(o.Key) == 0 {
 		return nil, nil
 	}
@@ -101,6 +100,17 @@ func (p *Permits) SetQueue(o runop.Queue) ([]byte, error) {
 		p.putKey(q, k)
 	}
 	return nil, err
+}
+
+// setLimits replaces a queue's limits. If the limits for each key change, all keys are checked again.
+func (p *Permits) setLimits(q *queuerows.Queue, to queuerows.Limits) {
+	p.tx.Note(note.Queue{})
+	for _, i := range [...]int{queuerows.LimitAtOncePerKey, queuerows.LimitRatePerKey, queuerows.LimitPer} {
+		if to[i] != q.Limits[i] {
+			q.Sweep = q.KeyRow(nil)
+		}
+	}
+	q.Limits = to
 }
 
 // PauseQueue executes the operation pause_queue.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -61,6 +62,9 @@ func queueStatus(q *queuerows.Queue, v *core.View) (workflows.QueueStatus, error
 			Rate: int(q.Limits[queuerows.LimitRate]), RatePerKey: int(q.Limits[queuerows.LimitRatePerKey]), Per: time.Duration(q.Per()),
 			MaxWaiting: int(q.MaxWaiting()), AlarmAfter: time.Duration(cmp.Or(int64(q.Limits[queuerows.LimitAlarmAfter]), queuerows.DefaultAlarmAfter)),
 		},
+	}
+	if v.Feature >= feature.DeclaredLimits {
+		s.Overridden = q.Overridden().Names()
 	}
 	if q.Waiting == 0 {
 		return s, nil

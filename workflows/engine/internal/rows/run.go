@@ -102,9 +102,12 @@ const (
 	MarkCompensated                    // the run has compensated, and may have a row 'E'
 )
 
+// MarkRules7 says that the run uses replayrules.Defaults07. It exists from the level feature.Defaults07 on.
+const MarkRules7 = 1 << 20
+
 // MarkKept holds the flags in Run.Marks that stay set when a worker commits the run's progress.
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
-	MarkUnfinished | MarkCancelCarried | MarkOldChain
+	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7
 
 // Run is the main row of a run. It has the fields that change when a worker commits the run's progress. The stored
 // layout is:
@@ -166,6 +169,8 @@ func (r *Run) Marked(mark uint32) bool { return r.Marks&mark != 0 }
 // Rules returns the version of the replay algorithm that the run uses, or 0 if its first worker has yet to choose it.
 func (r *Run) Rules() uint32 {
 	switch {
+	case r.Marked(MarkRules7):
+		return replayrules.Defaults07
 	case r.Marked(MarkHashed):
 		return replayrules.HashedIDs
 	case r.Marked(MarkRules2):
@@ -179,6 +184,8 @@ func (r *Run) Rules() uint32 {
 // Needs returns the version of the replay algorithm that a worker must know to execute the run, or 0 if any worker can.
 func (r *Run) Needs() uint32 {
 	switch {
+	case r.Marked(MarkRules7):
+		return replayrules.Defaults07
 	case r.Marked(MarkHashed):
 		return replayrules.HashedIDs
 	case r.Marked(MarkForgets):

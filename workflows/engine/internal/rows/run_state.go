@@ -81,6 +81,8 @@ func (r *Run) SetRules(rules uint32) {
 		r.Marks |= MarkRules2
 	case replayrules.HashedIDs:
 		r.Marks |= MarkRules2 | MarkHashed
+	case replayrules.Defaults07:
+		r.Marks |= MarkRules2 | MarkHashed | MarkRules7
 	}
 }
 

@@ -21,6 +21,9 @@ func LevelOfDefinition(d Definition) uint32 {
 
 // LevelOfStart returns the feature level that an edri.v1.StartRun needs.
 func LevelOfStart(o Start) uint32 {
+	if o.SameWorkflow {
+		return feature.SameWorkflow
+	}
 	if o.Kept != nil {
 		return feature.UnreadSignals
 	}
@@ -40,6 +43,8 @@ func LevelOfStart(o Start) uint32 {
 func LevelOfAdvance(o Advance) uint32 {
 	level := uint32(feature.First)
 	switch {
+	case o.Rules == replayrules.Defaults07:
+		level = feature.Defaults07
 	case len(o.Unfinished) > 0:
 		level = feature.KeepFailures
 	case len(o.Unread) > 0:
@@ -52,27 +57,25 @@ func LevelOfAdvance(o Advance) uint32 {
 		level = max(feature.AwaitedSignals, feature.ReplayRules)
 	}
 	for i := range o.Records {
-		level = max(level, levelOfRecord(&o.Records[i]))
+		level = max(level, levelOfRecord(&o.Records[i]), levelOfCommand(&o.Records[i]))
 	}
 	return level
 }
 
-// levelOfRecord returns the feature level that a worker's history event with its command needs. It ignores decoding
-// errors, which AdvanceChecker reports.
+// levelOfRecord returns the feature level that a worker's history event needs.
 func levelOfRecord(r *Record) uint32 {
-	var end EndRun
-	if r.Do == DoEnd {
-		end, _ = DecodeEnd(r.Command)
-	}
-	if end.Expected {
-		return feature.KeepFailures
-	}
 	if bytes.Contains(r.Calls, []byte(ids.ValuePrefix)) {
 		return feature.ProtectedCalls
 	}
 	if r.Calls != nil || string(r.Kind) == workflows.KindIDsRecorded || string(r.Kind) == workflows.KindInputChanged {
 		return feature.RunKeys
 	}
+	return feature.First
+}
+
+// levelOfCommand returns the feature level that the command of a history event needs. It ignores decoding errors, which
+// AdvanceChecker reports.
+func levelOfCommand(r *Record) uint32 {
 	switch r.Do {
 	case DoAskPermit, DoDropPermit:
 		return feature.Queues
@@ -90,9 +93,15 @@ func levelOfRecord(r *Record) uint32 {
 		c, _ := DecodeStartChild(r.Command)
 		return LevelOfStart(c.Start)
 	case DoEnd:
-		if end.Next != nil {
-			return LevelOfStart(*end.Next)
+		end, _ := DecodeEnd(r.Command)
+		level := uint32(feature.First)
+		if end.Expected {
+			level = feature.KeepFailures
 		}
+		if end.Next != nil {
+			level = max(level, LevelOfStart(*end.Next))
+		}
+		return level
 	case DoAwaitEvent:
 		switch c, _ := DecodeAwaitEvent(r.Command); {
 		case len(c.Prefix) > 0:

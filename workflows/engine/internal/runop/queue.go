@@ -20,8 +20,8 @@ const (
 
 // Settings is an edri.v1.QueueLimits or KeyLimits. The index of a value is its field number minus one.
 type Settings struct {
-	Values [queuerows.LimitCount]uint64
-	given  [queuerows.LimitCount]bool
+	Values queuerows.Limits
+	given  queuerows.LimitSet
 }
 
 // decode decodes the current protobuf field of f, which is a nested message with the given number of fields.
@@ -32,7 +32,7 @@ func (s *Settings) decode(f *wire.Fields, count uint32) {
 	for g.Next() {
 		if i := g.Number - 1; i < count {
 			g.SetUint64(&s.Values[i])
-			s.given[i] = true
+			s.given.Add(int(i))
 		} else {
 			g.Unknown()
 		}
@@ -43,14 +43,17 @@ func (s *Settings) decode(f *wire.Fields, count uint32) {
 // ApplyTo overwrites the limits that the message sets, and leaves the other limits unchanged.
 func (s *Settings) ApplyTo(limits []uint64) {
 	for i := range limits {
-		if s.given[i] {
+		if s.given.Has(i) {
 			limits[i] = s.Values[i]
 		}
 	}
 }
 
 // SetsThroughput reports whether the message sets or removes a queue's concurrency limit or rate limit.
-func (s *Settings) SetsThroughput() bool { return slices.Contains(s.given[:queuerows.LimitPer], true) }
+func (s *Settings) SetsThroughput() bool { return s.given&(1<<queuerows.LimitPer-1) != 0 }
+
+// Given returns the limits that the message sets or removes.
+func (s *Settings) Given() queuerows.LimitSet { return s.given }
 
 func (s *Settings) check() error {
 	switch per := s.Values[queuerows.LimitPer]; {
@@ -74,13 +77,19 @@ type Queue struct {
 func (o *Queue) declare(f *wire.Fields) {
 	var b []byte
 	f.SetBytes(&b)
-	declared, err := decodeQueueFields(b, 2)
+	declared, err := DecodeDeclaredQueue(b)
 	*o = declared
 	f.Fail(err)
 }
 
 // DecodeQueue decodes an edri.v1.SetQueue.
 func DecodeQueue(b []byte) (Queue, error) { return decodeQueueFields(b, 4) }
+
+// DecodeDeclaredQueue decodes an edri.v1.DeclaredQueue.
+func DecodeDeclaredQueue(b []byte) (Queue, error) { return decodeQueueFields(b, 2) }
+
+// DecodeResetQueue decodes an edri.v1.ResetQueue, which has only a name.
+func DecodeResetQueue(b []byte) (Queue, error) { return decodeQueueFields(b, 1) }
 
 func decodeQueueFields(b []byte, fields uint32) (Queue, error) {
 	var o Queue

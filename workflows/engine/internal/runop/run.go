@@ -23,6 +23,7 @@ type Start struct {
 	Version                 uint32
 	Input, Attributes, Memo []byte // each is encoded as JSON
 	Reuse, Conflict         uint32
+	SameWorkflow            bool
 	Delay, Timeout          int64
 	Correlation, Cause      []byte
 	Signal                  *Signal
@@ -122,6 +123,11 @@ func DecodeStart(b []byte) (Start, error) {
 			f.SetBytes(&o.Trace.State)
 		case 16:
 			f.SetBytes(&o.Cause)
+		case 17:
+			f.SetBool(&o.SameWorkflow)
+			if !o.SameWorkflow { // an older node could not decode the field
+				f.Failf("same_workflow: is given as false")
+			}
 		case 30:
 			var pass bool
 			f.SetBool(&pass)

@@ -31,6 +31,7 @@ queue, which is created on first use.`,
 	a.Group(cmd)
 	cmd.AddCommand(
 		listCommand(a), showCommand(a), setCommand(a),
+		changeCommand(a, "reset", "Let the next worker that starts replace the limits that were set by hand", "takes the limits of the code when the next worker starts", (*client.Client).ResetQueue),
 		changeCommand(a, "pause", "Pause a queue; work that has already started continues", "is paused", (*client.Client).PauseQueue),
 		changeCommand(a, "resume", "Resume a paused queue", "goes on", (*client.Client).ResumeQueue),
 		changeCommand(a, "rm", "Delete an empty queue; it is created again if workflow code uses it", "is deleted", (*client.Client).DeleteQueue),
@@ -67,6 +68,7 @@ func setCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Long = `Create a queue, or change its limits. Limits that you do not name stay as they are, and
 the value 0 removes a limit. Lowering a limit does not stop work that has already started.
+A limit that you set overrides the limit in the code until you run 'edri queues reset'.
 
 With --key, the flags --at-once, --rate and --weight apply only to the runs and steps with
 that queue key, such as one customer's id.`

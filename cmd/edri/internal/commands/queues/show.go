@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -76,6 +77,9 @@ func showCommand(a *app.App) *cobra.Command {
 func writeQueue(a *app.App, q workflows.QueueStatus) error {
 	table := output.NewTable(a.Stdout)
 	fmt.Fprintf(table, "name\t%s\nstate\t%s\nlimits\t%s\n", explain.Printable(q.Name), queueState(q), explain.QueueLimits(q.Limits))
+	if len(q.Overridden) > 0 {
+		fmt.Fprintf(table, "set by hand\t%s\n", strings.Join(q.Overridden, ", "))
+	}
 	if q.PausedBy != "" {
 		fmt.Fprintf(table, "paused by\t%s\n", explain.Printable(q.PausedBy))
 	}
@@ -123,6 +127,7 @@ type queueJSON struct {
 	Suspended    uint64         `json:"suspended"`
 	Granted      uint64         `json:"granted"`
 	Oldest       *time.Time     `json:"oldest,omitempty"`
+	Overridden   []string       `json:"overridden,omitempty"`
 	Keys         []queueKeyJSON `json:"keys,omitempty"`
 }
 
@@ -139,7 +144,7 @@ func newQueueJSON(q workflows.QueueStatus) queueJSON {
 	l := q.Limits
 	j := queueJSON{
 		Name: q.Name, Paused: q.Paused, PausedBy: q.PausedBy, AtOnce: l.AtOnce, AtOncePerKey: l.AtOncePerKey, Rate: l.Rate, RatePerKey: l.RatePerKey,
-		Per: l.Per.String(), MaxWaiting: l.MaxWaiting, AlarmAfter: l.AlarmAfter.String(),
+		Per: l.Per.String(), MaxWaiting: l.MaxWaiting, AlarmAfter: l.AlarmAfter.String(), Overridden: q.Overridden,
 		Held: q.Held, Waiting: q.Waiting, Suspended: q.Suspended, Granted: q.Granted, Oldest: output.TimeOrNil(q.Oldest),
 	}
 	for _, k := range q.Keys {

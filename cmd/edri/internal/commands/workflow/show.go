@@ -155,6 +155,9 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 	row := output.RowWriter(table)
 	row("run", fmt.Sprintf("%s/%d", r.ID, r.Number))
 	row("workflow", fmt.Sprintf("%s, version %d", r.Type, r.Version))
+	if r.Defaults != "" {
+		row("defaults", r.Defaults)
+	}
 	status := statusText(r)
 	if r.Status == workflows.Running && !r.Paused {
 		switch {

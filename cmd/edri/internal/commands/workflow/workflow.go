@@ -77,6 +77,7 @@ type runJSON struct {
 	Open        []explain.OpenItemJSON `json:"open,omitempty"`
 	Workers     *int                   `json:"workers,omitempty"` // that have its code
 	Signals     []string               `json:"awaited_signals,omitempty"`
+	Defaults    string                 `json:"defaults,omitempty"`
 	Fault       string                 `json:"fault,omitempty"`
 	Failing     *explain.FailingJSON   `json:"failing,omitempty"`
 	Queued      bool                   `json:"queued,omitempty"`
@@ -97,7 +98,7 @@ type permitJSON struct {
 func newRunJSON(r client.Run) runJSON {
 	j := runJSON{
 		ID: r.ID, Number: r.Number, Type: r.Type, Version: r.Version, Status: r.Status, Paused: r.Paused, Note: r.Note,
-		PausedBy: r.PausedBy, CanceledBy: r.CanceledBy,
+		PausedBy: r.PausedBy, CanceledBy: r.CanceledBy, Defaults: r.Defaults,
 		Started: r.Started, Ended: output.TimeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: output.TimeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,
