@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
@@ -17,6 +18,13 @@ var _ workflows.Client = (*Cluster)(nil)
 // StartRun starts a run, as the client of a real cluster does.
 func (c *Cluster) StartRun(ctx context.Context, s workflows.Start) (run workflows.RunID, byThis bool, err error) {
 	s = c.named(s)
+	version, err := defaults.Parse(c.defaults)
+	if err != nil {
+		return workflows.RunID{ID: s.ID}, false, err
+	}
+	if s.Conflict == workflows.ConflictUse && version >= defaults.V07 {
+		s.SameWorkflow = true
+	}
 	m, err := wire.StartMessage(s)
 	if err != nil {
 		return workflows.RunID{ID: s.ID}, false, err

@@ -31,7 +31,13 @@ var (
 // *workflows.Divergence.
 func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, with ...workflows.Defined) (out Out, err error) {
 	t.Helper()
-	test(t, func(ctx context.Context, c *Cluster, worker *workflows.Runner) {
+	return ExecuteWith(t, Config{}, f, in, with...)
+}
+
+// ExecuteWith is like Execute, with the settings in cfg.
+func ExecuteWith[In, Out any](t *testing.T, cfg Config, f *workflows.Function[In, Out], in In, with ...workflows.Defined) (out Out, err error) {
+	t.Helper()
+	test(t, cfg, func(ctx context.Context, c *Cluster, worker *workflows.Runner) {
 		ctx, giveUp := context.WithCancelCause(ctx)
 		defer giveUp(nil)
 		c.OnAdvance(func(a *workflows.Advance) (fate Fate) {
@@ -69,8 +75,14 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 // The test fails if a step or another call gets a different input in the replay.
 func Test(t *testing.T, f func(ctx context.Context, c *Cluster), flows ...workflows.Defined) {
 	t.Helper()
+	TestWith(t, Config{}, f, flows...)
+}
+
+// TestWith is like Test, with the settings in cfg.
+func TestWith(t *testing.T, cfg Config, f func(ctx context.Context, c *Cluster), flows ...workflows.Defined) {
+	t.Helper()
 	var histories [][]event.Recorded
-	test(t, func(ctx context.Context, c *Cluster, _ *workflows.Runner) {
+	test(t, cfg, func(ctx context.Context, c *Cluster, _ *workflows.Runner) {
 		f(ctx, c)
 		histories = c.histories()
 	}, flows...)
@@ -82,15 +94,15 @@ func Test(t *testing.T, f func(ctx context.Context, c *Cluster), flows ...workfl
 	})
 }
 
-func test(t *testing.T, f func(context.Context, *Cluster, *workflows.Runner), flows ...workflows.Defined) {
+func test(t *testing.T, cfg Config, f func(context.Context, *Cluster, *workflows.Runner), flows ...workflows.Defined) {
 	t.Helper()
 	returned := false
 	synctest.Test(t, func(t *testing.T) {
-		runner, err := workflows.NewRunner(workflows.Config{Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, flows...)
+		runner, err := workflows.NewRunner(workflows.Config{Defaults: cfg.Defaults, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, flows...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := NewCluster()
+		c := cfg.NewCluster()
 		ctx, cancel := context.WithTimeoutCause(t.Context(), longest, errTooLong)
 		defer cancel()
 		working, stop := context.WithCancel(ctx)
