@@ -40,13 +40,18 @@ func playSuite(t *testing.T, env, flags []string, program ...string) (verdicts [
 	return verdicts, errors.String(), err
 }
 
-// conform holds a program to the conformance suite: all of it in a soak, else all scenarios without
-// faults and a few with them.
+// conform holds a program to the conformance suite, with both versions of the defaults: all of it in a soak, else all
+// scenarios without faults and a few with them.
 func conform(t *testing.T, env []string, program ...string) {
 	t.Helper()
-	shares := [][]string{{"--mode", "plain,replay"}, {"--mode", "cut,kill", "--only", quickScenarios, "--faults", "2"}}
+	shares := [][]string{
+		{"--mode", "plain,replay"},
+		{"--mode", "cut,kill", "--only", quickScenarios, "--faults", "2"},
+		{"--defaults", "0.7", "--mode", "replay"},
+		{"--defaults", "0.7", "--mode", "cut,kill", "--only", quickScenarios, "--faults", "1"},
+	}
 	if soak() {
-		shares = [][]string{nil}
+		shares = [][]string{nil, {"--defaults", "0.7"}}
 	}
 	for _, flags := range shares {
 		verdicts, stderr, err := playSuite(t, env, flags, program...)

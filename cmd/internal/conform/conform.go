@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // The modes.
@@ -27,6 +29,8 @@ type Config struct {
 	Command []string // the program and its arguments
 	Modes   []string
 	Only    *regexp.Regexp // selects scenarios by name
+	// Defaults is the version of the defaults that the program is asked to declare.
+	Defaults defaults.Version
 	// Faults is the most plays with a fault, for each scenario and mode; 0: one for each message.
 	Faults int
 	// Record is a folder for the histories of the mode plain; empty: they are not saved.
@@ -59,7 +63,7 @@ func Run(ctx context.Context, cfg Config, report func(Result) error) error {
 	if err != nil {
 		return err
 	}
-	all = slices.DeleteFunc(all, func(t template) bool { return !cfg.Only.MatchString(t.name) })
+	all = slices.DeleteFunc(all, func(t template) bool { return !cfg.Only.MatchString(t.name) || !t.playsWith(cfg.Defaults) })
 	if cfg.Only.String() == "" && len(cfg.Modes) < len(Modes) {
 		all = slices.DeleteFunc(all, template.isSlow)
 	}
@@ -81,7 +85,8 @@ func runMode(ctx context.Context, cfg Config, mode string, all []template, repor
 		if !t.playsIn(mode) {
 			continue
 		}
-		if r != nil && r.strict != t.isStrict() {
+		strict := t.isStrict() && cfg.Defaults < defaults.V07 // later defaults refuse these values by themselves
+		if r != nil && r.strict != strict {
 			err = r.close()
 			r = nil
 			if err != nil {
@@ -89,7 +94,7 @@ func runMode(ctx context.Context, cfg Config, mode string, all []template, repor
 			}
 		}
 		if r == nil {
-			if r, err = newRig(ctx, cfg, mode, t.isStrict()); err != nil {
+			if r, err = newRig(ctx, cfg, mode, strict); err != nil {
 				return err
 			}
 		}

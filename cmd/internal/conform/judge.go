@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -31,12 +32,24 @@ func (p *play) judge(ctx context.Context, faulty bool) error {
 		return err
 	}
 	if err = p.compareRun(got, kindsOf(history), faulty); err == nil {
-		err = p.checkAttempts(ctx)
+		err = cmp.Or(p.checkDefaults(ctx), p.checkAttempts(ctx))
 	}
 	if err != nil {
 		return fmt.Errorf("%w\nthe history: %s", err, strings.Join(kindsOf(history), ", "))
 	}
 	return nil
+}
+
+// checkDefaults finds a program that has not declared the defaults that the suite has asked for.
+func (p *play) checkDefaults(ctx context.Context) error {
+	if p.cfg.Defaults < defaults.V07 {
+		return nil
+	}
+	r, err := p.client.Run(ctx, p.first, client.Linearizable)
+	if err != nil {
+		return err
+	}
+	return compare("the run's version of the defaults", r.Defaults, p.cfg.Defaults.String())
 }
 
 func (p *play) compareRun(got outcome, kinds []string, faulty bool) error {

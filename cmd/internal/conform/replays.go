@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -15,6 +16,13 @@ func (t template) playsIn(mode string) bool {
 	var s struct{ Modes []string }
 	_ = json.Unmarshal(t.text, &s) // fill reports an error
 	return s.Modes == nil || slices.Contains(s.Modes, mode)
+}
+
+// playsWith reports whether the scenario applies to a version of the defaults.
+func (t template) playsWith(v defaults.Version) bool {
+	var s struct{ Defaults string }
+	_ = json.Unmarshal(t.text, &s) // fill reports an error
+	return s.Defaults == "" || s.Defaults == max(v, defaults.V06).String()
 }
 
 // isStrict reports whether the scenario needs a program that refuses lossy values.

@@ -94,6 +94,7 @@ func (r *rig) direct() *http.Client {
 // startProgram starts the program, and waits until it is a worker.
 func (r *rig) startProgram(ctx context.Context) (err error) {
 	env := []string{"EDRI_URL=http://" + r.proxy.Address(), "EDRI_CONFORM_TRACE=" + r.tracePath(), "EDRI_STRICT_VALUES="}
+	env = append(env, "EDRI_CONFORM_DEFAULTS="+r.cfg.Defaults.String())
 	if r.strict {
 		env = append(env, "EDRI_STRICT_VALUES=1")
 	}

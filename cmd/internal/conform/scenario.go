@@ -26,6 +26,7 @@ type scenario struct {
 	Modes      []string
 	Slow       bool
 	Strict     bool
+	Defaults   string
 	History    []string
 	AnyHistory bool
 	Lost       []outcome

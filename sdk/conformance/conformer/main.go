@@ -22,7 +22,9 @@ func main() {
 func run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	c, err := client.New(client.FromEnv())
+	cfg := client.FromEnv()
+	cfg.Defaults = os.Getenv("EDRI_CONFORM_DEFAULTS")
+	c, err := client.New(cfg)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@
   history: [step.completed dated, completed]
 
 - name: lossy-result-arrives
+  defaults: "0.6"
   workflow: lossy-result
   modes: [plain, replay]
   status: failed

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/cmd/internal/conform"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -46,6 +47,10 @@ a scenario fails.`,
 	}
 	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", conform.Modes, "modes to play")
 	cmd.Flags().StringVar(&only, "only", "", "only scenarios whose names match this regular expression")
+	cmd.Flags().Func("defaults", "`version` of the defaults that the program must declare, such as 0.7", func(text string) (err error) {
+		cfg.Defaults, err = defaults.Parse(text)
+		return err
+	})
 	cmd.Flags().IntVar(&cfg.Faults, "faults", 0, "maximum number of cuts or kills for each scenario; 0 for all")
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which to save the histories of the mode plain")
 	cmd.RunE = a.Action(func(ctx context.Context, program []string) (err error) {
