@@ -81,8 +81,8 @@ type live struct {
 	announced   bool // the start of a step is committed, but the step has not begun yet
 	evicted     bool
 	admitted    bool // live.fits has already checked the run's memory
-	// recoversPanic is true if a dry run (see unwinding.go) has shown that the code may recover from its panic.
-	recoversPanic bool
+	// panicTrial is the outcome of the dry runs since the last commit; see unwinding.go.
+	panicTrial panicTrial
 	// caughtOversize is true if a dry run (see oversize.go) has shown that the run does not end because of an
 	// oversized step result. The worker then skips that check until the next commit.
 	caughtOversize bool

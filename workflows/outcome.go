@@ -69,7 +69,7 @@ func (r *live) advanced(a *Advanced) {
 	r.clearAdvance()
 	r.run.Advance, r.replayDue = sent.Advance, r.h.alwaysReplays
 	r.committed.Store(sent.Advance)
-	r.caughtOversize, r.recoversPanic = false, false
+	r.caughtOversize, r.panicTrial = false, deferredSucceed
 	r.ahead += len(sent.Carry)
 	r.announced = r.announced || slices.ContainsFunc(sent.Records, isStart)
 	r.extend(sent, a.Revision)

@@ -224,7 +224,8 @@ func (r *oversizedResult) advice() string {
 // record. It skips the check if machine.runDry has already ruled that out.
 func (r *live) callWatched() {
 	r.m.oversize.watched = !r.caughtOversize
-	r.m.unwinding.watched = !r.recoversPanic && !r.def.options.PanicFails
+	r.m.unwinding.trial = r.panicTrial
+	r.m.unwinding.watched = r.panicTrial != deferredExecute && !r.def.options.PanicFails
 	r.m.callCode()
 	r.m.unwinding.watched = false
 	r.m.oversize.watched = false
@@ -235,7 +236,7 @@ func (r *live) callWatched() {
 // replay, the code gets the same inputs again.
 func (r *live) callsAgain() bool {
 	if r.m.unwinding.spent {
-		r.recoversPanic = true
+		r.panicTrial = r.m.unwinding.trial
 		r.askAndRedo()
 		return true
 	}

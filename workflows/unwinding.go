@@ -8,20 +8,31 @@ import (
 // A panic pauses the run until the code is fixed. But Go first calls the deferred functions, which may run a step,
 // for example to release a lock. The fixed code would not fit a history with that step.
 //
-// Go does not tell whether a panic will be recovered. So the worker makes a dry run, in which the deferred functions
-// get an error instead of waiting for a result. If the same panic then ends the coroutine, the run is paused, and the
-// deferred operations are not executed. Otherwise the worker replays the run, and executes them.
+// Go does not tell whether a panic will be recovered. So the worker makes dry runs, in which the deferred functions do
+// not wait for their operations. In the first, each operation succeeds with a zero value. In the second, each fails. If
+// neither recovers, the run is paused, and the deferred operations are not executed. Otherwise the worker replays the
+// run, and executes them.
+
+// panicTrial says how the next call of the code treats the operations of a panic's deferred functions.
+type panicTrial uint8
+
+const (
+	deferredSucceed panicTrial = iota
+	deferredFail
+	deferredExecute // a dry run has shown that the code may recover
+)
 
 // maxSkippedWaits ends the dry run of a deferred function that retries for ever.
 const maxSkippedWaits = 1000
 
 // unwinding is the state of the dry run of a panic's deferred functions.
 type unwinding struct {
-	watched  bool      // a dry run may begin
+	watched  bool // a dry run may begin
+	trial    panicTrial
 	site     []uintptr // the stack of the panic; nil if no dry run has begun
 	skipped  int       // number of waits that the dry run has skipped
 	uncaught bool      // the panic has ended its coroutine
-	spent    bool      // the dry run has ended in another way, so a replay is needed
+	spent    bool      // the dry run has not paused the run, so a replay is needed
 }
 
 // skipsWait reports whether the calling coroutine is in a dry run, and so must not wait for the operation.
@@ -41,16 +52,30 @@ func (m *machine) skipsWait(o *op) bool {
 	return true
 }
 
+// skippedError returns the error of an operation that the dry run has not waited for.
+func (u *unwinding) skippedError() error {
+	if u.trial == deferredSucceed {
+		return nil
+	}
+	return notExecuted()
+}
+
 // notePanic is called on a coroutine that a panic ends. Another panic than the first may result from the dry run.
 func (u *unwinding) notePanic() { u.uncaught = slices.Equal(u.site, panicSite()) }
 
-// endUnwinding stops the code after a dry run that has not paused the run.
+// endUnwinding stops the code after a dry run that does not pause the run, and chooses the next trial.
 func (m *machine) endUnwinding() {
 	u := &m.unwinding
-	if !m.co.stuck && u.site != nil && !u.uncaught {
-		u.spent = true
-		m.fail(&fault{})
+	switch {
+	case m.co.stuck || u.site == nil || u.trial == deferredFail && u.uncaught:
+		return
+	case u.trial == deferredSucceed && (m.halt != nil || u.skipped >= maxSkippedWaits):
+		u.trial = deferredFail // the zero values may have caused another panic, or an endless loop
+	default:
+		u.trial = deferredExecute
 	}
+	u.spent = true
+	m.fail(&fault{})
 }
 
 // panicSite returns the stack of the panic whose deferred functions the caller is running, or nil.

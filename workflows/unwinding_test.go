@@ -1,6 +1,8 @@
 package workflows_test
 
 import (
+	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,5 +56,45 @@ func TestARecoveredPanicRunsItsDeferredSteps(t *testing.T) {
 		completed[int](w, "r")
 		bank.has(w.T, "refund report unlock")
 		w.succeeds(workflows.Check(flow, w.eventsOfRun("r")))
+	}, flow)
+}
+
+func TestARecoverAfterASuccessfulDeferredStepEndsThePanic(t *testing.T) {
+	var bank keyedBank
+	flow := shop(func(ctx workflows.Context) error {
+		bank.pay(ctx, "lock")
+		defer func() {
+			if bank.chargeAll(ctx, "unlock") == nil {
+				_ = recover()
+			}
+		}()
+		panic("a bug")
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		completed[int](w, "r")
+		bank.has(w.T, "lock unlock")
+	}, flow)
+}
+
+func TestADeferredFunctionThatNeedsARealResultDoesNotHideThePanic(t *testing.T) {
+	lease := workflows.NewStep("lease", func(context.Context, int) (*int, error) {
+		t.Error("the deferred step ran")
+		return new(1), nil
+	})
+	flow := shop(func(ctx workflows.Context) error {
+		defer func() {
+			if n, err := lease.Do(ctx, 0); err == nil {
+				*n++
+			}
+		}()
+		panic("a bug")
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		time.Sleep(time.Hour)
+		if r, _ := w.Look("r"); r.Blocked == nil || !strings.Contains(string(r.Blocked.Details), "a bug") {
+			w.Errorf("got the pause %+v", r.Blocked)
+		}
 	}, flow)
 }
