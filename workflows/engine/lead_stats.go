@@ -28,7 +28,7 @@ type Stats struct {
 	// after a failed attempt. All three are 0 if this node is not the leader.
 	PausedByFailure, PausedByRequest, FailingSteps int
 	// Unresolved counts the runs that have failed, timed out or left unfinished work, and that nobody has dealt
-	// with. It is 0 if this node is not the leader.
+	// with. Interrupted calls alone do not count. It is 0 if this node is not the leader.
 	Unresolved int
 	// Forgotten counts the failed runs that retention deleted before anybody dealt with them. Dismissing these failures
 	// removes them from the count.
@@ -71,7 +71,7 @@ func (e *Engine) Stats(v *core.View) (Stats, error) {
 	s.Workers = len(d.sessions)
 	s.PausedByFailure, s.PausedByRequest, s.FailingSteps = d.troubles.count()
 	for _, g := range d.troubles.index.groups {
-		if g.state.Ended() {
+		if g.state.Ended() && !g.onlyInterrupted {
 			s.Unresolved += len(g.runs)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -111,7 +110,7 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 		u.Unfinished = left.Summary()
 		if state == workflows.FailureUnfinished {
 			u.ErrorType, u.Error = string(state), history.CutText(u.Unfinished)
-			u.OnlyInterrupted = len(left.Only(unfinished.CallInterrupted)) == len(left)
+			u.OnlyInterrupted = left.OnlyInterrupted()
 			return u, nil
 		}
 		o, err := rows.OutcomeOf(v, number)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
@@ -18,6 +19,11 @@ type UnfinishedWork []workflows.Unfinished
 // Only returns the items of one kind.
 func (list UnfinishedWork) Only(kind string) UnfinishedWork {
 	return slices.DeleteFunc(slices.Clone(list), func(u workflows.Unfinished) bool { return u.Kind != kind })
+}
+
+// OnlyInterrupted reports whether all the work is interrupted calls. A cancel routinely leaves such calls.
+func (list UnfinishedWork) OnlyInterrupted() bool {
+	return len(list.Only(unfinished.CallInterrupted)) == len(list)
 }
 
 // Summary describes the work without its counts.
