@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/workflows"
 )
@@ -32,7 +33,8 @@ type Client struct {
 	// checking is true if the program only replays workflow histories and connects to no cluster. See noCluster.
 	checking bool
 	servers  *servers
-	urgent   *slog.Logger // logs warnings about wrong results, even if Config.Logger is nil
+	urgent   warnings.Reporter // logs warnings about wrong results, even if Config.Logger is nil
+	advice   warnings.Reporter // logs only to Config.Logger
 	epochs   epochs
 	pool     pool
 	reads    keyReads
@@ -70,7 +72,9 @@ func New(cfg Config) (*Client, error) {
 	}
 	c := &Client{cfg: cfg, declared: declared, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, monitorPatience: leastPatience}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
-	c.urgent, c.epochs.logger = urgent, urgent
+	c.urgent = warnings.Reporter{Logger: urgent, Silence: cfg.Silence}
+	c.advice = warnings.Reporter{Logger: cfg.Logger, Silence: cfg.Silence}
+	c.epochs.logger = urgent
 	c.pool.client, c.servers.client = c, c
 	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
 	return c, nil

@@ -58,6 +58,8 @@ type Config struct {
 	// If Logger is nil, slog.Default still gets the warnings about missing events, starts of runs, schedules and
 	// restores.
 	Logger *slog.Logger
+	// Silence lists the codes of warnings that are not logged, separated by commas; see docs/reference/warnings.md.
+	Silence string
 	// GiveUpAfter is how long a call retries while no server is available. The call then fails as if its context had
 	// ended. It fails at once if TLS fails with all servers for a permanent reason, such as an unknown authority. If
 	// GiveUpAfter is 0, the call retries until its context ends.

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -196,7 +197,7 @@ func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit i
 
 func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, limit int, o KeyReadOptions) (page KeyPage, err error) {
 	if o.At != 0 && after == "" {
-		b.client.urgent.Warn("a list of keys ignores At and returns the current values: use Get", "bucket", b.name)
+		b.client.urgent.Warn(warnings.ListIgnoresAt, "a list of keys ignores At and returns the current values: use Get", "bucket", b.name)
 	}
 	request := &edriv1.ListKeysRequest{
 		Bucket: b.name, Prefix: prefix, After: after, Reverse: reverse, Limit: uint32(max(limit, 0)),

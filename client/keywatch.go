@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const keysWatch download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = edriv1connect.KeysWatchProcedure
@@ -129,7 +130,7 @@ func (w *KeyWatch) Close() { w.cancel() }
 
 func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
 	if w.startErr != nil {
-		w.client.urgent.Warn("a watch has started late, and lacks the changes before its first connection",
+		w.client.urgent.Warn(warnings.LateWatch, "a watch has started late, and lacks the changes before its first connection",
 			"bucket", w.request.Bucket, "error", w.startErr)
 		w.startErr = nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/readrights"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -93,11 +94,11 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 		pause: c.newBackoff(maxReadWait),
 	}
 	r.warn = func(warning string) {
-		c.urgent.Warn("a read lacks deleted events", "stream", q.Stream, "warning", warning)
+		c.urgent.Warn(warnings.DeletedEvents, "a read lacks deleted events", "stream", q.Stream, "warning", warning)
 	}
-	r.warnOfWhere = func(warnings []string) {
-		for _, warning := range warnings {
-			c.urgent.Warn("a read may select other events than you mean", "warning", warning)
+	r.warnOfWhere = func(found []string) {
+		for _, warning := range found {
+			c.urgent.Warn(warnings.DoubtfulWhere, "a read may select other events than you mean", "warning", warning)
 		}
 	}
 	r.ctx, r.cancel = c.until(ctx)

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -118,11 +119,11 @@ func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
 	left, err := c.PreviewPurges(ctx, prefix)
 	// The code internal means that the node is too old for previews.
 	if err != nil && event.CodeOf(err) != event.CodeInternal {
-		c.urgent.Warn("could not check whether a purge has left streams", "prefix", prefix, "error", err)
+		c.urgent.Warn(warnings.IncompletePurge, "could not check whether a purge has left streams", "prefix", prefix, "error", err)
 	}
 	for _, u := range left.Unreached {
 		if u.Kind == "hidden" {
-			c.urgent.Warn("a purge has left streams that you may not read; purge each by its name", "prefix", prefix, "streams", u.Count)
+			c.urgent.Warn(warnings.IncompletePurge, "a purge has left streams that you may not read; purge each by its name", "prefix", prefix, "streams", u.Count)
 		}
 	}
 }

@@ -33,7 +33,9 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 	if err != nil {
 		return Schedule{}, err
 	}
-	c.warnOfSchedule(name, spec, nil)
+	if err := c.checkSchedule(ctx, name, spec, nil); err != nil {
+		return Schedule{}, err
+	}
 	request := &edriv1.CreateSchedule{Name: name, Spec: m}
 	s, unsure, err := changeSchedule(ctx, c, schedulesCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
@@ -57,7 +59,9 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	if err != nil {
 		return Schedule{}, err
 	}
-	c.warnOfSchedule(name, spec, was)
+	if err := c.checkSchedule(ctx, name, spec, was); err != nil {
+		return Schedule{}, err
+	}
 	keepUnknown(m, was.GetSpec())
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
 	s, unsure, err := changeSchedule(ctx, c, schedulesUpdate, request)
@@ -68,31 +72,6 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 		}
 	}
 	return s, err
-}
-
-// warnOfSchedule warns of settings that probably make a schedule fire more or less often than intended. was is nil
-// for a new schedule.
-func (c *Client) warnOfSchedule(name string, s ScheduleSpec, was *edriv1.Schedule) {
-	warn := func(reason string) {
-		c.urgent.Warn("a schedule may fire more or less often than you mean", "schedule", name, "reason", reason)
-	}
-	skips := (s.Action.Request || s.Action.Start != nil) && s.Overlap != OverlapBufferAll && s.Overlap != OverlapAllow
-	if skips && s.CatchUp == CatchUpAll {
-		warn("the overlap policy skips most missed times: use OverlapBufferAll")
-	}
-	if skips && s.Every != 0 && s.Jitter > s.Every {
-		warn("Jitter is longer than Every, so fires overlap and some are skipped: use OverlapBufferAll")
-	}
-	switch oldLimit := was.GetSpec().GetLimit(); {
-	case s.Limit == 0:
-	case s.Limit != oldLimit && was.GetFired() > 0:
-		warn("the new Limit does not count the fires so far")
-	case s.Limit == oldLimit && was.GetLeft() == 0:
-		warn("the schedule has reached its Limit")
-	}
-	if !s.End.IsZero() && s.End.Before(time.Now()) {
-		warn("the schedule's End has passed")
-	}
 }
 
 // PauseSchedule pauses a schedule. The note tells operators why.
@@ -249,6 +228,9 @@ func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.
 	}
 	m, err := specMessage(spec)
 	if err != nil {
+		return nil, err
+	}
+	if err := c.checkCronSteps(ctx, spec); err != nil {
 		return nil, err
 	}
 	return c.preview(ctx, &edriv1.PreviewScheduleRequest{Spec: m, After: nanoseconds(after), Count: uint32(max(n, 0))})

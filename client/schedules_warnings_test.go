@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 func TestSurprisingSchedulesAreLogged(t *testing.T) {
@@ -21,8 +22,8 @@ func TestSurprisingSchedulesAreLogged(t *testing.T) {
 		"has passed":  {End: time.Unix(1, 0)},
 	} {
 		var logged strings.Builder
-		c := &Client{urgent: slog.New(slog.NewTextHandler(&logged, nil))}
-		c.warnOfSchedule("s", spec, was)
+		c := &Client{urgent: warnings.Reporter{Logger: slog.New(slog.NewTextHandler(&logged, nil))}}
+		c.checkSchedule(t.Context(), "s", spec, was)
 		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -132,13 +133,13 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 	made, was, err := c.ensureSubscription(ctx, s, start)
 	for _, warning := range made.Warnings {
 		if strings.HasPrefix(warning, "where:") {
-			c.urgent.Warn("a subscription may select other events than you mean", "subscription", s.Name, "reason", warning)
+			c.urgent.Warn(warnings.DoubtfulSubscription, "a subscription may select other events than you mean", "subscription", s.Name, "reason", warning)
 		} else {
-			c.cfg.Logger.Warn("a subscription may select nothing", "subscription", s.Name, "reason", warning)
+			c.advice.Warn(warnings.DoubtfulSubscription, "a subscription may select nothing", "subscription", s.Name, "reason", warning)
 		}
 	}
 	if where := was.GetConfig().GetWhere(); err == nil && where != "" && made.Where == "" {
-		c.urgent.Warn("the program's definition removed the where condition of its subscription", "subscription", s.Name, "was", where)
+		c.urgent.Warn(warnings.SubscriptionChanged, "the program's definition removed the where condition of its subscription", "subscription", s.Name, "was", where)
 	}
 	if err != nil || was == nil || was.Config.GetVersion() != s.Version {
 		return err
@@ -147,7 +148,7 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 	now := made.Fields()
 	for i, field := range before.Fields() {
 		if !reflect.DeepEqual(field.Value, now[i].Value) {
-			c.cfg.Logger.Warn("the program's definition replaced a setting of its subscription", "subscription", s.Name, "setting", field.Name,
+			c.advice.Warn(warnings.SubscriptionChanged, "the program's definition replaced a setting of its subscription", "subscription", s.Name, "setting", field.Name,
 				"was", reflect.ValueOf(field.Value).Elem().Interface(), "now", reflect.ValueOf(now[i].Value).Elem().Interface())
 		}
 	}
@@ -221,7 +222,7 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
 	if s, err := c.Subscription(ctx, name, Linearizable); err == nil && s.Members > 0 && s.Target == nil {
-		c.cfg.Logger.Warn("deleting a subscription that has members; if their program creates it again, it may handle all events again",
+		c.advice.Warn(warnings.SubscriptionHasMembers, "deleting a subscription that has members; if their program creates it again, it may handle all events again",
 			"subscription", name, "members", s.Members)
 	}
 }

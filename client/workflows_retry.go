@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -130,7 +131,7 @@ func checkPreview(p RepairPreview, err error, strict bool) error {
 func (c *Client) warnOfRisks(p RepairPreview, accept workflows.Risks) {
 	left, _ := accept.Left(p.Risks)
 	for _, risk := range left {
-		c.urgent.Warn("the repair has a risk: "+risk.Why, "risk", risk.Kind)
+		c.urgent.Warn(warnings.RepairRisk, "the repair has a risk: "+risk.Why, "risk", risk.Kind)
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,7 +21,7 @@ func (c *Client) DismissForgottenFailures(ctx context.Context, workflow string, 
 func (c *Client) warnOfStarts(results []OpResult) {
 	for i := range results {
 		if r := &results[i]; r.warning != "" {
-			c.urgent.Warn(unfinished.StartWarning, "number", r.Run, "warning", r.warning)
+			c.urgent.Warn(warnings.DoubtfulStart, "the start of a run has returned a warning", "number", r.Run, "warning", r.warning)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // bucket is one that site.yaml declares.
@@ -82,7 +83,7 @@ func (s *served) createBuckets(ctx context.Context) {
 		err := s.createBucket(limited, b)
 		code := event.CodeOf(err)
 		if err != nil && ctx.Err() == nil {
-			s.warnOnce(b.name+" "+string(code), "cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.name, "error", err)
+			s.reporter.Once(b.name, string(code)).Warn(warnings.BucketNotCreated, "cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.name, "error", err)
 		}
 		done = done && (err == nil || event.CodeOf(err) == event.CodeDenied || event.CodeOf(err) == event.CodeInvalid)
 	}

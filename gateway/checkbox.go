@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"text/template/parse"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // checkboxes names the inputs for which a browser may send nothing, in the forms that a page posts to its own URL.
@@ -123,7 +125,7 @@ func inheritsQuery(r *http.Request) bool {
 func (x *exchange) warnOfCheckboxes(rt *route) {
 	for _, name := range rt.checkboxes.possible {
 		if !slices.Contains(rt.checkboxes.certain, name) && inheritsQuery(x.r) && x.r.URL.Query().Has(name) {
-			x.warnOnce("checkbox "+rt.pattern()+" "+name, "a query parameter of a page may set an unchecked checkbox: give the checkbox's form an action without a query",
+			x.reporter.Once(rt.pattern(), name).Warn(warnings.QuerySetsCheckbox, "a query parameter of a page may set an unchecked checkbox: give the checkbox's form an action without a query",
 				"route", rt.pattern(), "field", name)
 		}
 	}

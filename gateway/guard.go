@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -160,9 +161,9 @@ func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, pa
 	switch {
 	case known.fields != nil:
 	case isAllow && len(answer.Data) == 0: // such a handler has no user to describe
-		x.warnOnce("empty "+t.name, "an allow handler responded without data, which lets the client in: respond with {} to admit, and with a problem to refuse", "type", t.name)
+		x.reporter.Once("empty", t.name).Warn(warnings.GuardWithoutObject, "an allow handler responded without data, which lets the client in: respond with {} to admit, and with a problem to refuse", "type", t.name)
 	default: // typically the result of looking up an unknown session
-		x.warnOnce("null "+t.name, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.name)
+		x.reporter.Once("null", t.name).Warn(warnings.GuardWithoutObject, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.name)
 		return nil, false, refusal{http.StatusForbidden, "access is denied"}
 	}
 	x.guards.put(key, known, time.Now())

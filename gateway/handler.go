@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/base/linger"
 	"github.com/edri-io/edri/internal/base/remote"
 	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -104,7 +105,7 @@ type served struct {
 	guards answers
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
-	warned     sync.Map    // the topics of warnOnce
+	reporter   warnings.Reporter
 	refusals   sync.Map    // when noteRefusedWebhook last logged, by route and status
 	hasBuckets atomic.Bool // see createBuckets
 }
@@ -142,6 +143,8 @@ func (h *Handler) Site() *Site { return h.serving.Load().site }
 // serve switches new requests to a version of the site.
 func (h *Handler) serve(site *Site) {
 	s := &served{Handler: h, site: site, mux: http.NewServeMux(), guards: newAnswers()}
+	// Each version has its own logger, so that it repeats the warnings that are logged only once.
+	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.silence}
 	var retire func()
 	s.rules, retire = h.rulesFor(site, h.serving.Load())
 	defer retire()
@@ -162,13 +165,6 @@ func (h *Handler) serve(site *Site) {
 	}
 	s.checkSecrets()
 	h.serving.Store(s)
-}
-
-// warnOnce logs a warning about a topic once for each version of the site.
-func (s *served) warnOnce(topic, message string, args ...any) {
-	if _, warned := s.warned.LoadOrStore(topic, true); !warned {
-		s.logger.Warn(message, args...)
-	}
 }
 
 // anyPattern matches the requests that no other pattern does.
@@ -300,7 +296,7 @@ func (s *served) admit(r *http.Request, bodyLimit int64) error {
 // warnOfUnnamedProxy warns if a request comes from a proxy whose clients the gateway cannot tell apart.
 func (s *served) warnOfUnnamedProxy(r *http.Request, shared string) {
 	if len(s.rate.proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
-		s.warnOnce(shared, "all clients of a proxy share "+shared+": name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
+		s.reporter.Once(shared).Warn(warnings.UntrustedProxy, "all clients of a proxy share "+shared+": name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
 	}
 }
 

@@ -7,12 +7,14 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"html/template"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -47,6 +49,20 @@ func (rt *route) isLive() bool {
 	return rt.method == http.MethodGet && rt.request == nil && rt.page != nil && rt.page.blocks.Any()
 }
 
+// hubLog applies the current site's silence to the log of the hub, which outlives the versions of the site.
+type hubLog struct {
+	slog.Handler
+	gateway *Handler
+}
+
+// Handle implements slog.Handler.
+func (l hubLog) Handle(ctx context.Context, r slog.Record) error {
+	if l.gateway.serving.Load().reporter.Silences(warnings.Of(r)) {
+		return nil
+	}
+	return l.Handler.Handle(ctx, r)
+}
+
 // following returns the hub, and starts it on first use.
 func (h *Handler) following() (*live.Hub, error) {
 	h.mu.Lock()
@@ -55,7 +71,7 @@ func (h *Handler) following() (*live.Hub, error) {
 		return nil, errStopping
 	}
 	if h.hub == nil {
-		h.hub = live.New(live.Config{Client: h.client, Logger: h.logger})
+		h.hub = live.New(live.Config{Client: h.client, Logger: slog.New(hubLog{h.logger.Handler(), h})})
 		h.pages = live.NewCache[*rendered](h.hub, cacheBytes)
 	}
 	return h.hub, nil

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -54,7 +55,7 @@ func (x *exchange) refuseKey(rt *route) error {
 		return invalid{{pointerTo(keyField), "cannot be used here: the request is not recorded, so a retry would be handled again"}}
 	}
 	x.w.Header().Set(ignored, "true")
-	x.warnOnce(rt.pattern(), "a form has an idempotency key, which an unrecorded request cannot use: remove {{key}}, or record the request", "route", rt.pattern())
+	x.reporter.Once(rt.pattern()).Warn(warnings.UnusedFormKey, "a form has an idempotency key, which an unrecorded request cannot use: remove {{key}}, or record the request", "route", rt.pattern())
 	return nil
 }
 

@@ -40,6 +40,7 @@ const maxFileBytes = 4 << 20
 type Site struct {
 	name    string
 	version string
+	silence string   // the codes of warnings, separated by commas
 	root    *os.Root // closed by the garbage collector, as a site may still serve when another has its place
 
 	types      map[string]*eventType
@@ -147,7 +148,7 @@ func (l *loader) loadSite() {
 	l.site.siteText = text
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
-	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages", "accounts") {
+	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages", "accounts", "silence") {
 		top[m.name] = m.value
 		switch m.name {
 		case "guard":
@@ -157,6 +158,8 @@ func (l *loader) loadSite() {
 			if err := event.CheckName("name", l.site.name); err != nil && l.site.name != "" {
 				r.fault(m.line, "%s", event.AsError(err).Message)
 			}
+		case "silence":
+			l.site.silence = strings.Join(r.texts(m), ",")
 		case "cors":
 			l.site.origins.parse(r, m)
 		case "buckets":

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // pollInterval is how often the hub refreshes pages whose changes it cannot see.
@@ -22,12 +23,13 @@ type poller interface {
 // hub's role may not read, without an error. For example, a role that may read only some keys of a bucket sees none
 // of the bucket's events.
 func (h *Hub) pollHidden() {
-	warned := map[string]bool{}
+	reporter := warnings.Reporter{Logger: h.cfg.Logger}
+	hasHidden := false
 	for timing.Sleep(h.ctx, pollInterval) == nil {
 		h.mu.Lock()
 		identity, isIdle := h.identity, len(h.index.watchers) == 0
 		h.mu.Unlock()
-		if isIdle && len(warned) == 0 {
+		if isIdle && !hasHidden {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(h.ctx, FreshTime)
@@ -36,10 +38,8 @@ func (h *Hub) pollHidden() {
 		}
 		cancel()
 		for source := range h.refreshHidden(identity) {
-			if !warned[source] && len(warned) < maxSources {
-				warned[source] = true
-				h.cfg.Logger.Warn("the gateway's role may not read a stream that a route follows: its events are omitted, and pages are polled and not cached", "stream", source)
-			}
+			hasHidden = true
+			reporter.Once(source).Warn(warnings.HiddenStream, "the gateway's role may not read a stream that a route follows: its events are omitted, and pages are polled and not cached", "stream", source)
 		}
 	}
 }

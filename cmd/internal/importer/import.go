@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/export"
 	"github.com/edri-io/edri/internal/ui/table"
 )
@@ -33,6 +34,12 @@ type Config struct {
 	Note func(format string, args ...any)
 	// Printable escapes text that comes from the input. Required.
 	Printable func(string) string
+	// Silence lists the codes of the warnings that Note does not get, separated by commas.
+	Silence string
+}
+
+func (cfg Config) newReporter() warnings.Reporter {
+	return warnings.Reporter{Logger: warnings.Lines(func(line string) { cfg.Note("warning: %s", line) }), Silence: cfg.Silence}
 }
 
 // Import is one import of one input.
@@ -159,7 +166,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	bad := rejects{note: im.cfg.Note, printable: im.cfg.Printable, unit: unit, path: im.in.rejectedPath(im.cfg.Rejected)}
 	sd := &sender{
 		open: o.open, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
-		times:   addedTimes{off: im.cfg.KeepTimes, note: im.cfg.Note},
+		times:   addedTimes{off: im.cfg.KeepTimes, reporter: im.cfg.newReporter()},
 		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
 	}
 	defer sd.history.known.close()
@@ -169,7 +176,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	bad.close()
 	if im.table != nil && sd.total.executed() > 0 {
 		for _, warning := range im.table.TypeChanges(sd.from.line) {
-			im.cfg.Note("warning: %s", warning)
+			im.cfg.newReporter().Warn(warnings.CSVColumnType, warning)
 		}
 	}
 	return sd.total, err

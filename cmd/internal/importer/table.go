@@ -53,8 +53,8 @@ func (im *Import) scanTable(ctx context.Context) error {
 	if im.cfg.Table.Type == "" && im.cfg.Table.TypeColumn == "" {
 		return errCSV
 	}
-	for _, warning := range im.table.Warnings {
-		im.cfg.Note("warning: %s", warning)
+	for _, found := range im.table.Warnings {
+		im.cfg.newReporter().Warn(found.Warning, found.Message)
 	}
 	im.meter.size = int64(im.table.Count)
 	return nil

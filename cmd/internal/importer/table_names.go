@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // tableName is the default producer name of a table. It is the only record
@@ -153,7 +154,7 @@ func (im *Import) checkOthers(own tableName, others []tableName) error {
 		}
 	}
 	if mayRepeat {
-		im.cfg.Note("warning: this path or a similar file was imported before with another header row, source or --id-column; %s", allNew)
+		im.cfg.newReporter().Warn(warnings.ImportRepeatsRows, "this path or a similar file was imported before with another header row, source or --id-column; "+allNew)
 	}
 	return nil
 }
@@ -174,9 +175,9 @@ func (im *Import) checkNew(own tableName, related []*earlierTable) error {
 	}
 	switch {
 	case slices.ContainsFunc(related, func(e *earlierTable) bool { return e.resembles(own) }):
-		im.cfg.Note("warning: the file resembles an imported file and shares rows with it; without --id-column, %s", allNew)
+		im.cfg.newReporter().Warn(warnings.ImportRepeatsRows, "the file resembles an imported file and shares rows with it; without --id-column, "+allNew)
 	case len(related) > 0:
-		im.cfg.Note("warning: a file with other rows was imported from this path before; %s", allNew)
+		im.cfg.newReporter().Warn(warnings.ImportRepeatsRows, "a file with other rows was imported from this path before; "+allNew)
 	}
 	return nil
 }

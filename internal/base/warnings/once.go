@@ -7,7 +7,7 @@ import (
 	"weak"
 )
 
-// maxLogged is the size at which a onceSet forgets all entries. A warning may then repeat, but none is lost.
+// maxLogged is how many of the latest warnings a onceSet remembers at least. An older one may repeat, but none is lost.
 const maxLogged = 4096
 
 // logged has the warnings that this process has logged with Reporter.Once.
@@ -16,8 +16,8 @@ var logged = onceSet{seed: maphash.MakeSeed()}
 type onceSet struct {
 	seed maphash.Seed
 
-	mu   sync.Mutex
-	keys map[onceKey]bool
+	mu          sync.Mutex
+	keys, older map[onceKey]bool
 }
 
 // onceKey keeps neither a logger's connection nor a long topic in memory.
@@ -32,10 +32,11 @@ func (s *onceSet) add(logger *slog.Logger, code, topic string) bool {
 	key := onceKey{weak.Make(logger), code, maphash.String(s.seed, topic)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.keys[key] {
+	if s.keys[key] || s.older[key] {
 		return false
 	}
 	if s.keys == nil || len(s.keys) == maxLogged {
+		s.older = s.keys
 		s.keys = map[onceKey]bool{}
 	}
 	s.keys[key] = true

@@ -52,7 +52,7 @@ func (r Reporter) Warn(w Warning, message string, args ...any) error {
 // Silences reports whether Silence has the warning's code.
 func (r Reporter) Silences(w Warning) bool {
 	for code := range strings.SplitSeq(r.Silence, ",") {
-		if strings.TrimSpace(code) == w.Code {
+		if w.Code != "" && strings.TrimSpace(code) == w.Code {
 			return true
 		}
 	}

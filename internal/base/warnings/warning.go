@@ -18,3 +18,9 @@ func (w Warning) IsError(v defaults.Version) bool {
 
 // Label appends the warning's code to a message.
 func (w Warning) Label(message string) string { return message + " [" + w.Code + "]" }
+
+// Finding is a warning that has been found, and that the caller reports.
+type Finding struct {
+	Warning Warning
+	Message string
+}

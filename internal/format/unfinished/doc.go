@@ -32,6 +32,3 @@ const (
 
 // MaxItems is how many items an advance may report.
 const MaxItems = 32
-
-// StartWarning is the message with which the Go client logs the warning of a start.
-const StartWarning = "the start of a run has returned a warning"

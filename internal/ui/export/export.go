@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -49,6 +50,8 @@ type Config struct {
 	// Wrote is called for each new file, and Warn for each warning. Both are required.
 	Wrote func(File) error
 	Warn  func(string)
+	// Silence lists the codes of the warnings that Warn does not get, separated by commas.
+	Silence string
 }
 
 // File is a Parquet file of the destination.
@@ -73,8 +76,8 @@ type run struct {
 	spool  *spool         // nil without such events
 	news   bool           // the spool has an event that the export itself has not caused
 
-	identity       client.Identity // the result of the last check of permissions
-	warnedOfRights bool            // the user was told that the permissions are too long for a read to require
+	identity client.Identity // the result of the last check of permissions
+	reporter warnings.Reporter
 
 	flushed, checked time.Time
 }
@@ -85,6 +88,7 @@ func Run(ctx context.Context, c *client.Client, store objects.Store, cfg Config)
 	cfg.Every = cmp.Or(cfg.Every, DefaultEvery)
 	cfg.FileBytes = cmp.Or(cfg.FileBytes, defaultFileBytes)
 	r := &run{Config: cfg, client: c, store: store, checkpoints: checkpoints{store: store}}
+	r.reporter = warnings.Reporter{Logger: warnings.Lines(cfg.Warn), Silence: cfg.Silence}
 	if err := r.claim(ctx); err != nil {
 		return 0, err
 	}
@@ -98,7 +102,7 @@ func Run(ctx context.Context, c *client.Client, store objects.Store, cfg Config)
 		err = ErrTakenOver // the other run's work has caused the error
 	}
 	if err == nil && r.Filter != "" && r.state.Files == 0 {
-		r.Warn(fmt.Sprintf("no event has matched the filter %s; if the filter is wrong, correct it and export to an empty destination", r.Filter))
+		r.reporter.Warn(warnings.ExportMatchesNothing, fmt.Sprintf("no event has matched the filter %s; if the filter is wrong, correct it and export to an empty destination", r.Filter))
 	}
 	return r.state.Through, err
 }

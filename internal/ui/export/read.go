@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/ui/rights"
 )
@@ -44,9 +45,8 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 	q.StrictWhere = r.state.Version != convertingVersion
 	q.Cursor = r.search.cursor
 	requiring := rights.Require(ctx, r.identity, q)
-	if warning := readrights.Warning(requiring); warning != "" && !r.warnedOfRights {
-		r.warnedOfRights = true
-		r.Warn(warning)
+	if warning := readrights.Warning(requiring); warning != "" {
+		r.reporter.Once().Warn(warnings.DeletedEvents, warning)
 	}
 	reader := r.client.OpenRead(requiring, q)
 	defer reader.Close()
@@ -112,7 +112,7 @@ func (r *run) warnOfOwnStreams(ctx context.Context, from event.Position) error {
 		err := reader.Err()
 		reader.Close()
 		if warned || event.CodeOf(err) == event.CodeCompacted {
-			r.Warn(fmt.Sprintf("the export may lack events of the streams %s* since position %d: retention or a purge has deleted them", prefix, from))
+			r.reporter.Warn(warnings.DeletedEvents, fmt.Sprintf("the export may lack events of the streams %s* since position %d: retention or a purge has deleted them", prefix, from))
 		} else if err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (r *run) begin(ctx context.Context) error {
 func (r *run) warned(warning string) error {
 	end, err := strconv.ParseUint(warning[strings.LastIndexByte(warning, ' ')+1:], 10, 64)
 	if err == nil && event.Position(end) == r.state.Deleted {
-		r.Warn(warning)
+		r.reporter.Warn(warnings.DeletedEvents, warning)
 		return nil
 	}
 	if err := r.gap(warning); err != nil {
@@ -150,6 +150,6 @@ func (r *run) gap(reason string) error {
 	if !isNew && !r.AllowGaps {
 		return fmt.Errorf("%w: %s; to go on without these events, run it once with --allow-gaps", ErrGap, reason)
 	}
-	r.Warn(reason + "; the export has only the events that are left")
+	r.reporter.Warn(warnings.DeletedEvents, reason+"; the export has only the events that are left")
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -89,7 +90,7 @@ func (r *run) warnOfPageIndex(ctx context.Context, list []objects.Object) {
 		return
 	}
 	if end, err := endWithoutPageIndex(contentOf(ctx, r.store, list[at]), list[at].Size); err == nil && end.footer != nil {
-		r.Warn("files of an earlier edri have a wrong page index, so filters in Spark miss rows; run 'edri events export DEST --repair'")
+		r.reporter.Warn(warnings.ExportPageIndex, "files of an earlier edri have a wrong page index, so filters in Spark miss rows; run 'edri events export DEST --repair'")
 	}
 }
 

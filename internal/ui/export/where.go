@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -21,7 +22,7 @@ type search struct {
 func (r *run) parseWhere() (err error) {
 	r.search.where, err = filter.ParseWhere(r.Query.Where, time.Time{})
 	if r.search.where.IsRelative() {
-		r.Warn(`where: an age such as "1d" is another time in each run of an export; write a time such as "2026-12-18 10:00"`)
+		r.reporter.Warn(warnings.DoubtfulWhere, `where: an age such as "1d" is another time in each run of an export; write a time such as "2026-12-18 10:00"`)
 	}
 	return err
 }
@@ -39,8 +40,8 @@ func (r *run) newVersion(ctx context.Context) (int, error) {
 }
 
 // noteWhereWarnings shows the first warnings at once. Later counts wait, since a follower reads several times a second.
-func (r *run) noteWhereWarnings(warnings []string) {
-	r.search.warnings = warnings
+func (r *run) noteWhereWarnings(found []string) {
+	r.search.warnings = found
 	if !r.search.warned {
 		r.warnOfWhere()
 	}
@@ -48,7 +49,7 @@ func (r *run) noteWhereWarnings(warnings []string) {
 
 func (r *run) warnOfWhere() {
 	for _, warning := range r.search.warnings {
-		r.Warn(warning)
+		r.reporter.Warn(warnings.DoubtfulWhere, warning)
 		r.search.warned = true
 	}
 	r.search.warnings = nil

@@ -10,6 +10,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // A statement gets advice after manyReads reads, or sooner if one cursor has read more than manyRereadRows.
@@ -59,7 +60,7 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 			}
 		case value == nil:
 			if operator[0] == '>' && c.statement.words.writes() {
-				c.statement.warn("no row has %s %s null; the max of an empty table is null, so put it into coalesce(...)", name, operator)
+				c.statement.warn(warnings.SQLNullValue, "no row has %s %s null; the max of an empty table is null, so put it into coalesce(...)", name, operator)
 			}
 			return nil // no comparison with null holds
 		case c.table.isTime(name):
@@ -83,7 +84,7 @@ func (c *cursor[R]) countRead() {
 	s := c.statement
 	s.reads++
 	if s.reads > manyReads || s.reads > 10 && c.rows > manyRereadRows {
-		s.warn("this statement reads %[1]s again for each row, which is slow; read the table once, as in: "+
+		s.warn(warnings.SQLSlowJoin, "this statement reads %[1]s again for each row, which is slow; read the table once, as in: "+
 			"with t as materialized (select ... from %[1]s where ...) select ... join t ...", c.table.name)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/origin"
 )
 
@@ -29,6 +30,12 @@ type Config struct {
 	Timeout time.Duration
 	// Warn gets warnings and advice, during Run. It may be nil.
 	Warn func(string)
+	// Silence lists the codes of the warnings that Warn does not get, separated by commas.
+	Silence string
+}
+
+func (cfg Config) newReporter() warnings.Reporter {
+	return warnings.Reporter{Logger: warnings.Lines(cfg.Warn), Silence: cfg.Silence}
 }
 
 // DB is a SQLite database with the tables of a cluster. Only Rows is safe for concurrent use.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
@@ -82,7 +83,7 @@ func (s *statement) warnOfAbsentTimes(operands ...flow.Operand) {
 	for _, in := range slices.Concat(operands...) {
 		from := s.observed(in.Origin)
 		if from != nil && from.isEventTime && from.hadNull && !in.NotNull && !s.withViews.testsForNull("time") {
-			s.warn("%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
+			s.warn(warnings.SQLNullValue, "%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
 				from.name, timeOrStamp)
 		}
 	}
@@ -101,18 +102,18 @@ func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
 		case searched && expectsBothKinds(a, text):
 		case !ordered && !searched && text.kind != numeralKind:
 		case text.from.constant:
-			s.warn("%v is compared with %v, and a number is less than every text; compare with a value without quotes", a, text)
+			s.warn(warnings.SQLMixedTypes, "%v is compared with %v, and a number is less than every text; compare with a value without quotes", a, text)
 		default:
-			s.warn("%v is compared with %v, and a text is greater than every number; write cast(... as numeric), or unixepoch(...) for a time", text, a)
+			s.warn(warnings.SQLMixedTypes, "%v is compared with %v, and a text is greater than every number; write cast(... as numeric), or unixepoch(...) for a time", text, a)
 		}
 	case timeKind:
 		misspelt := searched && text.from.constant && countDigits(text.text()) > 0
 		if (ordered || misspelt) && !sortsAmong(a.form, text.text()) {
-			s.warn("%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', and leave a value out with nullif(..., '')", text, a)
+			s.warn(warnings.SQLTimeForm, "%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', and leave a value out with nullif(..., '')", text, a)
 		}
 	case numeralKind:
 		if c.Relation == flow.Less && a.from.constant && text.kind == emptyKind {
-			s.warn("%v is not a number, and is compared with %v; leave it out with nullif(..., '')", text, a)
+			s.warn(warnings.SQLMixedTypes, "%v is not a number, and is compared with %v; leave it out with nullif(..., '')", text, a)
 		}
 	}
 }
@@ -138,9 +139,9 @@ func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
 	switch {
 	case !asText, a.isCode(), b.isCode():
 	case a.kind == numeralKind && mayDiffer(c.Relation, a, b):
-		s.warn("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
+		s.warn(warnings.SQLMixedTypes, "numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
 	case a.kind == timeKind && mayDiffer(c.Relation, a, b):
-		s.warn("%v is compared as text with a time of another form, %v; put each into datetime(..., 'subsec')", a, b)
+		s.warn(warnings.SQLTimeForm, "%v is compared as text with a time of another form, %v; put each into datetime(..., 'subsec')", a, b)
 	}
 }
 
@@ -182,17 +183,17 @@ func (s *statement) warnOfArithmetic(call *flow.Origin) {
 			switch {
 			case i == 1 && strings.HasPrefix(call.Name, "percentile"):
 				if call.Name == "percentile" && 0 < e.number() && e.number() < 1 {
-					s.warn("percentile takes 0 to 100, and got %v; percentile_cont takes 0 to 1", e)
+					s.warn(warnings.SQLOtherMeaning, "percentile takes 0 to 100, and got %v; percentile_cont takes 0 to 1", e)
 				}
 				if call.Name == "percentile_disc" && !slices.Contains([]float64{0, 0.5, 1}, e.number()) {
-					s.warn("percentile_disc rounds its rank down, so for %v it may give a lower value than other databases; percentile_cont agrees with them", e)
+					s.warn(warnings.SQLOtherMeaning, "percentile_disc rounds its rank down, so for %v it may give a lower value than other databases; percentile_cont agrees with them", e)
 				}
 			case e.kind == timeKind:
-				s.warn("%q needs numbers, and got the time %v; write unixepoch(...) for seconds, or date(..., '-7 days')", call.Name, e)
+				s.warn(warnings.SQLTimeForm, "%q needs numbers, and got the time %v; write unixepoch(...) for seconds, or date(..., '-7 days')", call.Name, e)
 			case e.kind == wordKind, e.kind == emptyKind:
-				s.warn("%q needs numbers, and got %v; leave it out with nullif, or repair it with replace", call.Name, e)
+				s.warn(warnings.SQLMixedTypes, "%q needs numbers, and got %v; leave it out with nullif, or repair it with replace", call.Name, e)
 			case e.kind == numeralKind && e.decimals > 0 && len(e.text()) > floatDigits+1 && len(call.Name) == 1:
-				s.warn("%q rounds %v; decimal_add, decimal_sub and decimal_mul keep all digits", call.Name, e)
+				s.warn(warnings.SQLRoundedNumber, "%q rounds %v; decimal_add, decimal_sub and decimal_mul keep all digits", call.Name, e)
 			}
 		}
 	}
@@ -201,11 +202,11 @@ func (s *statement) warnOfArithmetic(call *flow.Origin) {
 		s.warnOfDivision(call.Args[0], call.Args[1])
 	case "%":
 		if slices.ContainsFunc(call.Args, s.mayHaveFraction) {
-			s.warn("%% drops the fractions of both numbers before it divides; write mod(a, b)")
+			s.warn(warnings.SQLDroppedFraction, "%% drops the fractions of both numbers before it divides; write mod(a, b)")
 		}
 	case "cast as integer":
 		if slices.ContainsFunc(call.Args[0], s.scalesFraction) {
-			s.warn("cast(... as integer) drops the fraction of an inexact product, so 19.99 * 100 becomes 1998; write cast(round(...) as integer)")
+			s.warn(warnings.SQLDroppedFraction, "cast(... as integer) drops the fraction of an inexact product, so 19.99 * 100 becomes 1998; write cast(round(...) as integer)")
 		}
 	}
 }
@@ -216,7 +217,7 @@ func (s *statement) warnOfFixedFormat(call *flow.Origin) {
 	}
 	for _, format := range s.examplesOf(call.Args[0]) {
 		if !strings.Contains(format.text(), "%") {
-			s.warn("strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
+			s.warn(warnings.SQLTimeForm, "strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
 		}
 	}
 }
@@ -239,6 +240,6 @@ func (s *statement) warnOfNullDates(call *flow.Origin) {
 	for _, e := range failed {
 		shown = append(shown, e.String())
 	}
-	s.warn("%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
+	s.warn(warnings.SQLTimeForm, "%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
 		call.Name, strings.Join(shown, ", "))
 }

@@ -3,6 +3,7 @@ package sqldb
 import (
 	"slices"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
@@ -19,9 +20,9 @@ func (s *statement) warnOfDivision(dividend, divisor flow.Operand) {
 	switch {
 	case !a.integers || !b.integers:
 	case a.floats || b.floats:
-		s.warn("/ drops the remainder in rows with whole numbers, and keeps it in other rows; write 1.0 * a / b")
+		s.warn(warnings.SQLDroppedFraction, "/ drops the remainder in rows with whole numbers, and keeps it in other rows; write 1.0 * a / b")
 	case slices.ContainsFunc(divisor, isTotal):
-		s.warn("/ drops the remainder when it divides an integer by a count or a sum of integers; write 1.0 * a / b")
+		s.warn(warnings.SQLDroppedFraction, "/ drops the remainder when it divides an integer by a count or a sum of integers; write 1.0 * a / b")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
@@ -31,7 +32,7 @@ func (s *statement) warnOfContainer(c flow.Comparison, container, other example)
 	if !container.isContainer() || other.looksLikeContainer() || other.kind == emptyKind {
 		return false
 	}
-	s.warn("%v is a JSON array or object, and is compared as text with %v; write ... in (select value from json_each(...)), or a longer path",
+	s.warn(warnings.SQLJSONText, "%v is a JSON array or object, and is compared as text with %v; write ... in (select value from json_each(...)), or a longer path",
 		container, other)
 	return true
 }
@@ -39,7 +40,7 @@ func (s *statement) warnOfContainer(c flow.Comparison, container, other example)
 func (s *statement) warnOfArrayLength(call *flow.Origin) {
 	for _, e := range s.examplesOf(call.Args[0]) {
 		if e.isContainer() && e.text()[0] == '[' {
-			s.warn("length counts the characters of %v; json_array_length counts the elements", e)
+			s.warn(warnings.SQLJSONText, "length counts the characters of %v; json_array_length counts the elements", e)
 		}
 	}
 }
@@ -112,11 +113,11 @@ func (s *statement) warnOfPathConditions() {
 	for _, in := range s.uses.Conditions {
 		switch in.Name {
 		case "->":
-			s.warn("-> returns JSON text, and even the text 'true' is false as a condition; write ->>")
+			s.warn(warnings.SQLJSONText, "-> returns JSON text, and even the text 'true' is false as a condition; write ->>")
 		case "->>", "json_extract":
 			for _, e := range s.examplesOf(flow.Operand{in}) {
 				if e.kind == wordKind {
-					s.warn("%v is a text, which is false as a condition unless it starts with a number; compare it with a value", e)
+					s.warn(warnings.SQLMixedTypes, "%v is a text, which is false as a condition unless it starts with a number; compare it with a value", e)
 				}
 			}
 		}
@@ -172,5 +173,5 @@ func (s *statement) warnOfJSONText(word example, use string) {
 	case word.looksLikeContainer():
 		advice = column + "->>'FIELD', or json_each(" + column + ")"
 	}
-	s.warn("%s has JSON text such as %.40q, which %s; write %s", word.from.name, word.text(), use, advice)
+	s.warn(warnings.SQLJSONText, "%s has JSON text such as %.40q, which %s; write %s", word.from.name, word.text(), use, advice)
 }

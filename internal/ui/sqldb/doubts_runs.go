@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 	"github.com/edri-io/edri/workflows"
 )
@@ -25,7 +26,7 @@ func (s *statement) warnOfRunColumns(column, other flow.Operand) {
 		case name == "runs.type" && text != "":
 			types = append(types, text)
 		case name == "runs.parent" && isID:
-			s.warn("runs.parent has the form ID/NUMBER; write child.parent = parent.id || '/' || parent.number")
+			s.warn(warnings.SQLUnknownName, "runs.parent has the form ID/NUMBER; write child.parent = parent.id || '/' || parent.number")
 		}
 	}
 	s.warnOfWorkflowTypes(types)
@@ -41,19 +42,19 @@ func (s *statement) warnOfWorkflowTypes(names []string) {
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(defined, func(d workflows.Definition) bool { return d.Name == name }) {
-			s.warn("found no workflow with the name %q", name)
+			s.warn(warnings.SQLUnknownName, "found no workflow with the name %q", name)
 		}
 	}
 }
 
 func (s *statement) warnOfStatus(text string) {
-	s.warn("no run can have the status %q: the statuses are %v; paused and queued are columns", text, statuses)
+	s.warn(warnings.SQLUnknownName, "no run can have the status %q: the statuses are %v; paused and queued are columns", text, statuses)
 }
 
 // warnOfPausedFailure warns if the statement tests the column failing, which is null for a run that a failure has paused.
 func (s *statement) warnOfPausedFailure(r client.Run) {
 	if s.sources.live["runs.failing"] != nil && r.Failing == nil && r.Paused {
-		s.warn("runs.failing describes a step that is being retried, and is null for a paused run such as %q; "+
+		s.warn(warnings.SQLNullValue, "runs.failing describes a step that is being retried, and is null for a paused run such as %q; "+
 			"runs('failing = true') also selects the runs that a failure has paused", r.ID)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
@@ -26,14 +27,14 @@ func (s *statement) warnOfJulianDays(call *flow.Origin) {
 	}
 	for _, e := range s.examplesOf(args[0]) {
 		if !e.from.invented && 1 < e.number() && e.number() < julianDayOfYear0 {
-			s.warn("%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
+			s.warn(warnings.SQLTimeForm, "%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
 		}
 	}
 }
 
 func (s *statement) warnOfMilliseconds(seconds, other example) {
 	if seconds.from.name == "unixepoch" && other.number() > minUnixMilliseconds {
-		s.warn("unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
+		s.warn(warnings.SQLTimeForm, "unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
 	}
 }
 
@@ -47,7 +48,7 @@ func (s *statement) warnOfTimePatterns(call *flow.Origin) {
 		}
 		for _, e := range s.examplesOf(call.Args[1]) {
 			if e.kind == timeKind && e.separator != text[day] {
-				s.warn("the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
+				s.warn(warnings.SQLTimeForm, "the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
 			}
 		}
 	}
@@ -74,7 +75,7 @@ func (s *statement) warnOfTimeParts(c flow.Comparison, a, b example) bool {
 	if !isText(a) || !isText(b) || c.Collation != "" && c.Collation != timeOrTextCollation || !layoutsClash(c.Relation, a, b) {
 		return false
 	}
-	s.warn("%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
+	s.warn(warnings.SQLTimeForm, "%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
 	return true
 }
 

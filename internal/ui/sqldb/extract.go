@@ -11,6 +11,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -189,7 +190,7 @@ func (s *statement) warnOfLongNumbers(document []byte) {
 				continue
 			}
 			if _, err := strconv.ParseInt(number, 10, 64); err != nil {
-				s.warn("json_each and json_tree round a value such as %.60s; json->fullkey keeps its text", number)
+				s.warn(warnings.SQLRoundedNumber, "json_each and json_tree round a value such as %.60s; json->fullkey keeps its text", number)
 			}
 		}
 	}
@@ -205,6 +206,6 @@ func (s *statement) warnOfPaths() {
 	}
 	if len(missing) > 0 && len(s.paths) < maxPaths && s.unseen == 0 {
 		slices.Sort(missing)
-		s.warn("no row had a value at %s; check the spelling, and write a nested path as '$.a.b'", strings.Join(missing, " or "))
+		s.warn(warnings.SQLUnknownName, "no row had a value at %s; check the spelling, and write a nested path as '$.a.b'", strings.Join(missing, " or "))
 	}
 }

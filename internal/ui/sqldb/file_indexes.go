@@ -3,6 +3,8 @@ package sqldb
 import (
 	"fmt"
 	"strings"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // roundedTables selects the tables with an index that may depend on round: by an expression, a condition or a generated column.
@@ -18,8 +20,8 @@ func (db *DB) repairIndexes() error {
 	}
 	for _, row := range tables {
 		err := db.repairIndexesOf(row[0])
-		if err != nil && db.cfg.Warn != nil { // the script still runs, so that it can drop the index
-			db.cfg.Warn(fmt.Sprintf("results may be wrong: an index of the table %s may have values from another round function, "+
+		if err != nil { // the script still runs, so that it can drop the index
+			db.cfg.newReporter().Warn(warnings.SQLStaleIndex, fmt.Sprintf("results may be wrong: an index of the table %s may have values from another round function, "+
 				"and cannot be rebuilt (%v); remove the cause, or drop the index", row[0], err))
 		}
 	}

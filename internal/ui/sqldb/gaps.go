@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/ui/rights"
 )
@@ -70,7 +71,7 @@ func (s *statement) partsOf(r eventRead) []part {
 
 func (s *statement) refuseGap(reason string) error {
 	if s.db.cfg.AllowGaps {
-		s.warn("the result may lack deleted events: %s", reason)
+		s.warn(warnings.DeletedEvents, "the result may lack deleted events: %s", reason)
 		return nil
 	}
 	return event.Errorf(event.CodeCompacted, "%s; to go on with the events that are left, add --allow-gaps", reason)
@@ -107,7 +108,7 @@ func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
 func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, failure error) {
 	requiring := rights.Require(s.ctx, s.db.identity, p.Query)
 	if warning := readrights.Warning(requiring); warning != "" {
-		s.warn("the result may be incomplete: %s", warning)
+		s.warn(warnings.DeletedEvents, "the result may be incomplete: %s", warning)
 	}
 	r := s.db.client.OpenRead(requiring, p.Query)
 	defer r.Close()

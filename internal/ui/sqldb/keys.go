@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 type keyRow struct {
@@ -66,7 +67,7 @@ func readKeys(s *statement, chosen selection) iter.Seq2[keyRow, error] {
 			for entry, err := range keys {
 				if !begun && namesNothing(err) {
 					if !hasKey && event.CodeOf(err) == event.CodeNotFound {
-						s.warn("no bucket has the name %q", info.Name)
+						s.warn(warnings.SQLUnknownName, "no bucket has the name %q", info.Name)
 					}
 					break
 				}

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"strings"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // This file finds the mistakes with kinds of values that a statement's tokens show, before it runs.
 // For the mistakes that depend on the data, see doubts.go.
-
-const arrowWarning = "-> returns JSON text, in which 9 is greater than 10; write ->>"
 
 // constantKind is the kind of a constant in a statement.
 type constantKind int
@@ -121,11 +121,11 @@ func (s *statement) checkKinds(i int) error {
 				"write cast(... as integer), or put the number into single quotes with its leading zeros, as in '03'")
 		}
 	case t.orders() && ts.get(ts.endOfOperand(i+1)).orders():
-		s.warn("a < b < c compares c with the result of a < b, which is 0 or 1; write a < b and b < c")
+		s.warn(warnings.SQLOtherMeaning, "a < b < c compares c with the result of a < b, which is 0 or 1; write a < b and b < c")
 	case t.is("cast") && ts.get(i+1).is("("):
 		target := ts.get(ts.closing(i+1) - 1)
 		if ts.hasScale(ts.closing(i+1) - 1) {
-			s.warn("cast ignores the digits of a type such as decimal(10, 2), and does not round; write round(..., 2)")
+			s.warn(warnings.SQLOtherMeaning, "cast ignores the digits of a type such as decimal(10, 2), and does not round; write round(..., 2)")
 		}
 		if target.is("date", "time", "datetime", "timestamp", "timestamptz", "string", "json") {
 			return mistakeAt(s.script, target.at, "SQLite has no type "+target.text+", and would return a number",
@@ -149,11 +149,12 @@ func (s *statement) checkArrow(i int) error {
 		call--
 	}
 	if testsNull || ts.get(call).is("count", "coalesce", "ifnull") && ts.get(call+1).is("(") && next.is(")", ",") {
-		s.warn("-> returns a JSON null as the text 'null', which is not null; write ->>, or json_type(...) to test whether a field exists")
+		s.warn(warnings.SQLJSONText, "-> returns a JSON null as the text 'null', which is not null; write ->>, or json_type(...) to test whether a field exists")
 	}
 	sorted := ts.get(start-2).is("min", "max", "order") && ts.get(start-1).is("(", "by") && !next.computes() && !next.is("collate")
 	if sorted || !ts.get(start-1).computes() && next.is("<", "<=", ">", ">=", "between", "asc", "desc") {
-		s.warn(arrowWarning)
+		s.ordersJSON = true
+		s.warn(warnings.SQLJSONText, "-> returns JSON text, in which 9 is greater than 10; write ->>")
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -75,7 +76,7 @@ func encoded(value any) any {
 
 func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
 	if s.withViews.has("open", `"open"`) {
-		s.warn("runs.open is always null; edri workflow show lists the open work of a run")
+		s.warn(warnings.SQLNullValue, "runs.open is always null; edri workflow show lists the open work of a run")
 	}
 	var parts []string
 	for _, c := range chosen.conditions {

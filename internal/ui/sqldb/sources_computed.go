@@ -57,7 +57,7 @@ func (s *statement) compute(o *flow.Origin, to *source) {
 		invent(strconv.Quote(o.Name), int64(2), int64(10))
 	case slices.Contains(decimalFunctions, o.Name):
 		invent(o.Name, "2", "10")
-	case o.Name == "->" && s.warned[arrowWarning]:
+	case o.Name == "->" && s.ordersJSON:
 	case strings.HasPrefix(o.Name, "substr") && slices.ContainsFunc(o.Args[1:], varies): // the examples would not fit each other
 	case isJudged(o.Name):
 		for _, args := range s.exampleCalls(o) {

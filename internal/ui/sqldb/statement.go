@@ -9,6 +9,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
@@ -37,9 +38,10 @@ type statement struct {
 	// fail ends the statement with an error. SQLite would keep only the error's text, and lets no collation fail.
 	fail context.CancelCauseFunc
 
-	warned map[string]bool // by format
-	reads  int             // of the cluster's tables
-	paths  map[string]*jsonPath
+	reporter   warnings.Reporter
+	ordersJSON bool // the statement orders the JSON text that -> returns, and has been warned of that
+	reads      int  // of the cluster's tables
+	paths      map[string]*jsonPath
 	// walksJSON is true if the statement or one of its views has json_each or json_tree.
 	walksJSON bool
 	// withViews has the tokens of the statement and of its views.
@@ -64,7 +66,7 @@ type statement struct {
 
 // execute runs one statement of a script.
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
-	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}}
+	s := &statement{db: db, script: script, words: words, reporter: db.cfg.newReporter(), paths: map[string]*jsonPath{}}
 	s.selected = map[streams]bool{}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	defer s.fail(nil)
@@ -190,9 +192,6 @@ func (s *statement) step(stmt *sqlite3.Stmt) (more bool, err error) {
 }
 
 // warn gives the first warning of each format.
-func (s *statement) warn(format string, args ...any) {
-	if !s.warned[format] && s.db.cfg.Warn != nil {
-		s.warned[format] = true
-		s.db.cfg.Warn(fmt.Sprintf(format, args...))
-	}
+func (s *statement) warn(w warnings.Warning, format string, args ...any) {
+	s.reporter.Once(format).Warn(w, fmt.Sprintf(format, args...))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
@@ -69,10 +70,10 @@ func (s *sum) add(value sqlite3.Value, sign int64) {
 		return
 	case sqlite3.FLOAT:
 		if isLongText {
-			s.statement.warn("%s rounds numbers that are texts to %d digits; decimal_sum keeps all digits", s.name, floatDigits)
+			s.statement.warn(warnings.SQLRoundedNumber, "%s rounds numbers that are texts to %d digits; decimal_sum keeps all digits", s.name, floatDigits)
 		}
 	default:
-		s.statement.warn("%s counts %.40q as %v, because it is not a number", s.name, value.Text(), value.Float())
+		s.statement.warn(warnings.SQLMixedTypes, "%s counts %.40q as %v, because it is not a number", s.name, value.Text(), value.Float())
 	}
 	f := value.Float()
 	if math.IsInf(f, 0) {
@@ -109,10 +110,10 @@ func (s *sum) Value(ctx sqlite3.Context) {
 		}
 		shown, digits := decimalOf(f)
 		if s.longFloats > 0 && digits > floatDigits && s.statement.sumsProducts() {
-			s.statement.warn("* rounds fractions, so the last digits of the sum %v may be wrong; decimal_sum(decimal_mul(a, b)) is exact", f)
+			s.statement.warn(warnings.SQLRoundedNumber, "* rounds fractions, so the last digits of the sum %v may be wrong; decimal_sum(decimal_mul(a, b)) is exact", f)
 		}
 		if s.longFloats == 0 && shown.Cmp(exact) != 0 {
-			s.statement.warn("a sum was rounded to %v; decimal_sum keeps all digits", f)
+			s.statement.warn(warnings.SQLRoundedNumber, "a sum was rounded to %v; decimal_sum keeps all digits", f)
 		}
 		ctx.ResultFloat(f)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // maxSearches bounds the wheres of which a statement warns. A join may compute one for each row.
@@ -47,7 +48,7 @@ func (s *statement) watchWhere(q client.Query, r *client.Reader) (ended func(who
 		r.OnWhereWarnings(func([]string) {})
 		return func(bool) {}
 	}
-	r.OnWhereWarnings(func(warnings []string) { watched.warnings = warnings })
+	r.OnWhereWarnings(func(found []string) { watched.warnings = found })
 	return func(whole bool) {
 		findings, _ := watched.where.FindingsAt(r.Cursor()) // the findings of a newer node may be unreadable
 		watched.findings.Add(findings)
@@ -57,16 +58,13 @@ func (s *statement) watchWhere(q client.Query, r *client.Reader) (ended func(who
 }
 
 func (s *statement) warnOfWheres() {
-	if s.db.cfg.Warn == nil {
-		return
-	}
 	continues := s.unseen > 0 // a read model's earlier events may have had the paths
 	for _, watched := range s.searches {
 		if watched.reads > 1 || watched.warnings == nil || continues {
 			watched.warnings = watched.where.Warnings(&watched.findings, !watched.stopped && !continues, s.encodedEvent)
 		}
 		for _, warning := range watched.warnings {
-			s.db.cfg.Warn(warning)
+			s.reporter.Warn(warnings.DoubtfulWhere, warning)
 		}
 	}
 }

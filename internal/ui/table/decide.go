@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // decide gives each column its type and style, once all cells are counted.
@@ -22,7 +24,7 @@ func (t *Table) decide() error {
 		case typeNumber:
 			c.style, err = t.decimalOf(c, shown)
 			if c.code.line != 0 {
-				t.warn("column %q becomes numbers, so 3.10 equals 3.1 and 12E3 is 12000; %s, and if that is a version or a code, give --string %q",
+				t.warn(warnings.CSVColumnType, "column %q becomes numbers, so 3.10 equals 3.1 and 12E3 is 12000; %s, and if that is a version or a code, give --string %q",
 					c.Name, c.code, c.Name)
 			}
 		case typeTime:
@@ -112,7 +114,7 @@ func (t *Table) explainStrings(c *column) {
 	other := c.numbers.other
 	switch {
 	case !c.keep && c.values == 0 && c.marker.line != 0:
-		t.warn("column %q has only words such as %q, which stay strings; give --null %q if that means no value, or --string to accept strings",
+		t.warn(warnings.CSVColumnType, "column %q has only words such as %q, which stay strings; give --null %q if that means no value, or --string to accept strings",
 			c.Name, c.marker.cell, c.marker.cell)
 		return
 	case c.keep, c.values == 0:
@@ -126,7 +128,7 @@ func (t *Table) explainStrings(c *column) {
 		return
 	}
 	c.Note = other.String()
-	t.warn("column %q stays strings, because %s; give --null if that means no value, or --string to accept strings", c.Name, other)
+	t.warn(warnings.CSVColumnType, "column %q stays strings, because %s; give --null if that means no value, or --string to accept strings", c.Name, other)
 }
 
 // warnOfSpaces warns of a single column whose first row looks like several cells between spaces.
@@ -137,7 +139,7 @@ func (t *Table) warnOfSpaces(first record) {
 	fields := strings.Fields(first.cells[0])
 	hasNumber := slices.ContainsFunc(fields, func(field string) bool { return typeOf(field) == typeNumber })
 	if len(fields) > 1 && hasNumber && len(strings.Fields(t.columns[0].Name)) > 1 {
-		t.warn("the file is read as one column with the name %q; if spaces separate its cells, replace them with commas", t.columns[0].Name)
+		t.warn(warnings.CSVLayout, "the file is read as one column with the name %q; if spaces separate its cells, replace them with commas", t.columns[0].Name)
 	}
 }
 

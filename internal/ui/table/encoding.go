@@ -11,6 +11,8 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/ianaindex"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // errNotUTF8 makes Scan begin again with another encoding.
@@ -44,7 +46,7 @@ func (t *Table) checkEncoding(r record) error {
 				cmp.Or(t.options.Encoding, "windows-1252"), example{r.line, cell})
 		case assumed && !t.toldEncoding:
 			t.toldEncoding = true
-			t.warn("the file is not UTF-8, so it is read as windows-1252, and %s; if that is wrong, give --encoding", example{r.line, cell})
+			t.warn(warnings.CSVEncoding, "the file is not UTF-8, so it is read as windows-1252, and %s; if that is wrong, give --encoding", example{r.line, cell})
 		}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/text/encoding"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/base/zones"
 )
 
@@ -24,7 +25,7 @@ var totalsLabel = regexp.MustCompile(`(?i)^(grand )?(totals?|sum):?$`)
 type Table struct {
 	Count    uint64 // of the rows below the header, without blank rows
 	Digests  Digests
-	Warnings []string
+	Warnings []warnings.Finding
 
 	open         func() (io.Reader, error)
 	options      Options
@@ -136,7 +137,7 @@ func (t *Table) makeColumns() error {
 		return err
 	}
 	if len(t.layout.titles) > 0 {
-		t.warn("line %d is taken as the header, and the lines above it are left out; if that is wrong, give --header-line", header.line)
+		t.warn(warnings.CSVLayout, "line %d is taken as the header, and the lines above it are left out; if that is wrong, give --header-line", header.line)
 	}
 	t.padded = len(header.cells) > 1 && !slices.ContainsFunc(header.cells[1:], func(cell string) bool { return cell == trim(cell) })
 	names := columnNames(header.cells)
@@ -198,7 +199,7 @@ func (t *Table) scanRows(in *records) (first record, _ error) {
 	t.Digests.First = sha256.Sum256(appendCells(nil, first))
 	t.Digests.Last = sha256.Sum256(key)
 	if t.Count > 1 && totalsLabel.MatchString(trim(last.cells[0])) {
-		t.warn("%s, and is read like any other row; delete it if it sums up the others", example{last.line, last.cells[0]})
+		t.warn(warnings.CSVLayout, "%s, and is read like any other row; delete it if it sums up the others", example{last.line, last.cells[0]})
 	}
 	return first, nil
 }
@@ -250,8 +251,8 @@ func (t *Table) cell(r record, at int) string {
 	return cell
 }
 
-func (t *Table) warn(format string, args ...any) {
-	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
+func (t *Table) warn(w warnings.Warning, format string, args ...any) {
+	t.Warnings = append(t.Warnings, warnings.Finding{Warning: w, Message: fmt.Sprintf(format, args...)})
 }
 
 // appendCells encodes a record for a hash.

@@ -183,12 +183,12 @@ func TestALateWordMakesStringsAndWarns(t *testing.T) {
 	t.Parallel()
 	text := "n\n" + strings.Repeat("123\n", 100_000) + "?\n"
 	table, err := scan(text, Options{})
-	if err != nil || table.Columns()[0].Type != typeString || !strings.Contains(strings.Join(table.Warnings, ""), `line 100002 has "?"`) {
-		t.Errorf("got %v, %q, %v", table.Columns(), table.Warnings, err)
+	if err != nil || table.Columns()[0].Type != typeString || !strings.Contains(messages(table), `line 100002 has "?"`) {
+		t.Errorf("got %v, %q, %v", table.Columns(), messages(table), err)
 	}
 	table, err = scan(text, Options{Nulls: []string{"?"}})
 	if err != nil || table.Columns()[0].Type != typeNumber || table.Warnings != nil {
-		t.Errorf("with --null: got %v, %q, %v", table.Columns(), table.Warnings, err)
+		t.Errorf("with --null: got %v, %q, %v", table.Columns(), messages(table), err)
 	}
 }
 
@@ -240,11 +240,18 @@ func TestCodesAndCellsBetweenSpacesAreNoticed(t *testing.T) {
 		"city name\nNew York\n":      "",
 	} {
 		table, err := scan(text, Options{})
-		if got := strings.Join(table.Warnings, ""); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+		if got := messages(table); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%q: got %q, %v", text, got, err)
 		}
 	}
 	if got := read(t, "0 0 0\n1 1 1\n", Options{}, "data"); !strings.Contains(got, "numbers between spaces") {
 		t.Errorf("got %s", got)
 	}
+}
+
+func messages(t *Table) (all string) {
+	for _, found := range t.Warnings {
+		all += found.Message
+	}
+	return all
 }

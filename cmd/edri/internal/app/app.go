@@ -33,6 +33,7 @@ type App struct {
 	Output  string
 	Timeout time.Duration
 	Verbose bool
+	silence []string
 	// TimeoutGiven is false if Timeout is only the default.
 	TimeoutGiven bool
 
@@ -56,6 +57,7 @@ func (a *App) AddGlobalFlags(root *cobra.Command) {
 	flags.StringVarP(&a.Output, "output", "o", output.Text, "output format: text, json or jsonl")
 	flagvalue.DurationVar(flags, &a.Timeout, "timeout", DefaultTimeout, "how long to retry while the cluster is unavailable; commands that run until interrupted retry forever unless you set it")
 	flags.BoolVarP(&a.Verbose, "verbose", "v", false, "log reconnections to standard error")
+	flags.StringSliceVar(&a.silence, "silence", nil, "hide the warnings with these `codes`, separated by commas")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 	_ = root.RegisterFlagCompletionFunc(contextFlag, a.CompleteContexts)
 }
@@ -86,7 +88,7 @@ func (a *App) Action(f func(ctx context.Context, args []string) error) func(*cob
 		if a.Timeout <= 0 {
 			return cli.Usagef("--timeout %s: must be more than 0", event.FormatDays(a.Timeout))
 		}
-		a.Warn(flagvalue.Warnings(cmd.Flags()))
+		flagvalue.CheckSelection(cmd.Flags(), a.Warn)
 		return f(cmd.Context(), args)
 	}
 }

@@ -122,7 +122,7 @@ const RepeatSoon = "Do it now: the cluster detects duplicates only among its lat
 // WarnOfMissingPermissions repeats the alarms about permissions that block a workflow, subscription or schedule.
 func (a *App) WarnOfMissingPermissions(ctx context.Context, c *client.Client, kind, name string) {
 	nodes := explain.AskNodes(ctx, c, min(AskEachFor, a.Timeout))
-	a.Warn(explain.MissingPermissions(explain.Alarms(nodes), kind, name))
+	a.WarnOperator(explain.MissingPermissions(explain.Alarms(nodes), kind, name)...)
 }
 
 // AskEachFor bounds the question to one node, so that one that hangs does not

@@ -89,6 +89,7 @@ func (a *App) ClientConfig(giveUpAfter time.Duration, logger *slog.Logger) (clie
 	}
 	cfg, err := s.clientConfig()
 	cfg.GiveUpAfter, cfg.Logger = giveUpAfter, logger
+	cfg.Silence = a.Silence()
 	return cfg, err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -49,10 +50,10 @@ func (a *App) Deleting(ctx context.Context, dryRun bool, look LookAhead, act fun
 		}
 		return a.WriteDone(found.Value, "%s", strings.Join(lines, "\n"))
 	}
-	a.Warn(found.Lines) // first, since act may fail when it has deleted a part
+	a.Warn(warnings.DeletionConsequence, found.Lines...) // first, since act may fail when it has deleted a part
 	err := act()
 	if err == nil && lookErr != nil {
-		a.Warn([]string{"could not check what else this concerns: " + lookErr.Error()})
+		a.WarnOperator("could not check what else this concerns: " + lookErr.Error())
 	}
 	return err
 }

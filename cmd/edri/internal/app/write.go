@@ -47,10 +47,3 @@ func (a *App) WriteDone(value any, format string, args ...any) error {
 
 // Note writes a line for people to standard error.
 func (a *App) Note(line string) { fmt.Fprintln(a.Stderr, line) }
-
-// Warn writes warnings to standard error, where no program takes them for output.
-func (a *App) Warn(warnings []string) {
-	for _, w := range warnings {
-		a.Note("edri: warning: " + explain.Printable(w))
-	}
-}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // selectFlag is a text that restricts a command's selection. It keeps all texts that were
@@ -24,7 +25,7 @@ type selectFlag struct {
 
 var _ pflag.Value = (*selectFlag)(nil)
 
-// SelectVar adds a string flag that filters a command's results. Warnings reports it if it is empty or repeated.
+// SelectVar adds a string flag that filters a command's results. CheckSelection reports it if it is empty or repeated.
 func SelectVar(flags *pflag.FlagSet, s *string, name, usage string) {
 	flags.Var(&selectFlag{last: s}, name, usage)
 }
@@ -52,20 +53,20 @@ var typeListFlags = []string{"type", "send", "receive", "ask", "answer", "share"
 // spacedTypes finds two dotted names with a space between them. That is one valid name, but seldom meant so.
 var spacedTypes = regexp.MustCompile(`\.[^\s,]+ +[^\s,]+\.`)
 
-// Warnings returns why flags may select something else than their author means: an empty one,
+// CheckSelection warns of flags that may select something else than their author means: an empty one,
 // such as of a variable that is not set, restricts nothing, of several the last counts, and a
 // * stands for itself.
-func Warnings(flags *pflag.FlagSet) (found []string) {
+func CheckSelection(flags *pflag.FlagSet, warn func(warnings.Warning, ...string)) {
 	subscribes := flags.Lookup("filter") != nil // then the cluster tells of the *
 	flags.Visit(func(f *pflag.Flag) {
 		if slices.Contains(typeListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
-			found = append(found, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
+			warn(warnings.SpaceInType, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
 		}
 		var values []string
 		switch v := f.Value.(type) {
 		case *selectFlag:
 			if values = v.given; len(values) > 1 {
-				found = append(found, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), *v.last))
+				warn(warnings.IgnoredFlag, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), *v.last))
 			}
 		case pflag.SliceValue:
 			if f.Name != "type" {
@@ -76,11 +77,11 @@ func Warnings(flags *pflag.FlagSet) (found []string) {
 			return
 		}
 		if strings.Join(values, "") == "" {
-			found = append(found, fmt.Sprintf("--%s is empty and restricts nothing", f.Name))
+			warn(warnings.EmptyValue, fmt.Sprintf("--%s is empty and restricts nothing", f.Name))
 		}
 		for _, value := range values {
 			if f.Name == "type" && value != strings.TrimSpace(value) {
-				found = append(found, fmt.Sprintf("the space in --type %q is part of the type's name; separate types by commas without spaces", value))
+				warn(warnings.SpaceInType, fmt.Sprintf("the space in --type %q is part of the type's name; separate types by commas without spaces", value))
 			}
 			begin, ok := strings.CutSuffix(value, "*")
 			if !ok || subscribes && !strings.HasPrefix(f.Name, "stream") {
@@ -92,10 +93,9 @@ func Warnings(flags *pflag.FlagSet) (found []string) {
 			} else if flags.Lookup(f.Name+"-prefix") != nil {
 				advice = fmt.Sprintf("; write --%s-prefix %q", f.Name, begin)
 			}
-			found = append(found, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
+			warn(warnings.LiteralStar, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
 		}
 	})
-	return found
 }
 
 // Refused is the usage error of a flag that pflag refused, in words for people.

@@ -11,7 +11,7 @@ warnings:
     remedy: Check the field and the value that the message names.
 
   - code: literal-star
-    in: [python, typescript]
+    in: [python, typescript, cli]
     meaning: A name contains `*`, which is not a wildcard.
     remedy: Use the option for a prefix, without the `*`.
 

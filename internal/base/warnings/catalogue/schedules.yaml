@@ -14,13 +14,13 @@ warnings:
     text: "the overlap policy skips most missed times: use the policy that buffers all fires"
 
   - code: schedule-limit-restarts
-    in: [go, python, typescript]
+    in: [go, python, typescript, cli]
     meaning: A limit that you add to a schedule does not count the earlier fires.
     remedy: Subtract the earlier fires from the limit.
     text: "the new limit does not count the fires so far"
 
   - code: schedule-ended
-    in: [go, python]
+    in: [go, python, cli]
     meaning: The schedule does not fire, because it has reached its limit or its end.
     remedy: Raise the limit, or give a later end.
 

@@ -18,7 +18,7 @@ warnings:
     remedy: Pass the type that the message names.
 
   - code: empty-value
-    in: [go, python, typescript]
+    in: [go, python, typescript, cli]
     error: "0.7"
     meaning: An empty value, such as an empty list of types, removes a condition, so the call would apply to everything.
     remedy: Skip the call if the value is empty. To select everything, leave the option out.

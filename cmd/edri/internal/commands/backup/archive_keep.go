@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -66,7 +67,7 @@ func setKeep(ctx context.Context, a *app.App, archive client.Archive, f keepFlag
 		return cli.Usagef("--keep must be a duration of at least 1s, such as 30d or 36h")
 	}
 	if f.keep < time.Hour && f.keep%time.Minute == 0 {
-		a.Warn([]string{fmt.Sprintf("m means minutes; if you mean months, use --keep %dd", 31*int(f.keep.Minutes()))})
+		a.Warn(warnings.DoubtfulTime, fmt.Sprintf("m means minutes; if you mean months, use --keep %dd", 31*int(f.keep.Minutes())))
 	}
 	change := keepChange{Keep: explain.ShortDuration(f.keep), DryRun: f.dryRun}
 	lines, err := change.preview(ctx, archive, f.keep)
@@ -76,7 +77,7 @@ func setKeep(ctx context.Context, a *app.App, archive client.Archive, f keepFlag
 	case f.dryRun:
 		return a.WriteDone(change, "%s", strings.Join(append(lines, "This was a dry run. Nothing has changed."), "\n"))
 	case err != nil: // the caller may lack the permission to read the status
-		a.Warn([]string{err.Error()})
+		a.WarnOperator(err.Error())
 	}
 	set := archive.SetKeep
 	if f.now {
@@ -93,10 +94,10 @@ func setKeep(ctx context.Context, a *app.App, archive client.Archive, f keepFlag
 		lines = append(lines, fmt.Sprintf("This takes effect at %s. To undo it before then, run 'edri archive set --keep %s'.",
 			explain.Time(status.UndoUntil), explain.ShortDuration(status.PreviousKeep)))
 		if full, err := archive.Status(ctx, false); err == nil {
-			a.Warn(full.Warnings)
+			a.WarnOperator(full.Warnings...)
 		}
 	case change.Deletes != nil && !f.now:
-		a.Warn([]string{"the cluster runs an older version, so the shorter --keep takes effect immediately"})
+		a.WarnOperator("the cluster runs an older version, so the shorter --keep takes effect immediately")
 	}
 	return a.WriteDone(change, "%s", strings.Join(lines, "\n"))
 }
@@ -143,7 +144,7 @@ func backupsOlderThan(ctx context.Context, archive client.Archive, keep time.Dur
 func noteResumedKeep(ctx context.Context, a *app.App, archive client.Archive) {
 	status, err := archive.Status(ctx, true)
 	if err != nil {
-		a.Warn([]string{"check --keep with 'edri archive status', since this command could not: " + err.Error()})
+		a.WarnOperator("check --keep with 'edri archive status', since this command could not: " + err.Error())
 		return
 	}
 	a.Note("The archive keeps " + explain.ShortDuration(status.Keep) + ". The next daily check deletes older backups, also from before the restore.")

@@ -85,6 +85,6 @@ func noteEndpoint(a *app.App, place string, quiet bool) {
 
 func warnOfEndpoint(a *app.App, place string) {
 	if warning := objects.EndpointWarning(place); warning != "" {
-		a.Warn([]string{warning})
+		a.WarnOperator(warning)
 	}
 }

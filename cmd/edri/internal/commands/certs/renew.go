@@ -46,11 +46,11 @@ func renewCerts(a *app.App, f certs.RenewConfig, paths []string) error {
 			fmt.Fprintf(&note, "%s has a new key. If the old one was lost: edri certs revoke %s\n", explain.Printable(r.Path), r.OldKey)
 		}
 		if r.AddedAuthority {
-			a.Warn([]string{fmt.Sprintf("%s did not trust the authority in %s, and trusts it now; if that authority is retired, "+
-				"renew again with the right --ca, then run 'edri certs trust --only'", r.Path, f.CA)})
+			a.WarnOperator(fmt.Sprintf("%s did not trust the authority in %s, and trusts it now; if that authority is retired, "+
+				"renew again with the right --ca, then run 'edri certs trust --only'", r.Path, f.CA))
 		}
 		if r.ExpiresEarly {
-			a.Warn([]string{fmt.Sprintf("%s expires early, together with its authority; to replace the authority, see 'edri certs authority --help'", r.Path)})
+			a.WarnOperator(fmt.Sprintf("%s expires early, together with its authority; to replace the authority, see 'edri certs authority --help'", r.Path))
 		}
 	}
 	if err != nil {

@@ -39,7 +39,7 @@ Copy each changed ca.crt to its machine. Nodes reload it automatically.`,
 				return err
 			}
 			for _, dir := range certs.SkippedByTrust(args, shown) {
-				a.Warn([]string{dir + " has only ca.crt, and was not changed; if a client with a token uses it, add it to the arguments"})
+				a.WarnOperator(dir + " has only ca.crt, and was not changed; if a client with a token uses it, add it to the arguments")
 			}
 			return writeTrust(a, shown)
 		}),

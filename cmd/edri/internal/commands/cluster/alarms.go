@@ -27,7 +27,7 @@ func deadLetters(ctx context.Context, a *app.App, c *client.Client, nodes []expl
 	var dead []client.SubscriptionInfo
 	for s, err := range c.Subscriptions(ctx, "", client.Stale) {
 		if err != nil {
-			a.Warn([]string{"dead letters are not counted: " + err.Error()})
+			a.WarnOperator("dead letters are not counted: " + err.Error())
 		} else if s.Dead > 0 {
 			dead = append(dead, s)
 		}
@@ -71,11 +71,11 @@ func seePage(alarm explain.Alarm) string {
 // writeAlarms writes all that a person must look at.
 func writeAlarms(a *app.App, nodes []explain.Node, dead []client.SubscriptionInfo) error {
 	if status, answered := explain.Members(nodes); answered && status.LeaderID == "" && !explain.IsHidden(status) {
-		a.Warn([]string{"no node leads; see " + explain.IncidentPage(explain.NoLeader)})
+		a.WarnOperator("no node leads; see " + explain.IncidentPage(explain.NoLeader))
 	}
 	for _, n := range nodes {
 		for _, warning := range n.Status.Warnings {
-			a.Warn([]string{n.Status.NodeID + ": " + warning})
+			a.WarnOperator(n.Status.NodeID + ": " + warning)
 		}
 	}
 	var out strings.Builder

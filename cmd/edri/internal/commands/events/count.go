@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 func countCommand(a *app.App) *cobra.Command {
@@ -43,8 +44,8 @@ func countEvents(ctx context.Context, a *app.App, q client.Query) error {
 	defer answered()
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
-	r.OnWarning(func(warning string) { a.Warn([]string{warning}) })
-	r.OnWhereWarnings(a.Warn)
+	r.OnWarning(func(warning string) { a.Warn(warnings.DeletedEvents, warning) })
+	r.OnWhereWarnings(a.WarnOfWhere)
 	r.OnProgress(func(event.Position) { answered() })
 	var count uint64
 	for r.Next() {

@@ -109,7 +109,7 @@ func cancelDelayed(ctx context.Context, a *app.App, q client.DelayedQuery) error
 		case err == nil:
 			canceled++
 		case event.CodeOf(err) == event.CodeNotFound:
-			a.Warn([]string{fmt.Sprintf("event %s no longer waits; it may be in stream %s now", d.Event.ID, d.Stream)})
+			a.WarnOperator(fmt.Sprintf("event %s no longer waits; it may be in stream %s now", d.Event.ID, d.Stream))
 		default:
 			return fmt.Errorf("%s canceled: %w", event.FormatCount(canceled, "delayed event"), err)
 		}

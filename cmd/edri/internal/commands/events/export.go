@@ -163,7 +163,8 @@ func exportEvents(ctx context.Context, a *app.App, store objects.Store, cfg expo
 	defer c.Close()
 	out := output.NewListWriter(a.Stdout, a.Output)
 	events := 0
-	cfg.Warn = func(warning string) { a.Warn([]string{warning}) }
+	cfg.Silence = a.Silence()
+	cfg.Warn = func(warning string) { a.WarnOperator(warning) }
 	cfg.Wrote = func(file export.File) error {
 		events += file.Events
 		err := out.Item(

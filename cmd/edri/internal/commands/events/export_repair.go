@@ -41,7 +41,7 @@ func repairExport(ctx context.Context, a *app.App, cmd *cobra.Command, place str
 	}
 	done.Files, err = export.Repair(ctx, store, func(name string, err error) {
 		if err != nil {
-			a.Warn([]string{fmt.Sprintf("%s: %v", name, err)})
+			a.WarnOperator(fmt.Sprintf("%s: %v", name, err))
 			return
 		}
 		done.Repaired++

@@ -95,6 +95,7 @@ FILE may also be a Parquet file or a directory that 'edri events export' has wri
 
 func importFile(ctx context.Context, a *app.App, cfg importer.Config) error {
 	show := output.NewProgress(a.Stderr, cfg.Quiet)
+	cfg.Silence = a.Silence()
 	cfg.Stdin, cfg.Note, cfg.Printable = a.Stdin, show.Line, explain.Printable
 	im, err := importer.Open(ctx, cfg)
 	if err != nil {

@@ -59,6 +59,7 @@ func addCSVFlags(to *pflag.FlagSet) func() *table.Options {
 }
 
 func previewImport(ctx context.Context, a *app.App, cfg importer.Config) error {
+	cfg.Silence = a.Silence()
 	cfg.Stdin, cfg.Note, cfg.Printable = a.Stdin, output.NewProgress(a.Stderr, true).Line, explain.Printable
 	p, err := importer.DryRun(ctx, cfg)
 	if err != nil {

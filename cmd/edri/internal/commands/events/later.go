@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -19,7 +20,7 @@ func appendLater(ctx context.Context, a *app.App, f appendFlags, e event.Event) 
 		return err
 	}
 	if at.Before(time.Now()) {
-		a.Warn([]string{fmt.Sprintf("--deliver-at %s has passed: the event is appended at once", f.deliverAt)})
+		a.Warn(warnings.DoubtfulTime, fmt.Sprintf("--deliver-at %s has passed: the event is appended at once", f.deliverAt))
 	}
 	c, err := a.Connect(a.Timeout)
 	if err != nil {

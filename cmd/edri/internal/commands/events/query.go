@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 func queryCommand(a *app.App) *cobra.Command {
@@ -72,11 +73,11 @@ func query(ctx context.Context, a *app.App, q client.Query) error {
 	out := output.NewListWriter(a.Stdout, a.Output)
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
-	r.OnWarning(func(warning string) { a.Warn([]string{warning}) })
-	var warnings []string
-	r.OnWhereWarnings(func(list []string) { warnings = list })
-	defer func() { a.Warn(warnings) }() // below the events
-	if q.Where != "" {                  // a search may take long to find its first event
+	r.OnWarning(func(warning string) { a.Warn(warnings.DeletedEvents, warning) })
+	var doubts []string
+	r.OnWhereWarnings(func(list []string) { doubts = list })
+	defer func() { a.Warn(warnings.DoubtfulWhere, doubts...) }() // below the events
+	if q.Where != "" {                                           // a search may take long to find its first event
 		r.OnProgress(func(event.Position) { answered() })
 	}
 	for r.Next() {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const defaultLast = 10
@@ -73,8 +74,8 @@ func follow(ctx context.Context, a *app.App, c *client.Client, q client.Query, l
 	}
 	r := c.OpenTail(ctx, q)
 	defer r.Close()
-	r.OnWarning(func(warning string) { a.Warn([]string{warning}) })
-	r.OnWhereWarnings(a.Warn)
+	r.OnWarning(func(warning string) { a.Warn(warnings.DeletedEvents, warning) })
+	r.OnWhereWarnings(a.WarnOfWhere)
 	for r.Next() {
 		e := r.Event()
 		if err := out.Event(&e); err != nil {
@@ -110,7 +111,7 @@ func showLast(ctx context.Context, a *app.App, c *client.Client, q *client.Query
 		var found []event.Recorded
 		r := c.OpenRead(ctx, before)
 		defer r.Close()
-		r.OnWhereWarnings(a.Warn)
+		r.OnWhereWarnings(a.WarnOfWhere)
 		for r.Next() {
 			found = append(found, r.Event())
 		}

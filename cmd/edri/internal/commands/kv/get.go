@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -64,7 +65,7 @@ were made between its backup and the restore.`,
 			if byTime {
 				e, err = past.Get(ctx, c, o)
 				if err == nil || event.CodeOf(err) == event.CodeNotFound {
-					a.Warn(past.RestoreWarnings(ctx, c))
+					a.WarnOperator(past.RestoreWarnings(ctx, c)...)
 				}
 			} else {
 				e, err = past.GetAt(ctx, c, event.Position(position), o)
@@ -111,7 +112,7 @@ func listCommand(a *app.App) *cobra.Command {
 		if len(args) > 0 {
 			prefix = args[0]
 			if begin, ok := strings.CutSuffix(prefix, "*"); ok {
-				a.Warn([]string{fmt.Sprintf("the * in the prefix %q is not a wildcard; write %q", prefix, begin)})
+				a.Warn(warnings.LiteralStar, fmt.Sprintf("the * in the prefix %q is not a wildcard; write %q", prefix, begin))
 			}
 		}
 		return app.WriteList(ctx, a, limit,

@@ -33,7 +33,7 @@ func changeLink(ctx context.Context, a *app.App, happened string, change func(co
 			return err
 		}
 		if l.State == client.LinkDown || l.State == client.LinkStopped {
-			a.Warn([]string{fmt.Sprintf("link %s is %s: %s", l.Name, l.State, l.Reason)})
+			a.WarnOperator(fmt.Sprintf("link %s is %s: %s", l.Name, l.State, l.Reason))
 		}
 		return a.WriteDone(newLinkJSON(l), "link %s %s", explain.Printable(l.Name), happened)
 	})

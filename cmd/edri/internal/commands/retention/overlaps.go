@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // warnOfOverlaps warns if a rule has no effect once the given rule is set. A rule without prefixes stands for the
@@ -19,27 +20,27 @@ func warnOfOverlaps(ctx context.Context, a *app.App, c *client.Client, set clien
 		rules, err = c.RetentionRules(ctx, client.Linearizable)
 	}
 	if err != nil {
-		a.Warn([]string{"could not compare the age with the other retention rules: " + err.Error()})
+		a.WarnOperator("could not compare the age with the other retention rules: " + err.Error())
 		return
 	}
 	rules = slices.DeleteFunc(append(rules, client.RetentionRule{Age: limits.Age}), func(r client.RetentionRule) bool {
 		return r.StreamPrefix == set.StreamPrefix && r.TypePrefix == set.TypePrefix
 	})
-	a.Warn(overlapWarnings(append(rules, set)))
+	a.Warn(warnings.RetentionOverlap, overlapWarnings(append(rules, set))...)
 }
 
 // overlapWarnings names the rules whose events are all deleted earlier by a broader rule.
-func overlapWarnings(rules []client.RetentionRule) (warnings []string) {
+func overlapWarnings(rules []client.RetentionRule) (found []string) {
 	for _, long := range rules {
 		for _, short := range rules {
 			covers := strings.HasPrefix(long.StreamPrefix, short.StreamPrefix) && strings.HasPrefix(long.TypePrefix, short.TypePrefix)
 			if covers && 0 < short.Age && short.Age < long.Age {
-				warnings = append(warnings, fmt.Sprintf("%s does not keep events for %s: %s deletes them after %s, because the shortest age applies",
+				found = append(found, fmt.Sprintf("%s does not keep events for %s: %s deletes them after %s, because the shortest age applies",
 					ruleName(long), ageText(long.Age), ruleName(short), ageText(short.Age)))
 			}
 		}
 	}
-	return warnings
+	return found
 }
 
 func ruleName(r client.RetentionRule) string {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -55,11 +56,11 @@ backfill.`,
 				}
 			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-				a.Warn(lastDayWarnings("to", to))
+				a.Warn(warnings.DoubtfulTime, lastDayWarnings("to", to)...)
 				// A caller who cannot read the schedule may still backfill it.
 				if s, err := c.Schedule(ctx, args[0], client.Linearizable); err == nil {
-					a.Warn(zoneWarnings("from", from, first, s.Spec.Zone))
-					a.Warn(zoneWarnings("to", to, last, s.Spec.Zone))
+					a.Warn(warnings.DoubtfulTime, zoneWarnings("from", from, first, s.Spec.Zone)...)
+					a.Warn(warnings.DoubtfulTime, zoneWarnings("to", to, last, s.Spec.Zone)...)
 				}
 				batch, err := c.BackfillWith(ctx, args[0], first, last, options)
 				if err != nil {

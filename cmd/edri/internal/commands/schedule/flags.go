@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -146,9 +147,8 @@ func (f *scheduleFlags) change(a *app.App, cmd *cobra.Command, s *client.Schedul
 	if err := f.changeAction(a, cmd, &s.Action); err != nil {
 		return err
 	}
-	a.Warn(f.idle(cmd, s))
-	a.Warn(f.warnings())
-	a.Warn(overlapWarnings(s))
+	a.Warn(warnings.IgnoredFlag, f.idle(cmd, s)...)
+	a.Warn(warnings.DoubtfulTime, lastDayWarnings("end", f.end)...)
 	return nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -41,7 +42,7 @@ func previewCommand(a *app.App) *cobra.Command {
 		if err := f.change(cmd, &spec); err != nil {
 			return err
 		}
-		a.Warn(f.warnings())
+		a.Warn(warnings.DoubtfulTime, lastDayWarnings("end", f.end)...)
 		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 			var times []time.Time
 			if len(args) == 1 {
@@ -54,7 +55,7 @@ func previewCommand(a *app.App) *cobra.Command {
 			}
 			if len(args) == 1 {
 				if s, err := c.Schedule(ctx, args[0], client.Linearizable); err == nil && s.Spec.Limit != 0 && s.Left < uint64(len(times)) {
-					a.Warn([]string{"the schedule's limit allows only " + event.FormatCount(int(s.Left), "more fire")})
+					a.Warn(warnings.ScheduleEnded, "the schedule's limit allows only "+event.FormatCount(int(s.Left), "more fire"))
 				}
 			}
 			return writeTimes(a, times, spec.Zone)

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -46,7 +47,7 @@ the update.`,
 			if err != nil {
 				return err
 			}
-			oldLimit, oldAction := s.Spec.Limit, s.Spec.Action
+			oldAction := s.Spec.Action
 			if err := f.change(a, cmd, &s.Spec); err != nil {
 				return err
 			}
@@ -54,10 +55,7 @@ the update.`,
 			if s, err = c.UpdateSchedule(ctx, args[0], revision, s.Spec); err != nil {
 				return err
 			}
-			a.Warn(replacedWarnings(oldAction, s.Spec.Action, cmd.Flags().Changed("put")))
-			if s.Spec.Limit != oldLimit && s.Spec.Limit != 0 && s.Fired > 0 {
-				a.Warn([]string{fmt.Sprintf("a new --limit counts from now: the schedule may fire %d more, in addition to the %d so far", s.Spec.Limit, s.Fired)})
-			}
+			a.Warn(warnings.ActionReplaced, replacedWarnings(oldAction, s.Spec.Action, cmd.Flags().Changed("put"))...)
 			if err := writeScheduleChanged(a, s, fmt.Sprintf("schedule %s is changed, and has revision %d", explain.Printable(s.Name), s.Revision)); err != nil {
 				return err
 			}

@@ -2,8 +2,6 @@ package schedule
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -35,42 +33,6 @@ func zoneWarnings(flag, text string, parsed time.Time, zone string) []string {
 	}
 	return []string{fmt.Sprintf("--%s %s is read as UTC, but the schedule's zone is %s; for that zone, write %s",
 		flag, text, zone, local.In(location).Format(time.RFC3339))}
-}
-
-// overlapWarnings warns of settings that make several times due at once, if the overlap policy skips such times.
-func overlapWarnings(s *client.ScheduleSpec) (found []string) {
-	canOverlap := s.Action.Request || s.Action.Start != nil
-	if !canOverlap || s.Overlap == client.OverlapBufferAll || s.Overlap == client.OverlapAllow {
-		return nil
-	}
-	if s.CatchUp == client.CatchUpAll {
-		found = append(found, "--catch-up all fires the missed times at once, so the overlap policy skips most of them; add --overlap buffer-all")
-	}
-	if s.Every != 0 && s.Jitter > s.Every {
-		found = append(found, "--jitter is longer than --every, so fires overlap and some are skipped; add --overlap buffer-all")
-	}
-	return found
-}
-
-// stepWarnings warns of steps that are longer than their cron field, such as */90 for the minutes.
-func stepWarnings(expression string) (found []string) {
-	sizes := []int{60, 60, 24, 31, 12, 7}
-	fields := strings.Fields(expression)
-	if len(fields) > len(sizes) {
-		return nil
-	}
-	for i, size := range sizes[len(sizes)-len(fields):] {
-		_, text, _ := strings.Cut(fields[i], "/")
-		if step, err := strconv.Atoi(text); err == nil && step > size {
-			found = append(found, fmt.Sprintf("--cron: %s repeats after %d, not %d, because its field has only %[2]d values; use --every", fields[i], size, step))
-		}
-	}
-	return found
-}
-
-// warnings returns the warnings about flags that probably select other times than intended.
-func (f *timesFlags) warnings() []string {
-	return append(lastDayWarnings("end", f.end), stepWarnings(f.spec.Cron)...)
 }
 
 // replacedWarnings warns if an update has replaced a whole action, although its flags name only a part of the action.

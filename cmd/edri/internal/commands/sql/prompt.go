@@ -42,7 +42,7 @@ func (r *sqlRunner) prompt(ctx context.Context, keyboard *os.File) error {
 		case "":
 			line, _ := sqldb.Complete(script)
 			if err := history.remember(line); err != nil {
-				r.Warn([]string{"the history is not saved: " + err.Error()})
+				r.WarnOperator("the history is not saved: " + err.Error())
 			}
 		case "quit", "exit", "q":
 			return failed

@@ -116,6 +116,7 @@ func sql(ctx context.Context, a *app.App, cfg sqldb.Config, args []string) error
 	defer c.Close()
 	r := &sqlRunner{App: a}
 	cfg.Timeout = a.Timeout
+	cfg.Silence = a.Silence()
 	cfg.Warn = func(warning string) { r.progress.Line("edri: warning: %s", explain.Printable(warning)) }
 	r.db, err = sqldb.Open(ctx, c, cfg)
 	if err != nil {

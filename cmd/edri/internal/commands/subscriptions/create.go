@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -56,8 +57,8 @@ are named after this command's flags, such as "ack-wait".`,
 				if err != nil {
 					return err
 				}
-				a.Warn(made.Warnings)
-				a.Warn(targetWarnings(before.Target, made.Target))
+				a.Warn(warnings.DoubtfulSubscription, made.Warnings...)
+				a.Warn(warnings.TargetChanged, targetWarnings(before.Target, made.Target)...)
 				return writeChanged(a, made, fmt.Sprintf("subscription %s begins %s", explain.Printable(made.Name), explain.PlaceText(made.Cursor)))
 			})
 		}),

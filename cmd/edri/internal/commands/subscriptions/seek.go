@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -34,7 +35,7 @@ handled before.`,
 				if err != nil {
 					return err
 				}
-				a.Warn(s.Warnings)
+				a.Warn(warnings.DoubtfulSubscription, s.Warnings...)
 				return writeChanged(a, s, fmt.Sprintf("subscription %s goes on %s", explain.Printable(s.Name), explain.PlaceText(s.Cursor)))
 			})
 		}),

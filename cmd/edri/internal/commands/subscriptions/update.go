@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -53,8 +54,8 @@ handle the subscription's events from then on. An empty --push, --start-workflow
 			if err != nil {
 				return err
 			}
-			a.Warn(s.Warnings)
-			a.Warn(targetWarnings(before, s.Target))
+			a.Warn(warnings.DoubtfulSubscription, s.Warnings...)
+			a.Warn(warnings.TargetChanged, targetWarnings(before, s.Target)...)
 			return writeChanged(a, s, fmt.Sprintf("subscription %s is changed", explain.Printable(s.Name)))
 		})
 	})

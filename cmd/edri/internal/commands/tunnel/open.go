@@ -22,6 +22,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -186,8 +187,8 @@ func warnOfEarlierInput(a *app.App, t *callerTunnel) {
 		return
 	}
 	if sent, err := t.Flush(); err == nil && sent > 0 {
-		a.Warn([]string{"the tunnel already has input from an earlier command, and this input does not replace it; " +
-			"if you are repeating a transfer, close the tunnel and use a new --key"})
+		a.Warn(warnings.EarlierTunnelInput, "the tunnel already has input from an earlier command, and this input does not replace it; "+
+			"if you are repeating a transfer, close the tunnel and use a new --key")
 	}
 }
 

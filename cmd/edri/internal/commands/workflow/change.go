@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -97,7 +98,7 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 				return err
 			}
 			if before.ID != "" {
-				a.Warn(ch.warnings(ctx, c, before))
+				a.Warn(warnings.DeletionConsequence, ch.warnings(ctx, c, before)...)
 			}
 			return writeRunChanged(a, run, cmp.Or(done, ch.done))
 		})

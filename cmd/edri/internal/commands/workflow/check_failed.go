@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // A check also replays the failed runs that a person may still retry. New code often differs from their
@@ -18,7 +19,7 @@ import (
 func exportFailedRuns(ctx context.Context, a *app.App, dir string, limit uint64, runs map[string]client.RunID) error {
 	failed, err := exportRuns(ctx, a, filepath.Join(dir, checking.FailedFolder), `status = "failed" and unresolved = true`, limit)
 	if event.CodeOf(err) == event.CodeInvalid {
-		a.Warn([]string{"failed runs are not checked: the node is too old to list the unresolved ones"})
+		a.WarnOperator("failed runs are not checked: the node is too old to list the unresolved ones")
 		return nil
 	}
 	for file, run := range failed {
@@ -33,5 +34,5 @@ func warnOfFailedRuns(a *app.App, differences []string) {
 	if more := len(differences) - most; more > 0 {
 		differences = append(differences[:most], fmt.Sprint(event.FormatCount(more, "more failed run differs", "more failed runs differ"), " from this code"))
 	}
-	a.Warn(differences)
+	a.Warn(warnings.FailedRunDiffers, differences...)
 }

@@ -112,10 +112,10 @@ func writeFailureNotes(a *app.App, f client.Failures) {
 	}
 	for _, n := range f.Forgotten {
 		w := explain.ForgottenWarning(n)
-		a.Warn([]string{w.Text + "; check their work, then: " + w.Command})
+		a.WarnOperator(w.Text + "; check their work, then: " + w.Command)
 	}
 	if !f.Complete {
-		a.Warn([]string{"the counts may be too low: the leader has not counted all runs"})
+		a.WarnOperator("the counts may be too low: the leader has not counted all runs")
 	}
 	for i, p := range f.Repairs {
 		if i == 0 || p.State == workflows.BulkRunning {

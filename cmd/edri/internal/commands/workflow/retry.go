@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -147,7 +148,7 @@ func (l *repeatList) around(run client.RunID, choice riskChoice, replace func() 
 		fmt.Fprintf(&text, "%s needs %s: %s\n", explain.Printable(u.Name), needs, explain.Printable(u.Why))
 	}
 	for _, line := range preview.Warnings {
-		fmt.Fprintf(&text, "warning: %s\n", explain.Printable(line))
+		l.warn(&text, line)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -165,8 +166,12 @@ func (l *repeatList) warnOfRisks(choice riskChoice) {
 	defer l.mu.Unlock()
 	left, _ := choice.preview.Unaccepted(choice.accept | l.implied)
 	for _, risk := range left {
-		fmt.Fprintf(l.app.Stderr, "warning: risk %s: %s\n", risk.Kind, explain.Printable(risk.Why))
+		l.warn(l.app.Stderr, fmt.Sprintf("risk %s: %s", risk.Kind, risk.Why))
 	}
+}
+
+func (l *repeatList) warn(out io.Writer, message string) {
+	l.app.Reporter(out, "warning: ").Warn(warnings.RepairRisk, message)
 }
 
 // writeRetryAdvice writes the next step for a failed run.
