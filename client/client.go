@@ -75,6 +75,7 @@ func New(cfg Config) (*Client, error) {
 	c.urgent = warnings.Reporter{Logger: urgent, Silence: cfg.Silence}
 	c.advice = warnings.Reporter{Logger: cfg.Logger, Silence: cfg.Silence}
 	c.epochs.logger = urgent
+	warnings.SilenceInProcess(cfg.Silence)
 	c.pool.client, c.servers.client = c, c
 	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
 	return c, nil

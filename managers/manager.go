@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // Bounds and defaults of a Config.
@@ -56,6 +57,8 @@ type Config struct {
 	Source string
 	// Logger gets the failures, which the program would not see otherwise; default slog.Default().
 	Logger *slog.Logger
+	// Silence lists the codes of warnings that are not logged, separated by commas; see docs/reference/warnings.md.
+	Silence string
 	// Around is the middleware around each Go handler, outermost first. It does not wrap processes.
 	Around []Middleware
 	// Defaults declares the release whose defaults the program wants, such as "0.7"; see client.Config. One
@@ -127,6 +130,7 @@ func (cfg Config) normalised() (Config, error) {
 	if err := probe.Validate(); err != nil {
 		return cfg, err
 	}
+	warnings.SilenceInProcess(cfg.Silence)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
 	}

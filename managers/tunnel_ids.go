@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // endPlace is the place of the effects that end a tunnel, which happens once.
@@ -13,9 +15,10 @@ const endPlace = "end"
 func (s *served) place(through uint64, messages int, effects *Effects) string {
 	p, ok := s.end.NextPlace(through, messages)
 	if !ok {
-		if s.end.Kept() && effects.operations() > 0 && !s.warnedOfIDs.Swap(true) {
-			s.warn("the handler commits before it has read or sent a new message, so a retry or a restore can repeat " +
-				"these writes with new ids; commit after a message, or give the events and runs your own ids")
+		if s.end.Kept() && effects.operations() > 0 {
+			s.reporter().Once(s.run.cfg.Subscription.Name).Warn(warnings.TunnelRandomID,
+				"the handler commits before it has read or sent a new message, so a retry or a restore can repeat "+
+					"these writes with new ids; commit after a message, or give the events and runs your own ids", s.run.fields(s.delivery)...)
 		}
 		return rand.Text()
 	}

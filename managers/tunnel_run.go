@@ -27,8 +27,6 @@ type served struct {
 	encode   func(*Effects) ([][]byte, error)
 	last     Effects // what EffectsFrom returns; committed when the handler returns
 	tunnelWatch
-
-	warnedOfIDs *atomic.Bool // shared by the tunnels of a run
 }
 
 // complete returns effects for frames.End, or nil if there are none.
@@ -46,8 +44,6 @@ type serving struct {
 	stop     context.CancelCauseFunc // ends life
 	handlers sync.WaitGroup
 	slots    atomic.Int64 // that are taken
-
-	warnedOfIDs atomic.Bool // the warning about a commit with random ids was logged
 }
 
 // errStopping ends the tunnels of a manager that stops.
@@ -126,7 +122,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 	}
 	r.serving.handlers.Go(func() {
 		defer slots.Add(-1)
-		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, encode: attacher.Encode, warnedOfIDs: &r.serving.warnedOfIDs}, h)
+		r.serve(&served{end: end, delivery: d, source: r.cfg.Source, encode: attacher.Encode}, h)
 	})
 	return nil
 }
@@ -134,8 +130,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 // serve calls a tunnel's handler, and commits how it has ended.
 func (r *run) serve(s *served, h tunnelHandler) {
 	defer s.end.Stop(errStopping)
-	s.warn = func(message string) { r.cfg.Logger.Warn(message, r.fields(s.delivery)...) }
-	s.logError = func(message string) { r.cfg.Logger.Error(message, r.fields(s.delivery)...) }
+	s.run = r
 	s.committed.Store(s.end.Marked())
 	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
 	err := r.callTunnel(ctx, s, h)

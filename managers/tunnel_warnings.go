@@ -1,27 +1,42 @@
 package managers
 
 import (
+	"log/slog"
 	"sync/atomic"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // A retry of a kept tunnel continues from the last mark. This file warns about handlers that lose or repeat work then.
 
 // tunnelWatch is the state of these warnings for one attempt.
 type tunnelWatch struct {
-	warn     func(message string)
+	run      *run
 	counted  atomic.Bool  // effects has been set
 	effects  atomic.Int64 // the number of effects that EffectsFrom held at the last check
 	warned   atomic.Bool  // the warning about these effects was logged
 	received atomic.Bool  // a Receive loop has ended
 	informed atomic.Bool  // the handler has called Commit or Resumed, or the warning about its summary was logged
 
-	// logError reports mistakes that handlers in any language can make. The TypeScript SDK shows only a host's errors.
-	logError    func(message string)
 	committed   atomic.Uint64 // the last message that was marked as read at the previous commit
 	readSeveral atomic.Bool   // a commit has covered more than one new message
 	warnedAhead atomic.Bool   // the warning about reading ahead was logged
+}
+
+func (s *served) reporter() warnings.Reporter {
+	return warnings.Reporter{Logger: s.run.cfg.Logger, Silence: s.run.cfg.Silence}
+}
+
+func (s *served) warn(w warnings.Warning, message string) {
+	s.reporter().Warn(w, message, s.run.fields(s.delivery)...)
+}
+
+// logError is warn at the error level, because older TypeScript SDKs show only a host's errors.
+func (s *served) logError(w warnings.Warning, message string) {
+	reporter := s.reporter()
+	reporter.Level = slog.LevelError
+	reporter.Warn(w, message, s.run.fields(s.delivery)...)
 }
 
 func (e *Effects) operations() int {
@@ -39,7 +54,7 @@ func (s *served) checkEffects() {
 	n := int64(s.last.operations())
 	grown := s.effects.Swap(n) < n
 	if s.counted.Swap(true) && grown && !s.warned.Swap(true) {
-		s.warn("a retry would lose the effects that the handler adds to EffectsFrom for a message, because it does not " +
+		s.warn(warnings.TunnelLosesEffects, "a retry would lose the effects that the handler adds to EffectsFrom for a message, because it does not "+
 			"receive that message again; pass these effects to Commit")
 	}
 }
@@ -48,7 +63,7 @@ func (s *served) checkEffects() {
 func (s *served) checkMark() {
 	s.checkEffects()
 	if s.end.Skipping() {
-		s.warn("this retry saves its progress before it has repeated all replies of the earlier attempt, so the caller " +
+		s.warn(warnings.TunnelRepeatsReplies, "this retry saves its progress before it has repeated all replies of the earlier attempt, so the caller "+
 			"may get some replies twice; call Commit after each message")
 	}
 }
@@ -56,7 +71,7 @@ func (s *served) checkMark() {
 // checkSummary warns about a handler that answers after its Receive loop, but saw only a part of the messages.
 func (s *served) checkSummary() {
 	if s.received.Load() && s.end.Resumed() && !s.informed.Swap(true) {
-		s.warn("the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts " +
+		s.warn(warnings.TunnelPartialSummary, "the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts "+
 			"had handled; to collect all messages, read them with Next")
 	}
 }
@@ -64,7 +79,7 @@ func (s *served) checkSummary() {
 // checkConflict warns if a conditional write has failed after the handler sent replies, which may announce its success.
 func (s *served) checkConflict(err error) {
 	if event.CodeOf(err) == event.CodeCheckFailed && s.end.SentAfterMark() {
-		s.logError("a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first " +
+		s.logError(warnings.TunnelReplyBeforeCommit, "a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first "+
 			"replies are dropped even if they differ; commit before you send a reply that depends on the commit")
 	}
 }
@@ -80,7 +95,7 @@ func (s *served) checkReadAhead(hasEffects bool) {
 	case read > before+1:
 		s.readSeveral.Store(true)
 	case read == before && hasEffects && s.readSeveral.Load() && !s.warnedAhead.Swap(true):
-		s.logError("the handler seems to read ahead; a commit marks all received messages as handled, so a retry loses " +
+		s.logError(warnings.TunnelReadsAhead, "the handler seems to read ahead; a commit marks all received messages as handled, so a retry loses "+
 			"the messages that wait in the handler's own queue; read the next message only after the commit")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -94,7 +95,7 @@ func (t *task) outlasts(d time.Duration) bool {
 
 func (t *task) giveSlotAway() {
 	h := t.r.h
-	h.cfg.Logger.Warn("a step does not stop; give its calls timeouts of their own", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
+	h.cfg.reporter().Warn(warnings.StepDoesNotStop, "a step does not stop; give its calls timeouts of their own", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
 	h.abandoned.withSlot.Add(1)
 	h.tellLoad()
 	select {
@@ -127,7 +128,7 @@ func (t *task) interrupt(o *op) {
 
 // succeededLate warns that a step has succeeded after the run stopped waiting for its result.
 func (t *task) succeededLate() {
-	t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
+	t.r.h.cfg.reporter().Warn(warnings.StepSucceededLate, "a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
 	// Tell the SDK about the late success only if the step was canceled, because then no retry follows. After the
 	// step's own timeout, a retry follows with the same effect id.
 	if t.foreign != nil && errors.Is(context.Cause(t.ctx), errStepCanceled) {

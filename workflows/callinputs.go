@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -190,7 +191,7 @@ func (r *live) noteChangedInputs(a *Advance) {
 	for _, call := range c.changed {
 		if len(c.noted) < maxInputNotes && !slices.Contains(c.noted, call.name) {
 			c.noted = append(c.noted, call.name)
-			r.h.cfg.Logger.Warn("the workflow's code has changed the input of a recorded call; check that the run skips or repeats no work",
+			r.h.cfg.reporter().Warn(warnings.ChangedCallInput, "the workflow's code has changed the input of a recorded call; check that the run skips or repeats no work",
 				"run", r.run.ID, "workflow", r.run.Type, "call", call.String())
 			data := mustMarshal(InputChange{Kind: call.kind, Name: call.name, First: call.seq})
 			notes = append(notes, Record{Kind: KindInputChanged, Time: r.h.clock.now(), Data: data})

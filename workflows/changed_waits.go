@@ -1,6 +1,10 @@
 package workflows
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/edri-io/edri/internal/base/warnings"
+)
 
 // changedWait is a timer or a wait for an event whose arguments in a replay differ from the history. The cluster
 // keeps waiting with the recorded arguments. Deploys may rely on that, so the run is not paused.
@@ -23,7 +27,7 @@ func (r *replay) compareWait(o *op, kind string, data []byte) {
 func (r *live) warnOfChangedWait() {
 	for _, wait := range r.m.replay.changedWaits {
 		if !wait.op.done && r.m.halt == nil {
-			r.h.cfg.Logger.Warn("the workflow's code has changed a wait that has begun; the run keeps the recorded duration or match",
+			r.h.cfg.reporter().Warn(warnings.ChangedWait, "the workflow's code has changed a wait that has begun; the run keeps the recorded duration or match",
 				"run", r.run.ID, "workflow", r.run.Type, "recorded", wait.recorded, "asked", wait.asked)
 			break
 		}

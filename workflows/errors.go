@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"reflect"
 	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // NewError returns an error that keeps its type and details when it is recorded. details is stored as JSON, and
@@ -34,7 +34,7 @@ func NewError(typ, message string, details any) *Error {
 // logged, because a replay must behave as the original execution did.
 func isRefused(loss error) bool {
 	if loss != nil && onCoroutine() {
-		slog.Warn("a part of a value does not arrive", "loss", loss.Error())
+		warnings.Process().Warn(warnings.LossyValue, lossless.Message, "loss", loss.Error())
 		return false
 	}
 	return loss != nil

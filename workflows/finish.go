@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"reflect"
 	"slices"
 
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/unfinished"
 )
@@ -111,7 +111,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 	switch {
 	case next != nil:
 		if isJoined(err) && !m.replay.expects() {
-			slog.Warn("run continues as new despite an error", "run", m.run.ID, "error", err)
+			warnings.Process().Warn(warnings.ContinuedDespiteError, "run continues as new despite an error", "run", m.run.ID, "error", err)
 		}
 		var input json.RawMessage
 		input, err = m.nextInput(next)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -60,7 +61,7 @@ func HeartbeatDetails[T any](ctx context.Context) (details T, ok bool) {
 		return details, false
 	}
 	if err := decode(t.before, &details); err != nil {
-		t.r.h.cfg.Logger.Warn("details of a heartbeat are not of the type", "run", t.r.run.ID, "step", t.step.name, "error", err)
+		t.r.h.cfg.reporter().Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not of the type", "run", t.r.run.ID, "step", t.step.name, "error", err)
 		return *new(T), false
 	}
 	return details, true

@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"fmt"
-	"log/slog"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
@@ -166,7 +166,7 @@ func (e *Error) bounded() *Error {
 	made.Type, made.Message = cut(e.Type, event.MaxNameBytes), cut(e.Message, maxMessage)
 	if len(e.Details) > maxDetails {
 		// The message does not mention the loss, because a replay must make the same error as earlier releases.
-		slog.Warn("an error is recorded without its details, which are too large", "type", made.Type, "bytes", len(e.Details), "limit", maxDetails)
+		warnings.Process().Warn(warnings.ErrorDetailsTooLarge, "an error is recorded without its details, which are too large", "type", made.Type, "bytes", len(e.Details), "limit", maxDetails)
 		made.Details = nil
 	}
 	return &made

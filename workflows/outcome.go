@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -79,7 +80,7 @@ func (r *live) advanced(a *Advanced) {
 		}
 		if await, ok := record.Do.(AwaitEvent); ok && await.Filter != nil {
 			for _, warning := range await.Filter.Warnings() {
-				r.h.cfg.Logger.Warn("run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
+				r.h.cfg.reporter().Warn(warnings.DoubtfulWait, "run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
 			}
 		}
 	}
@@ -146,7 +147,7 @@ func (r *live) refused(err *event.Error) {
 	case code == event.CodeCheckFailed && r.m != nil && r.m.end != nil && !r.insist:
 		r.redoWithUnreadEntries()
 	case r.dropHeartbeats():
-		r.h.cfg.Logger.Warn("details of heartbeats are not recorded", "run", r.run.ID, "error", err)
+		r.h.cfg.reporter().Warn(warnings.HeartbeatDetailsLost, "details of heartbeats are not recorded", "run", r.run.ID, "error", err)
 	case !own:
 		r.failEffects(err)
 	case r.sent.Block != nil && len(r.sent.Records) == 0:

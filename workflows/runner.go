@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -43,6 +44,8 @@ type Config struct {
 	// Grace is how long steps may continue after the context of Run ends; default 5 s. Their
 	// contexts are then canceled, and they have another Grace to return.
 	Grace time.Duration
+	// Silence lists the codes of warnings that are not logged, separated by commas; see docs/reference/warnings.md.
+	Silence string
 	// Logger gets failures, such as blocked runs or an unreachable cluster; default slog.Default().
 	Logger *slog.Logger
 	// Defaults is the version of the defaults with which the worker begins runs, such as "0.7". A run keeps these defaults,
@@ -69,6 +72,10 @@ func (c Config) normalised() (Config, error) {
 	c.Grace = cmp.Or(c.Grace, DefaultGrace)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
 	return c, nil
+}
+
+func (c Config) reporter() warnings.Reporter {
+	return warnings.Reporter{Logger: c.Logger, Silence: c.Silence}
 }
 
 // Runner is a worker of workflows: it runs their code and their steps.
@@ -101,6 +108,7 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 	if err != nil {
 		return nil, err
 	}
+	warnings.SilenceInProcess(cfg.Silence)
 	r := &Runner{cfg: cfg, slots: make(chan struct{}, cfg.Steps)}
 	r.abandoned.withoutSlot = make(chan struct{}, cfg.Steps)
 	r.abandoned.slots = make(chan struct{})

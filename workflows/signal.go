@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -199,7 +200,7 @@ func (r *live) warnOfLostSignals(a *Advance) {
 	}
 	for _, o := range r.m.unfinished.lateReceivers {
 		if o.lostRace && o.unreadSignal != "" {
-			r.h.cfg.Logger.Warn("a signal may be lost: a coroutine that lost a race received it, and the code never read "+
+			r.h.cfg.reporter().Warn(warnings.SignalLostInRace, "a signal may be lost: a coroutine that lost a race received it, and the code never read "+
 				"the coroutine's result; pass the signal's Channel to First, or use ReceiveFor", "run", r.run.ID, "signal", o.unreadSignal)
 			return
 		}

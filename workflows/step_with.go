@@ -1,9 +1,9 @@
 package workflows
 
 import (
-	"log/slog"
 	"reflect"
-	"sync"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // With returns the same step with other options. They replace all of the step's options, so repeat the retry policy
@@ -30,13 +30,9 @@ func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
 	return s.With(options)
 }
 
-// droppedOptions holds the pairs of step and option that were warned of.
-var droppedOptions sync.Map
-
 func warnOfDropped(step, option string) {
-	if _, warned := droppedOptions.LoadOrStore([2]string{step, option}, nil); !warned {
-		slog.Warn("Step.With replaces all options, and drops one that the step declares; repeat the option to keep it", "step", step, "option", option)
-	}
+	warnings.Process().Once(step, option).Warn(warnings.DroppedStepOption,
+		"Step.With replaces all options, and drops one that the step declares; repeat the option to keep it", "step", step, "option", option)
 }
 
 func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }

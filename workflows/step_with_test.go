@@ -11,7 +11,6 @@ func TestWithWarnsOnceOfEachDroppedOption(t *testing.T) {
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
-	droppedOptions.Clear()
 	pay := NewStep("pay", func(context.Context, int) (int, error) { return 0, nil }, StepOptions{Retry: Retry{Attempts: 1}, Queue: &Queue{}})
 	pay.WithKey("k").With(StepOptions{}).With(StepOptions{StartToClose: 1})
 	if logged.Len() > 0 {

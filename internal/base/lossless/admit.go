@@ -2,19 +2,14 @@ package lossless
 
 import (
 	"encoding/json"
-	"log/slog"
 	"os"
 	"reflect"
-	"sync"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
-// warning is a kind of loss. It has no path and no value, so the program's types bound their number.
-type warning struct {
-	typ    reflect.Type
-	reason string
-}
-
-var warned sync.Map // a set of warnings
+// Message is the message of the warnings about values.
+const Message = "a part of a value does not arrive"
 
 // Refused marks the error of a call whose value was refused. A retry would repeat the work and the refusal.
 type Refused struct{ Err error }
@@ -41,9 +36,7 @@ func Admit(what string, v any, r Reader) error {
 	if os.Getenv("EDRI_STRICT_VALUES") == "1" || r == SameType && !decodes(v) {
 		return l
 	}
-	if _, again := warned.LoadOrStore(warning{reflect.TypeOf(v), l.reason}, nil); !again {
-		slog.Warn("a part of a value does not arrive", "value", what, "loss", l.Error())
-	}
+	warnings.Process().Once(reflect.TypeOf(v).String(), l.reason).Warn(warnings.LossyValue, Message, "value", what, "loss", l.Error())
 	return nil
 }
 

@@ -11,7 +11,6 @@ func TestALossIsWarnedOfOnceAndRefusedOnlyInTheStrictMode(t *testing.T) {
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
-	warned.Clear()
 
 	t.Setenv("EDRI_STRICT_VALUES", "")
 	for range 2 {

@@ -2,9 +2,10 @@ package lossless
 
 import (
 	"encoding/json"
-	"log/slog"
 	"reflect"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // checkMethods finds a value that changes because encoding/json decodes it by a method, but encodes it without one.
@@ -70,7 +71,5 @@ func warnOfZone(t time.Time) {
 		return
 	}
 	const reason = "a time.Time keeps its offset, but not its time zone: call In before date arithmetic, or send UTC"
-	if _, again := warned.LoadOrStore(warning{reason: reason}, nil); !again {
-		slog.Warn("a part of a value does not arrive", "zone", t.Location().String(), "loss", reason)
-	}
+	warnings.Process().Once(reason).Warn(warnings.ChangedValue, Message, "zone", t.Location().String(), "loss", reason)
 }

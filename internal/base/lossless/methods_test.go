@@ -34,7 +34,6 @@ func (a *Address) UnmarshalJSON(data []byte) error {
 
 func TestALostTimeZoneIsLoggedButNotRefused(t *testing.T) {
 	t.Setenv("EDRI_STRICT_VALUES", "1")
-	warned.Clear()
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))

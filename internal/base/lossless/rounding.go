@@ -3,9 +3,10 @@ package lossless
 import (
 	"encoding"
 	"encoding/json"
-	"log/slog"
 	"math"
 	"reflect"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // maxExactDigits is the length up to which a float64 holds every integer.
@@ -28,9 +29,7 @@ func WarnOfRounding(data []byte, into any) {
 	}
 	const reason = "an integer beyond 2^53 is rounded in an any: decode it into an int64, a json.Number or a json.RawMessage"
 	target := reflect.TypeOf(into).Elem()
-	if _, again := warned.LoadOrStore(warning{target, reason}, nil); !again {
-		slog.Warn("a part of a value does not arrive", "type", target.String(), "loss", reason)
-	}
+	warnings.Process().Once(target.String()).Warn(warnings.ChangedValue, Message, "type", target.String(), "loss", reason)
 }
 
 func hasLongNumber(data []byte) bool {

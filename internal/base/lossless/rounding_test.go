@@ -34,7 +34,7 @@ func TestAnIntegerThatDecodingRoundsIsWarnedOfOnce(t *testing.T) {
 		{`"1234567890123456789"`, new(cyclicText), 0},
 		{`1e30`, new(any), 0},
 	} {
-		warned.Clear()
+		slog.SetDefault(slog.New(slog.Default().Handler())) // a new logger gets each warning again
 		logged.Reset()
 		for range 2 {
 			if err := Unmarshal([]byte(c.data), c.into); err != nil {

@@ -32,7 +32,7 @@ type entry struct {
 	In                                 []string
 }
 
-var places = map[string]string{"go": "Go", "python": "Python", "typescript": "TypeScript", "cli": "the command line", "gateway": "the gateway"}
+var places = map[string]string{"go": "Go", "python": "Python", "typescript": "TypeScript", "host": "workers in all languages", "cli": "the command line", "gateway": "the gateway"}
 
 func readCatalogue(t *testing.T) (subjects []subject) {
 	t.Helper()
@@ -91,9 +91,9 @@ func TestEntriesAreComplete(t *testing.T) {
 func TestReferenceOfWarnings(t *testing.T) {
 	subjects := readCatalogue(t)
 	for file, want := range map[string]string{
-		"internal/base/warnings/codes.go":     goTable(t, usedIn(subjects, "go", "cli", "gateway")),
-		"sdk/python/edri/_warning_codes.py":   pythonTable(usedIn(subjects, "python")),
-		"sdk/typescript/src/warning-codes.ts": typeScriptTable(usedIn(subjects, "typescript")),
+		"internal/base/warnings/codes.go":     goTable(t, usedIn(subjects, "go", "host", "cli", "gateway")),
+		"sdk/python/edri/_warning_codes.py":   pythonTable(usedIn(subjects, "python", "host")),
+		"sdk/typescript/src/warning-codes.ts": typeScriptTable(usedIn(subjects, "typescript", "host")),
 		"docs/reference/warnings.md":          page(t, subjects),
 	} {
 		if got, _ := os.ReadFile(root + file); string(got) == want {

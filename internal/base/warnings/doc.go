@@ -3,7 +3,8 @@
 // The catalogue is the folder catalogue, with one file for each subject. An entry has these fields:
 //
 //	code     the warning's name, which programs use to silence it, and which never changes
-//	in       where it is used: any of go, python, typescript, cli and gateway
+//	in       where it is used: any of go, python, typescript, host, cli and gateway. The host is the Go code that
+//	         runs workflows and handlers for all three languages
 //	error    for a mistake: the version of the defaults from which it is an error
 //	meaning  what has happened, for the reference
 //	remedy   what to do about it, for the reference

@@ -2,6 +2,7 @@ package warnings
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -21,6 +22,8 @@ type Reporter struct {
 	Silence string
 	// Defaults decides which mistakes are errors.
 	Defaults defaults.Version
+	// Level raises the level of the log records above slog.LevelWarn.
+	Level slog.Level
 
 	once  bool
 	topic string
@@ -45,7 +48,7 @@ func (r Reporter) Warn(w Warning, message string, args ...any) error {
 	if r.Silences(w) || r.once && !logged.add(logger, w.Code, r.topic) {
 		return nil
 	}
-	logger.Warn(message, append(slices.Clip(args), CodeKey, w.Code)...)
+	logger.Log(context.Background(), max(r.Level, slog.LevelWarn), message, append(slices.Clip(args), CodeKey, w.Code)...)
 	return nil
 }
 

@@ -5,15 +5,19 @@ from typing import Literal
 
 Code = Literal[
     "catch-up-skipped",
+    "changed-call-input",
     "changed-value",
+    "changed-wait",
     "cron-step-too-large",
     "deleted-events",
     "doubtful-option",
     "doubtful-start",
     "doubtful-subscription",
+    "doubtful-wait",
     "dropped-step-option",
     "empty-value",
     "error-field-lost",
+    "heartbeat-details-lost",
     "ignored-effects",
     "literal-star",
     "lossy-value",
@@ -23,9 +27,16 @@ Code = Literal[
     "schedule-ended",
     "schedule-limit-restarts",
     "schedule-not-fired",
+    "step-does-not-stop",
+    "step-result-after-shutdown",
+    "step-succeeded-late",
     "subscription-changed",
     "subscription-has-members",
     "subscription-unreadable",
+    "tunnel-random-id",
+    "tunnel-reads-ahead",
+    "tunnel-repeats-replies",
+    "tunnel-reply-before-commit",
 ]
 
 # The version of the defaults from which each mistake is an error.

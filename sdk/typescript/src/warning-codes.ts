@@ -3,14 +3,18 @@
 /** The codes of the SDK's warnings. */
 export type WarningCode =
   | "catch-up-skipped"
+  | "changed-call-input"
   | "changed-value"
+  | "changed-wait"
   | "cron-step-too-large"
   | "deleted-events"
   | "doubtful-option"
   | "doubtful-start"
   | "doubtful-subscription"
+  | "doubtful-wait"
   | "empty-value"
   | "error-field-lost"
+  | "heartbeat-details-lost"
   | "ignored-effects"
   | "literal-star"
   | "lossy-value"
@@ -19,9 +23,16 @@ export type WarningCode =
   | "reverse-start"
   | "schedule-limit-restarts"
   | "schedule-not-fired"
+  | "step-does-not-stop"
+  | "step-result-after-shutdown"
+  | "step-succeeded-late"
   | "subscription-changed"
   | "subscription-has-members"
-  | "subscription-unreadable";
+  | "subscription-unreadable"
+  | "tunnel-random-id"
+  | "tunnel-reads-ahead"
+  | "tunnel-repeats-replies"
+  | "tunnel-reply-before-commit";
 
 /** The version of the defaults from which each mistake is an error. */
 export const errorFrom: Partial<Record<WarningCode, string>> = {

@@ -19,3 +19,28 @@ warnings:
     in: [go]
     meaning: A purge by prefix may have left streams that you may not read.
     remedy: Purge each of these streams by its name.
+
+  - code: error-details-too-large
+    in: [go]
+    meaning: An error is recorded without its details, which exceed the size limit.
+    remedy: Store large data elsewhere, and put its name into the details.
+
+  - code: continued-despite-error
+    in: [go]
+    meaning: A workflow has returned `ContinueAsNew` joined with another error, which is lost.
+    remedy: Handle the error before the run continues.
+
+  - code: signal-lost-in-race
+    in: [go]
+    meaning: A coroutine that lost a race has received a signal, and the code never read its result.
+    remedy: Pass the signal's `Channel` to `First`, or use `ReceiveFor`.
+
+  - code: tunnel-loses-effects
+    in: [go]
+    meaning: A retry would lose the effects that a tunnel's handler adds to `EffectsFrom` for a message.
+    remedy: Pass these effects to `Commit`.
+
+  - code: tunnel-partial-summary
+    in: [go]
+    meaning: A retry answers after its `Receive` loop, but has not received the messages that earlier attempts handled.
+    remedy: Read the messages with `Next`.

@@ -92,6 +92,7 @@ func serveTunnels(ctx context.Context, a *app.App, subscription string, tunnels 
 	defer c.Close()
 	host, _ := os.Hostname() // only a name for people
 	m, err := managers.New(subscription, managers.Config{
+		Silence:  a.Silence(),
 		Existing: true, Tunnels: tunnels, Concurrency: min(tunnels, 16),
 		Member: fmt.Sprintf("edri@%s:%d", host, os.Getpid()), Logger: a.WorkerLogger(),
 	})

@@ -77,6 +77,7 @@ func runWorker(ctx context.Context, a *app.App, f workerFlags) error {
 	defer c.Close()
 	host, _ := os.Hostname() // only a name for people
 	m, err := managers.NewProcessWorker(f.subscription, managers.Config{
+		Silence:  a.Silence(),
 		Existing: true,
 		Timeout:  f.timeout,
 		Tunnels:  f.tunnels,

@@ -1,0 +1,56 @@
+title: Workers
+warnings:
+  - code: step-does-not-stop
+    in: [host]
+    meaning: A step's function still runs after its timeout or cancellation.
+    remedy: Give the step's calls timeouts of their own.
+
+  - code: step-succeeded-late
+    in: [host]
+    meaning: A step has succeeded after its timeout, so its result and effects are discarded.
+    remedy: Raise the timeout, and pass the effect id to the outside system.
+
+  - code: step-result-after-shutdown
+    in: [host]
+    meaning: A step has returned a result after a shutdown interrupted it. It counts as complete, although its work may not be.
+    remedy: Let an interrupted step fail, so that another worker repeats it.
+
+  - code: changed-call-input
+    in: [host]
+    meaning: The workflow's code has changed the input of a call that the run has recorded.
+    remedy: Check that the run skips or repeats no work.
+
+  - code: changed-wait
+    in: [host]
+    meaning: The workflow's code has changed a wait that has begun. The run keeps the recorded duration or match.
+    remedy: To apply the change, reset the run to before the wait.
+
+  - code: doubtful-wait
+    in: [host]
+    meaning: A run waits with a filter that may match no event.
+    remedy: Check the part of the filter that the message names.
+
+  - code: heartbeat-details-lost
+    in: [host]
+    meaning: The details of a heartbeat cannot be recorded, or the next attempt cannot decode them.
+    remedy: Send small details, and read them with the same type.
+
+  - code: tunnel-random-id
+    in: [host]
+    meaning: A tunnel's handler commits before it has read or sent a new message, so a retry can repeat the writes with new ids.
+    remedy: Commit after a message, or give the events and runs your own ids.
+
+  - code: tunnel-repeats-replies
+    in: [host]
+    meaning: A retry saves its progress before it has repeated all earlier replies, so the caller may get some twice.
+    remedy: Commit after each message.
+
+  - code: tunnel-reply-before-commit
+    in: [host]
+    meaning: A commit was refused after the tunnel's handler had replied.
+    remedy: Commit before you send a reply that depends on the commit.
+
+  - code: tunnel-reads-ahead
+    in: [host]
+    meaning: A tunnel's handler seems to read ahead, so a retry loses the messages in the handler's own queue.
+    remedy: Read the next message only after the commit.
