@@ -126,13 +126,13 @@ const responseIndex = "response"
 
 // errNoRequest gives up an event that is no request but gets a response: the response would
 // be lost, and another attempt would make it again.
-var errNoRequest = Reject(errors.New("the handler responds, and the event is no request"))
+var errNoRequest = park(errors.New("the handler responds, and the event is no request"))
 
 // complete returns the effects with the missing attributes of their events. The handler's own are not changed.
 // If any cluster would refuse one of them, the error rejects the event: another attempt would only repeat the work.
 func (o origin) complete(e Effects) (Effects, error) {
 	if e.err != nil {
-		return Effects{}, Reject(e.err)
+		return Effects{}, park(e.err)
 	}
 	if e.Response != nil && !o.delivery.isRequest() {
 		return Effects{}, errNoRequest
@@ -144,19 +144,19 @@ func (o origin) complete(e Effects) (Effects, error) {
 	for i, a := range e.Appends {
 		o.fill(&a.Event, strconv.Itoa(i))
 		if err := a.Event.Validate(); err != nil {
-			return Effects{}, Reject(fmt.Errorf("effect %d: %w", i, err))
+			return Effects{}, park(fmt.Errorf("effect %d: %w", i, err))
 		}
 		done.Appends[i] = a
 	}
 	for i, k := range e.Keys {
 		if k.Key == "" {
-			return Effects{}, Reject(event.Errorf(event.CodeInvalid, "key of change %d: is missing", i))
+			return Effects{}, park(event.Errorf(event.CodeInvalid, "key of change %d: is missing", i))
 		}
 	}
 	done.Keys = e.Keys
 	for i := range e.Runs {
 		if err := e.Runs[i].CheckPassSignal(); err != nil {
-			return Effects{}, Reject(err)
+			return Effects{}, park(err)
 		}
 	}
 	if len(e.Runs) > 0 {
@@ -170,7 +170,7 @@ func (o origin) complete(e Effects) (Effects, error) {
 		o.fill(&r, responseIndex)
 		setDefault(&r, event.AttrKind, event.String(event.KindResponse))
 		if err := r.Validate(); err != nil {
-			return Effects{}, Reject(fmt.Errorf("response: %w", err))
+			return Effects{}, park(fmt.Errorf("response: %w", err))
 		}
 		done.Response = &r
 	}

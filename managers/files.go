@@ -52,7 +52,7 @@ func (f File) Open(ctx context.Context) (io.ReadCloser, error) {
 		return nil, errors.New("open file: the context must be that of a handler whose cluster is a client")
 	}
 	if !slices.ContainsFunc(filesOf(&d.Recorded), func(own namedFile) bool { return own.SHA256 == f.SHA256 && own.Size == f.Size }) {
-		return nil, Reject(fmt.Errorf("open file %q: it was not uploaded with this request", f.Name))
+		return nil, park(fmt.Errorf("open file %q: it was not uploaded with this request", f.Name))
 	}
 	content := cluster.OpenFile(ctx, d.Subscription, d.Extensions[FilesAttribute].String(), f.SHA256, f.Size)
 	return &checkedFile{ReadCloser: content, file: f, digest: sha256.New()}, nil

@@ -32,7 +32,7 @@ func Handle[T any](m *Manager, typ string, h func(context.Context, T) (Effects, 
 	m.add(typ, func(ctx context.Context, d *Delivery) (Effects, error) {
 		data, err := decode[T](d)
 		if err != nil {
-			return Effects{}, Reject(err)
+			return Effects{}, park(err)
 		}
 		return h(ctx, data)
 	})

@@ -165,7 +165,7 @@ func (i *instance) answer(m workerMessage) error {
 			a.err = RetryAfter(a.err, time.Duration(min(ms, maxDelay.Milliseconds()))*time.Millisecond)
 		}
 	case m.Park != nil:
-		id, a.err = m.Park.ID, Reject(m.Park.why())
+		id, a.err = m.Park.ID, park(m.Park.why())
 	case m.Skip != nil:
 		id, a.err = m.Skip.ID, ErrSkip
 	}

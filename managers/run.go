@@ -237,7 +237,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 	s := settlementOf(ctx, err)
 	switch {
 	case s.Verb == Park || s.Verb == Nak && d.Last:
-		r.cfg.Logger.Warn("event is given up", r.fields(&d, "reason", s.Reason)...)
+		r.cfg.Logger.Log(ctx, levelOf(err), "event is given up", r.fields(&d, "reason", s.Reason)...)
 	case s.Verb == Nak:
 		r.cfg.Logger.Warn("event comes again", r.fields(&d, "reason", s.Reason)...)
 	}

@@ -47,7 +47,7 @@ func typedTunnelHandler[In, Out any](h func(context.Context, *Tunnel[In, Out]) e
 		if d := s.delivery; len(d.Data) > 0 {
 			var err error
 			if t.first, err = frames.Decode[In](frames.FrameOf(d.DataContentType, d.Data)); err != nil {
-				return Reject(event.Errorf(event.CodeInvalid, "the opening event: %s", event.AsError(err).Message))
+				return park(event.Errorf(event.CodeInvalid, "the opening event: %s", event.AsError(err).Message))
 			}
 		}
 		return h(ctx, t)

@@ -78,7 +78,7 @@ func (d *Delivery) isTunnel() bool {
 	return kind.String() == event.KindTunnel
 }
 
-var errNoTunnel = Reject(errors.New("the handler serves tunnels, and the event opens none"))
+var errNoTunnel = park(errors.New("the handler serves tunnels, and the event opens none"))
 
 // tunnelHandlerOf returns the handler of a delivery that HandleTunnel has registered, or nil.
 func (r *run) tunnelHandlerOf(d *Delivery) handler {
@@ -152,9 +152,10 @@ func (r *run) serve(s *served, h tunnelHandler) {
 	}
 	over := ctx.Err() != nil // then the error is no news
 	ending := r.endingOf(ctx, err)
+	level := levelOf(err)
 	switch err := s.end.Finish(ending, nil); {
 	case err == nil && (ending.Verb == frames.Fail || ending.Verb == frames.Reject):
-		r.cfg.Logger.Warn("tunnel's handler failed", r.fields(s.delivery, "reason", ending.Reason)...)
+		r.cfg.Logger.Log(ctx, level, "tunnel's handler failed", r.fields(s.delivery, "reason", ending.Reason)...)
 	case event.CodeOf(err) == event.CodeStaleToken || err != nil && !over:
 		r.cfg.Logger.Warn("tunnel was lost", r.fields(s.delivery, "error", err)...)
 	}

@@ -20,7 +20,7 @@ func HandleEvent[T any](m *Manager, n schema.Notification[T], h func(context.Con
 	m.add(string(n), func(ctx context.Context, d *Delivery) (Effects, error) {
 		data, err := n.Data(d.Event)
 		if err != nil {
-			return Effects{}, Reject(err)
+			return Effects{}, park(err)
 		}
 		lossless.WarnOfRounding(d.Data, &data)
 		return h(ctx, data)
@@ -45,7 +45,7 @@ func HandleRequest[Q, A any](m *Manager, r schema.Request[Q, A], h func(context.
 		}
 		data, err := r.Data(d.Event)
 		if err != nil {
-			return Effects{}, Reject(err)
+			return Effects{}, park(err)
 		}
 		lossless.WarnOfRounding(d.Data, &data)
 		var made Effects
@@ -56,7 +56,7 @@ func HandleRequest[Q, A any](m *Manager, r schema.Request[Q, A], h func(context.
 		if made.Response == nil {
 			response, err := r.Answer(answer)
 			if err != nil {
-				return Effects{}, Reject(err)
+				return Effects{}, park(err)
 			}
 			made.Response = &response
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -19,7 +20,18 @@ var ErrSkip = errors.New("done without effect")
 
 // Reject wraps an error so that a handler's event goes to the dead letters at once, with err as the
 // reason.
-func Reject(err error) error { return &verdict{verb: Park, err: orUnknown(err)} }
+func Reject(err error) error { return &verdict{verb: Park, err: orUnknown(err), declared: true} }
+
+// park is Reject for a failure that the handler may not expect, such as data that cannot be decoded.
+func park(err error) error { return &verdict{verb: Park, err: orUnknown(err)} }
+
+// levelOf returns the log level of a handler's error. The handler's own Reject is an outcome, and no warning.
+func levelOf(err error) slog.Level {
+	if v, ok := errors.AsType[*verdict](err); ok && v.declared {
+		return slog.LevelInfo
+	}
+	return slog.LevelWarn
+}
 
 // RetryAfter wraps an error so that the event is redelivered after wait, instead of the
 // subscription's backoff. The limit max_deliver still applies.
@@ -29,9 +41,10 @@ func RetryAfter(err error, wait time.Duration) error {
 
 // verdict is an error that says how the delivery ends.
 type verdict struct {
-	verb  Verb
-	delay time.Duration
-	err   error
+	verb     Verb
+	delay    time.Duration
+	err      error
+	declared bool // the handler has called Reject
 }
 
 func (v *verdict) Error() string { return v.err.Error() }

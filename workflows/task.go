@@ -373,7 +373,8 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 			res.err = t.failure(err)
 		}
 		if res.err != nil && res.err.Type != ErrorCanceled {
-			t.r.h.cfg.Logger.Warn("step failed", "run", t.r.run.ID, "workflow", t.r.run.Type, "step", t.step.name, "attempt", t.attempt, "error", res.err)
+			t.r.h.cfg.Logger.Log(t.r.h.base, t.levelOf(res.err), "step failed",
+				"run", t.r.run.ID, "workflow", t.r.run.Type, "step", t.step.name, "attempt", t.attempt, "error", res.err)
 		}
 		t.r.post(func() {
 			if err != nil && res.err == nil {

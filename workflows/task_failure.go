@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"slices"
 	"strings"
 )
@@ -28,6 +29,16 @@ func (t *task) failure(err error) *Error {
 		return toError(Final(e))
 	}
 	return e
+}
+
+// levelOf returns the log level of a failed attempt. An error that the step has declared as final, such as a declined
+// card, is an outcome for the workflow's code, and no warning.
+func (t *task) levelOf(e *Error) slog.Level {
+	final := e.Final || slices.Contains(t.step.options.Retry.NonRetryable, e.Type)
+	if final && !strings.HasPrefix(e.Type, "edri.") {
+		return slog.LevelInfo
+	}
+	return slog.LevelWarn
 }
 
 // hasListedType reports whether err has one of the types. It looks inside the generic wrappers, such as errors.Join.
