@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -37,6 +38,11 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 	}
 	if !s.End.IsZero() && s.End.Before(time.Now()) {
 		warn(warnings.ScheduleEnded, "the schedule's End has passed")
+	}
+	if start := s.Action.Start; start != nil && start.Signal != nil {
+		if err := lossless.Refusal(c.defaults(ctx), start.Signal.Input); err != nil {
+			return err
+		}
 	}
 	return c.checkCronSteps(ctx, s)
 }

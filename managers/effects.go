@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
@@ -91,6 +92,24 @@ func (e *Effects) Err() error {
 	return e.err
 }
 
+// refusal is Err, and also covers the values that have lost data, if the defaults refuse that.
+func (e *Effects) refusal(version defaults.Version) error {
+	err := e.err
+	for i := range e.Appends {
+		err = cmp.Or(err, lossless.Refusal(version, e.Appends[i].Event.Data))
+	}
+	for _, k := range e.Keys {
+		err = cmp.Or(err, lossless.Refusal(version, k.Value))
+	}
+	for _, r := range e.Runs {
+		err = cmp.Or(err, lossless.Refusal(version, r.Input, r.SignalInput))
+	}
+	if e.Response != nil {
+		err = cmp.Or(err, lossless.Refusal(version, e.Response.Data))
+	}
+	return err
+}
+
 // newEvent makes an event. Err returns an error of its data when the effects are taken, so
 // that handlers need not check each event.
 func (e *Effects) newEvent(typ string, data any) event.Event {
@@ -114,6 +133,7 @@ type origin struct {
 	source   string
 	delivery *Delivery
 	commit   string // distinguishes the commits of a tunnel; empty for a settlement
+	defaults defaults.Version
 }
 
 // id is the id of the delivery's effect with this index: the same for every attempt,
@@ -131,8 +151,8 @@ var errNoRequest = park(errors.New("the handler responds, and the event is no re
 // complete returns the effects with the missing attributes of their events. The handler's own are not changed.
 // If any cluster would refuse one of them, the error rejects the event: another attempt would only repeat the work.
 func (o origin) complete(e Effects) (Effects, error) {
-	if e.err != nil {
-		return Effects{}, park(e.err)
+	if err := e.refusal(o.defaults); err != nil {
+		return Effects{}, park(err)
 	}
 	if e.Response != nil && !o.delivery.isRequest() {
 		return Effects{}, errNoRequest

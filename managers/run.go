@@ -225,7 +225,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 		return Settlement{Verb: Ack, Hosted: hosted.Commit(effects.ops)}
 	}
 	if err == nil {
-		effects, err = origin{source: r.cfg.Source, delivery: &d}.complete(effects)
+		effects, err = origin{source: r.cfg.Source, delivery: &d, defaults: defaults.Of(ctx)}.complete(effects)
 	}
 	if err == nil {
 		r.cfg.Logger.Debug("event handled", r.fields(&d, "took", time.Since(began))...)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/frames"
 )
@@ -31,7 +32,7 @@ type served struct {
 
 // complete returns effects for frames.End, or nil if there are none.
 func (s *served) complete(place string, e Effects) (frames.Effects, error) {
-	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
+	e, err := origin{s.source, s.delivery, commitName(place, &e), defaults.Of(s.run.serving.life)}.complete(e)
 	if err != nil || e.operations() == 0 {
 		return nil, err
 	}

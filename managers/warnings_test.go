@@ -6,8 +6,10 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -25,5 +27,38 @@ func TestAHandlersOwnRejectIsNoWarning(t *testing.T) {
 		if !strings.Contains(log.String(), level+` msg="event is given up"`) {
 			t.Errorf("%s: logged %q, want the level %s", data, &log, level)
 		}
+	}
+}
+
+func TestALossyEffectIsRefusedWithTheDeclaration(t *testing.T) {
+	t.Setenv("EDRI_STRICT_VALUES", "")
+	var logged strings.Builder
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+	lossy := struct{ cents int }{70}
+	for what, add := range map[string]func(*managers.Effects){
+		"Emit":    func(e *managers.Effects) { e.Appends = managers.Emit("s", "t", lossy).Appends },
+		"Put":     func(e *managers.Effects) { e.Put("b", "k", lossy) },
+		"Start":   func(e *managers.Effects) { e.Start("w", "r", lossy) },
+		"Signal":  func(e *managers.Effects) { e.Signal("r", "s", lossy) },
+		"Respond": func(e *managers.Effects) { e.Respond(lossy) },
+	} {
+		m := newManager(t, managers.Config{Silence: "lossy-value"})
+		managers.Handle(m, "order.placed", func(context.Context, order) (e managers.Effects, _ error) {
+			add(&e)
+			return e, nil
+		})
+		handle := runOn(t, m).consumer.Handle
+		request := managers.Delivery{Recorded: event.Recorded{Event: placed("1", `{}`)}, Deadline: time.Now().Add(time.Hour)}
+		request.Extensions = map[string]event.Value{event.AttrKind: event.String(event.KindRequest)}
+		if s := handle(t.Context(), request); s.Verb != managers.Ack {
+			t.Errorf("%s without a declaration: got %+v", what, s)
+		}
+		if s := handle(defaults.With(t.Context(), defaults.V07), request); s.Verb != managers.Park || !strings.Contains(s.Reason, "[lossy-value]") {
+			t.Errorf("%s with 0.7: got %+v", what, s)
+		}
+	}
+	if strings.Contains(logged.String(), "code=lossy-value") {
+		t.Errorf("a silenced code was logged: %s", &logged)
 	}
 }

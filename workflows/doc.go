@@ -61,8 +61,8 @@
 // # Values
 //
 // Values are encoded by encoding/json, and a type's own MarshalJSON or MarshalText is trusted. If a value would
-// lose data, the sender logs a warning on the default logger. The value is refused with EDRI_STRICT_VALUES=1, or
-// if its reader could not decode it at all. These values lose data:
+// lose data, the defaults of 0.7 refuse it. Without them, the sender logs a warning on the default logger, and refuses
+// the value only with EDRI_STRICT_VALUES=1, or if its reader could not decode it at all. These values lose data:
 //
 //   - An unexported field that is set: export it, or tag it json:"-". The struct of an event or a
 //     key may have unexported fields beside exported ones.

@@ -9,25 +9,40 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
+// incomplete begins the note in the message of an error whose details have lost data.
+const incomplete = " (its details are incomplete: "
+
 // NewError returns an error that keeps its type and details when it is recorded. details is stored as JSON, and
-// may be nil. With EDRI_STRICT_VALUES=1, an error that a step makes says in its message if the encoding has lost
-// data.
+// may be nil. With the defaults of 0.7 or EDRI_STRICT_VALUES=1, the error of a step says in its message if the
+// encoding has lost data.
 func NewError(typ, message string, details any) *Error {
 	e := &Error{Type: typ, Message: message}
 	if details != nil {
 		data, err := json.Marshal(details)
 		if err != nil {
 			data, _ = json.Marshal(fmt.Sprintf("details of type %T: %v", details, err))
-		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); isRefused(err) {
-			e.Message += fmt.Sprintf(" (its details are incomplete: %v)", err)
+		} else if err := lossless.AdmitEncoded(data, "details of error "+typ, details, lossless.OwnType); isRefused(err) {
+			e.Message += incomplete + err.Error() + ")"
 		}
 		e.Details = data
 	}
 	return e
+}
+
+// withLoss returns a step's error with a note if its details have lost data, and the defaults refuse that.
+func (e *Error) withLoss(version defaults.Version) *Error {
+	loss := lossless.Refusal(version, e.Details)
+	if loss == nil || strings.Contains(e.Message, incomplete) {
+		return e
+	}
+	noted := *e
+	noted.Message += incomplete + refusal(loss).Message + ")"
+	return noted.bounded()
 }
 
 // isRefused reports whether the caller must be told that a value loses data. Inside workflow code the loss is only

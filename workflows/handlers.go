@@ -38,7 +38,7 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 		if err != nil {
 			return nil, err
 		}
-		return encodeWhole("result of query "+name, out, lossless.OwnType)
+		return m.encodeWhole("result of query "+name, out, lossless.OwnType)
 	}
 }
 

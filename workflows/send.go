@@ -71,6 +71,7 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 		start.SameWorkflow = start.Conflict == ConflictUse && m.defaults() >= defaults.V07
 		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
 		if s := start.Signal; s != nil {
+			m.signalMustArrive(s)
 			err = checkName("signal", s.Name)
 		}
 		err = cmp.Or(err, m.inheritMemo(&start))

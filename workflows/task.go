@@ -295,7 +295,7 @@ func (t *task) complete() error {
 		return err
 	}
 	e := &t.effects
-	if err := e.Err(); err != nil {
+	if err := cmp.Or(e.Err(), t.refusedEffect()); err != nil {
 		return invalidEffects("effects", err)
 	}
 	if e.Response != nil {

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // failure returns the error to record for a failed attempt. It returns nil if the attempt does not count, because
@@ -24,7 +26,8 @@ func (t *task) failure(err error) *Error {
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil
 	}
-	e, listed := toError(err), t.step.options.Retry.NonRetryable
+	e := toError(err).withLoss(defaults.Of(t.ctx))
+	listed := t.step.options.Retry.NonRetryable
 	if !slices.Contains(listed, e.Type) && hasListedType(err, listed) {
 		return toError(Final(e))
 	}

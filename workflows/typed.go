@@ -22,13 +22,16 @@ func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) err
 	return c.SignalRun(ctx, RunID{ID: run}, message)
 }
 
-// Message returns the signal with its input, for StartOptions and for commits.
+// Message returns the signal with its input, for StartOptions and for commits. If the input loses data, the call
+// that sends the signal refuses it with the defaults of 0.7.
 func (s SignalOf[In]) Message(in In) (Signal, error) {
-	input, err := encodeOutside("input of signal "+s.name, in)
+	what := "input of signal " + s.name
+	input, err := encodeOutside(what, in)
 	if err != nil {
 		return Signal{Name: s.name}, err
 	}
-	if err := checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]()); isRefused(err) {
+	err = refuseOutside(what, lossless.AdmitEncoded(input, what, in, lossless.ReaderOf[In]()))
+	if isRefused(err) {
 		return Signal{Name: s.name}, err
 	}
 	return Signal{Name: s.name, Input: input}, nil
@@ -54,7 +57,7 @@ func NewQuery[In, Out any](name string) QueryOf[In, Out] { return QueryOf[In, Ou
 // Send queries the latest run with the ID, even if it has ended, and returns the answer. It waits
 // for a worker that has the run's code. An *Error comes from the code.
 func (q QueryOf[In, Out]) Send(ctx context.Context, c Client, run string, in In) (Out, error) {
-	return ask[Out]("query "+q.name, in, func(input []byte) ([]byte, error) {
+	return ask[Out](ctx, c, "query "+q.name, in, func(input []byte) ([]byte, error) {
 		return c.QueryRun(ctx, RunID{ID: run}, q.name, input)
 	})
 }
@@ -74,7 +77,7 @@ func NewUpdate[In, Out any](name string) UpdateOf[In, Out] { return UpdateOf[In,
 // comes from the handler or the validator. If the validator refused the update, nothing was
 // changed. Each call is a new update; to repeat one that got no answer, give UpdateRun an id.
 func (u UpdateOf[In, Out]) Send(ctx context.Context, c Client, run string, in In) (Out, error) {
-	return ask[Out]("update "+u.name, in, func(input []byte) ([]byte, error) {
+	return ask[Out](ctx, c, "update "+u.name, in, func(input []byte) ([]byte, error) {
 		return c.UpdateRun(ctx, RunID{ID: run}, "", u.name, input)
 	})
 }
@@ -85,11 +88,11 @@ func (u UpdateOf[In, Out]) Handle(ctx Context, handle func(Context, In) (Out, er
 }
 
 // ask encodes the input of a query or an update, passes it to the send callback, and decodes the answer.
-func ask[Out, In any](what string, in In, send func([]byte) ([]byte, error)) (Out, error) {
+func ask[Out, In any](ctx context.Context, c Client, what string, in In, send func([]byte) ([]byte, error)) (Out, error) {
 	var none Out
 	input, err := encodeOutside("input of "+what, in)
 	if err == nil {
-		err = checkOutside("input of "+what, in, lossless.SameType)
+		err = checkOutside(ctx, c, "input of "+what, in, lossless.SameType)
 	}
 	if err != nil {
 		return none, err

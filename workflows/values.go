@@ -1,21 +1,23 @@
 package workflows
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // encodeWhole encodes v as JSON within the size limit, and checks with lossless.Admit whether the encoding loses
 // data.
-func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+func (m *machine) encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	data, err := encode(what, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := lossless.Admit(what, v, reader); err != nil {
+	if err := lossless.Admit(m.defaults(), what, v, reader); err != nil {
 		return nil, invalid("%s: %v", what, err)
 	}
 	return data, nil
@@ -23,8 +25,13 @@ func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, e
 
 // checkOutside checks whether encoding v loses data, for callers outside of a run. v must already have been
 // encoded without an error.
-func checkOutside(what string, v any, reader lossless.Reader) error {
-	if err := lossless.Admit(what, v, reader); err != nil {
+func checkOutside(ctx context.Context, c Client, what string, v any, reader lossless.Reader) error {
+	return refuseOutside(what, lossless.Admit(defaults.OfCall(ctx, c), what, v, reader))
+}
+
+// refuseOutside converts a loss, which may be nil, to the error for a caller outside of a run.
+func refuseOutside(what string, err error) error {
+	if err != nil {
 		return lossless.Refused{Err: outside(invalid("%s: %v", what, err))}
 	}
 	return nil
@@ -52,7 +59,7 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 	if t.r.run.Rules < replayrules.Lossless {
 		return nil
 	}
-	if err := lossless.Admit(what, v, reader); err != nil {
+	if err := lossless.Admit(defaults.Of(t.ctx), what, v, reader); err != nil {
 		return invalid("%s: %v", what, err)
 	}
 	return nil
@@ -75,15 +82,42 @@ func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 //
 // mustArrive cannot return an error instead, because a replay skips the check and must take the same path.
 func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
-	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
+	if !m.checksValues() {
 		return
 	}
 	m.co.leaveIfAbandoned()
-	err := lossless.Admit(what, v, reader)
+	err := lossless.Admit(m.defaults(), what, v, reader)
 	m.co.leaveIfAbandoned()
 	if err != nil {
 		panic(what + ": " + err.Error())
 	}
+}
+
+// signalMustArrive is mustArrive for a signal that SignalOf.Message has made.
+func (m *machine) signalMustArrive(s *Signal) {
+	if err := lossless.Refusal(m.defaults(), s.Input); err != nil && m.checksValues() {
+		panic(refusal(err).Message)
+	}
+}
+
+// checksValues is false in a replay, and for the code of another SDK, which checks its own values.
+func (m *machine) checksValues() bool {
+	return m.code == nil && m.run.Rules >= replayrules.Lossless && !m.replay.expects() && !m.hasPassed()
+}
+
+// refusedEffect returns the error for a value in the step's effects that has lost data, if the run refuses that.
+func (t *task) refusedEffect() (err error) {
+	version := defaults.Of(t.ctx)
+	for i := range t.effects.Appends {
+		err = cmp.Or(err, lossless.Refusal(version, t.effects.Appends[i].Event.Data))
+	}
+	for _, k := range t.effects.Keys {
+		err = cmp.Or(err, lossless.Refusal(version, k.Value))
+	}
+	for _, r := range t.effects.Runs {
+		err = cmp.Or(err, lossless.Refusal(version, r.Input, r.SignalInput))
+	}
+	return err
 }
 
 // eventData encodes an event's data before managers.Effects gets it. Effects would check the value for data

@@ -18,8 +18,19 @@ type hiddenSum struct{ cents int }
 
 const lostCents = "/cents: JSON leaves this field of workflows_test.hiddenSum out: export it"
 
-func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "1")
+// inEachMode runs a test in the strict mode, with the defaults of 0.7, and with neither.
+func inEachMode(t *testing.T, test func(t *testing.T, cfg workflowstest.Config, refuses bool)) {
+	for name, mode := range map[string]struct{ strict, defaults string }{"strict": {strict: "1"}, "0.7": {defaults: "0.7"}, "neither": {}} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("EDRI_STRICT_VALUES", mode.strict)
+			test(t, workflowstest.Config{Defaults: mode.defaults}, name != "neither")
+		})
+	}
+}
+
+func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) { inEachMode(t, codeSendsLossyValues) }
+
+func codeSendsLossyValues(t *testing.T, cfg workflowstest.Config, refuses bool) {
 	type flow = workflows.Context
 	quote := workflows.NewStep("quote", func(context.Context, hiddenSum) (hiddenSum, error) { return hiddenSum{70}, nil })
 	beat := workflows.NewStep("beat", func(ctx context.Context, _ int) (int, error) {
@@ -45,10 +56,13 @@ func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
 			return workflows.SpawnNamed(ctx, "spawned", p, workflows.StartOptions{})
 		},
 	} {
+		if !refuses && (what == "input to continue with" || what == "data of request tax") {
+			continue // these runs would not end
+		}
 		it := workflows.Define("it", 1, func(ctx flow, _ hiddenSum) (any, error) { return code(ctx, hiddenSum{70}) })
-		_, err := workflowstest.Execute(t, it, hiddenSum{})
-		if !strings.Contains(fmt.Sprint(err), what+": "+lostCents) {
-			t.Errorf("%s: got %v, want a refusal", what, err)
+		_, err := workflowstest.ExecuteWith(t, cfg, it, hiddenSum{})
+		if strings.Contains(fmt.Sprint(err), what+": "+lostCents) != refuses {
+			t.Errorf("%s: got %v, want a refusal: %v", what, err, refuses)
 		}
 	}
 }

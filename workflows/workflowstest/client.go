@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
@@ -24,6 +25,11 @@ func (c *Cluster) StartRun(ctx context.Context, s workflows.Start) (run workflow
 	}
 	if s.Conflict == workflows.ConflictUse && version >= defaults.V07 {
 		s.SameWorkflow = true
+	}
+	if s.Signal != nil {
+		if err := lossless.Refusal(defaults.OfCall(ctx, c), s.Signal.Input); err != nil {
+			return workflows.RunID{ID: s.ID}, false, err
+		}
 	}
 	m, err := wire.StartMessage(s)
 	if err != nil {
@@ -50,6 +56,9 @@ func (c *Cluster) WaitRun(ctx context.Context, run workflows.RunID) (workflows.R
 
 // SignalRun sends a run a signal.
 func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflows.Signal) error {
+	if err := lossless.Refusal(defaults.OfCall(ctx, c), s.Input); err != nil {
+		return err
+	}
 	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s)})
 	return err
 }

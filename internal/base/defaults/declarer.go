@@ -1,6 +1,9 @@
 package defaults
 
-import "context"
+import (
+	"cmp"
+	"context"
+)
 
 type contextKey struct{}
 
@@ -37,4 +40,10 @@ func OfWorker(declared string, cluster any) (Version, error) {
 		return Undeclared, err
 	}
 	return Shared(worker, client)
+}
+
+// OfCall returns the version that a call of a client follows: the client's declaration, or else that of the context.
+func OfCall(ctx context.Context, client any) Version {
+	declared, _ := OfWorker("", client) // the client itself refuses an unknown version
+	return cmp.Or(declared, Of(ctx))
 }

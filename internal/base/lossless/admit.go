@@ -2,9 +2,11 @@ package lossless
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"reflect"
 
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -17,27 +19,26 @@ type Refused struct{ Err error }
 func (r Refused) Error() string { return r.Err.Error() }
 func (r Refused) Unwrap() error { return r.Err }
 
-// Marshal is json.Marshal with Admit.
-func Marshal(what string, v any, r Reader) ([]byte, error) {
-	data, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
+// Admit returns the error of Check if the defaults make it an error, in the strict mode, or if the reader could not
+// decode v at all. Otherwise it warns once, on the default logger: the program may not need the lost part. what names
+// the value in the warning.
+func Admit(version defaults.Version, what string, v any, r Reader) error {
+	l := r.walk(reflect.ValueOf(v), r == Untyped)
+	switch {
+	case l == nil:
+		return nil
+	case warnings.LossyValue.IsError(version):
+		return errors.New(warnings.LossyValue.Label(l.Error()))
 	}
-	return data, Admit(what, v, r)
+	return l.admit(what, v, r)
 }
 
-// Admit returns the error of Check in the strict mode, or if the reader could not decode v at all. Otherwise it
-// warns once, on the default logger: the program may not need the lost part. what names the value in the warning.
-func Admit(what string, v any, r Reader) error {
-	l := r.walk(reflect.ValueOf(v), r == Untyped)
-	if l == nil {
-		return nil
-	}
+// admit decides about a loss for a program without a declaration.
+func (l *loss) admit(what string, v any, r Reader) error {
 	if os.Getenv("EDRI_STRICT_VALUES") == "1" || r == SameType && !decodes(v) {
 		return l
 	}
-	warnings.Process().Once(reflect.TypeOf(v).String(), l.reason).Warn(warnings.LossyValue, Message, "value", what, "loss", l.Error())
-	return nil
+	return warnings.Process().Once(reflect.TypeOf(v).String(), l.reason).Warn(warnings.LossyValue, Message, "value", what, "loss", l.Error())
 }
 
 // decodes reports whether the JSON of v can be decoded into its own type.

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 func TestALossIsWarnedOfOnceAndRefusedOnlyInTheStrictMode(t *testing.T) {
@@ -21,11 +23,11 @@ func TestALossIsWarnedOfOnceAndRefusedOnlyInTheStrictMode(t *testing.T) {
 	if strings.Count(logged.String(), "/total") != 1 {
 		t.Errorf("got %q, want one warning of the field", &logged)
 	}
-	if Admit("it", []error{errors.New("declined")}, SameType) == nil {
+	if Admit(defaults.Undeclared, "it", []error{errors.New("declined")}, SameType) == nil {
 		t.Error("a value that its reader cannot decode was admitted")
 	}
 	t.Setenv("EDRI_STRICT_VALUES", "1")
-	if Admit("it", order{total: 7}, SameType) == nil {
+	if Admit(defaults.Undeclared, "it", order{total: 7}, SameType) == nil {
 		t.Error("the strict mode admitted a loss")
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
+
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 type (
@@ -41,7 +43,7 @@ func TestALostTimeZoneIsLoggedButNotRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = Admit("result", time.Date(2020, 3, 1, 9, 0, 0, 0, zone), SameType)
+	err = Admit(defaults.Undeclared, "result", time.Date(2020, 3, 1, 9, 0, 0, 0, zone), SameType)
 	if err != nil || !strings.Contains(logged.String(), "Europe/Berlin") {
 		t.Errorf("got %v, and the log %q", err, &logged)
 	}
