@@ -33,6 +33,8 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"virtual time": sdk.runsOnVirtualTime,
 		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "", pipeline...) },
 		"options":      func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/options.mjs") },
+		"defaults":     func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/defaults.mjs") },
+		"declaration":  func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/declaration.mjs") },
 		"reference":    func(t *testing.T) { sdk.run(t, "node", "test/reference.mjs", filepath.Join(pythonSDK(t), "../..")) },
 		"lost host":    sdk.keepsAttempts,
 		"distance":     sdk.movesToLeader,

@@ -1,13 +1,14 @@
 // Collects the effects and the HTTP reply that a handler adds while it answers a request.
 
-import { placeOf } from "./guards.js";
 import type { Asked } from "./handler.js";
 import { fromJSON, toJSON } from "./json.js";
+import type { Judge } from "./judge.js";
 import * as rules from "./options.js";
 import { checked, optional } from "./rules.js";
 import type { Effect, Reply } from "./types.js";
-import { hasToJSON, type Warn, warnOnce } from "./unchanged.js";
+import { hasToJSON } from "./unchanged.js";
 import { refusing } from "./unsendable.js";
+import { warn, warnOnce } from "./warnings.js";
 import { encodeOp, type Message } from "./wire.js";
 
 /** The fields of effects and events that hold the program's data. */
@@ -20,37 +21,37 @@ export class Answering implements Pick<Asked, "commit" | "reply"> {
 
   constructor(
     private readonly type: string,
-    private readonly warn: Warn,
+    private readonly judge: Judge,
   ) {}
 
   /** Copies the effects at once, since the handler may change the values afterwards. */
   readonly commit = (...effects: Effect[]): void => {
     if (this.ended) return this.#warnOfLateCall("commit");
-    effects = checked(rules.effects, effects, "effects");
+    effects = checked(rules.effects, effects, "effects", this.judge);
     // The copies have no classes, so the checks of values need the originals.
-    for (const effect of effects) if (effect.op !== "respond") refusing(() => encodeOp(effect, ""));
+    for (const effect of effects) if (effect.op !== "respond") refusing(() => encodeOp(effect, "", this.judge));
     this.effects.push(...effects.map(copyFields));
   };
 
   readonly reply = (http: Reply): void => {
     if (this.ended) return this.#warnOfLateCall("reply");
     const earlier = this.http?.cookies;
-    this.http = checked(optional(rules.reply), http, "http of reply");
+    this.http = checked(optional(rules.reply), http, "http of reply", this.judge);
     if (earlier?.length && !this.http?.cookies)
-      warnOnce(`a second reply to ${this.type} drops the cookies of the first reply: call reply once`, this.warn);
+      warnOnce(this.judge, "dropped-cookies", `a second reply to ${this.type} drops the cookies of the first reply: call reply once`);
   };
 
   /** Warns of a response that looks like the effects that an event's handler returns. */
   checkResponse(data: unknown): void {
     const first: Message | undefined = Array.isArray(data) ? data[0] : undefined;
     if ((first?.op === "append" && first.event) || (first?.op === "put" && first.key))
-      warnOnce(`the handler of ${this.type} returns effects, which only become its response: use request.commit`, this.warn);
+      warnOnce(this.judge, "ignored-effects", `the handler of ${this.type} returns effects, which only become its response: use request.commit`);
   }
 
   /** Does not throw: nothing awaits the caller, so Node would exit. */
   #warnOfLateCall(method: string): void {
-    const error = new Error(`the handler of ${this.type} has ended, so this ${method} is lost: await this code in the handler`);
-    this.warn(`edri: ${placeOf(error)}: ${error.message}`, error);
+    const message = `the handler of ${this.type} has ended, so this ${method} is lost: await this code in the handler`;
+    warn(this.judge, "ignored-effects", message, { withPlace: true });
   }
 }
 

@@ -4,16 +4,18 @@ import { Buffer } from "node:buffer";
 import type { Client } from "./client.js";
 import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
-import { placeOf } from "./guards.js";
+import { settingsOf } from "./hosts.js";
 import { fromJSON, toJSON } from "./json.js";
+import type { Judge } from "./judge.js";
 import { type Link, maxLineBytes } from "./link.js";
 import { callInside, type Middleware } from "./middleware.js";
 import { OutputWriter } from "./output-writer.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
-import { refusal, warnOnce } from "./unchanged.js";
+import { checkValue } from "./unchanged.js";
 import { isUnsendable } from "./unsendable.js";
+import { warn, warnOnce } from "./warnings.js";
 import type { Message } from "./wire.js";
 import { type Attempt, encodeRetry, type Step, type Write } from "./workflow.js";
 import { Writes } from "./writes.js";
@@ -61,7 +63,7 @@ export class Attempts {
     steps: readonly Step[],
     private readonly link: Link,
     private readonly client: Client,
-    private readonly warn: (message: string, error: unknown) => void,
+    private readonly judge: Judge,
     private readonly around: readonly Middleware[] = [],
   ) {
     for (const step of steps) {
@@ -115,7 +117,8 @@ export class Attempts {
 
   async #run(kept: Kept, message: Message): Promise<void> {
     const { name, memo, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
-    const writes = new Writes();
+    const judge = { ...this.judge, defaults: message.defaults };
+    const writes = new Writes(judge);
     let mayHaveEffects = false;
     let hasReturned = false;
     let output: OutputWriter | undefined;
@@ -126,7 +129,7 @@ export class Attempts {
       workflow,
       details,
       memo,
-      client: this.client,
+      client: settingsOf(this.client).withDefaults(message.defaults) as Client,
       get effectId() {
         mayHaveEffects = true;
         return effectId;
@@ -156,8 +159,7 @@ export class Attempts {
       if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();
       hasReturned = true;
-      const refused = message.rules && refusal(value, `result of step ${name}`, this.warn);
-      if (refused) throw new Failure("edri.invalid", refused, { final: true });
+      if (message.rules) checkValue(value, `result of step ${name}`, { ...judge, refuse: refuseResult });
       kept.result = succeeded(value, effects);
     } catch (thrown) {
       takesOutput = false;
@@ -185,34 +187,38 @@ export class Attempts {
     const work = { name, run, memo };
     if (!this.link.features.has("memo")) [work, attempt].forEach(refuseMemo);
     const call = () => step.run(input as never, attempt);
-    return executing(message, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
+    return executing(message, this.judge, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
   }
 
   /** Sets the result of a failed attempt. hasWorked says that its function has returned, and may have had effects. */
   #fail(kept: Kept, message: Message, thrown: unknown, hasWorked: boolean): void {
     const { name, attempt: number, run: runId } = message;
     const options = this.#steps.get(name)?.options;
-    let error = asFailure(thrown, options?.throws ?? [], (text) => this.warn(text, thrown));
+    let error = asFailure(thrown, options?.throws ?? [], (text) => warn(this.judge, "error-field-lost", text, { detail: thrown }));
     const listed = options?.retry?.nonRetryable;
-    if (error instanceof Error && error.name === "Error" && listed?.includes(error.constructor.name) && !listed.includes("Error"))
-      warnOnce(`nonRetryable compares an error's name: set name in class ${error.constructor.name}, or list it in throws`, this.warn);
+    if (error instanceof Error && error.name === "Error" && listed?.includes(error.constructor.name) && !listed.includes("Error")) {
+      const advice = `nonRetryable compares an error's name: set name in class ${error.constructor.name}, or list it in throws`;
+      warnOnce(this.judge, "unnamed-error", advice);
+    }
     const cannotPass = !(error instanceof Failure) && isUnsendable(error);
     if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
     const { aborted, reason } = kept.controller.signal;
     const gaveUp = aborted && isAbort(error, reason);
-    const expected = gaveUp || (error instanceof Failure && !String(error.type).startsWith("edri.")) || error === reason;
+    const isDeclared =
+      error instanceof Failure ? !String(error.type).startsWith("edri.") : error instanceof Error && listed?.includes(error.name);
+    const expected = gaveUp || isDeclared || error === reason;
     kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
     // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
     const isRefused = error instanceof Failure && error.type === "edri.invalid";
     const maxAttempts = message.maxAttempts ?? encodeRetry(options?.retry)?.attempts; // an older host sends no limit
     if ((isRefused && hasWorked) || (cannotPass && !maxAttempts) || error instanceof MissingInput) kept.result += ',"pause":true';
-    if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
+    if (!expected) this.judge.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
   }
 
   /** Does not throw: nothing awaits the caller, so Node would exit with all other steps. */
   #warnOfLateCommit(step: string, run: string): void {
-    const error = new Error(`step ${step} of run ${run} has ended, so these effects are lost: await this code in the step`);
-    this.warn(`edri: ${placeOf(error)}: ${error.message}`, error);
+    const message = `step ${step} of run ${run} has ended, so these effects are lost: await this code in the step`;
+    warn(this.judge, "ignored-effects", message, { withPlace: true });
   }
 
   /** Sends the last heartbeat. It needs no timer for that, since the step may keep the thread busy. */
@@ -247,6 +253,10 @@ function refuseMemo(owner: object): void {
     throw new Error("the memo of a step needs a newer node: upgrade edri");
   };
   Object.defineProperty(owner, "memo", { get, enumerable: false });
+}
+
+function refuseResult(message: string): never {
+  throw new Failure("edri.invalid", message, { final: true });
 }
 
 function members(message: Message): string {

@@ -1,6 +1,6 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
-import { checkRetry, tryParse } from "./advice.js";
+import { checkQueue, checkRetry, tryParse } from "./advice.js";
 import type {
   BatchOptions,
   Cancelable,
@@ -87,6 +87,7 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mustArrive(value, `input of step ${name}`);
     const given = withoutUndefined(options);
     checkRetry(this.#copy, name, own.retry, given.retry);
+    if (given.queue) checkQueue(this.#copy, given.queue);
     const all = { ...own, ...("queueTimeout" in given && { slotTimeout: undefined }), ...given };
     const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)) };
     return this.#waits.operation(command, options, undefined, own.throws);
@@ -95,7 +96,7 @@ export class Calls implements Record<keyof Context, unknown> {
   sleep(time: Duration | Date, options: Cancelable = {}) {
     const ms = time instanceof Date ? time.getTime() - this.now().getTime() : milliseconds(time);
     if (typeof time === "number" && Math.abs(time - this.#copy.turn.now) < 5 * yearMs)
-      this.#copy.advise("sleep takes a number as a duration, so this timestamp means decades: pass new Date(timestamp)");
+      this.#copy.advise("timestamp-as-duration", "sleep takes a number as a duration, so this timestamp means decades: pass new Date(timestamp)");
     return this.#waits.operation({ op: "timer", ms: Math.max(0, ms) }, options);
   }
 
@@ -216,7 +217,7 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mayChange();
     this.#copy.mustArrive(input, `input of step ${undo.name}`);
     if (typeof undo === "function" && input !== undefined)
-      this.#copy.advise("compensate passes no input to a function: pass a step, or use the input inside the function");
+      this.#copy.advise("ignored-input", "compensate passes no input to a function: pass a step, or use the input inside the function");
     const ctx = this.withoutCancel();
     const value = input === undefined ? input : fromJSON(encodeValue(input));
     const call = async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options));
@@ -231,7 +232,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const cancel = (error: Failure) => scope.cancel(error);
     const stopTimer = this.#waits.timer(time, () => {
       if (code.length === 0 && scope.listeners.size === 0)
-        this.#copy.advise("withTimeout cannot stop code that uses the outer context: write withTimeout(time, (ctx) => ...)");
+        this.#copy.advise("outer-context", "withTimeout cannot stop code that uses the outer context: write withTimeout(time, (ctx) => ...)");
       cancel(new Failure(timedOut, `the time of ${time} is over`));
     });
     parent.listeners.add(cancel);

@@ -1,13 +1,17 @@
 import { env } from "node:process";
 import type { Arrived } from "./arrived.js";
 import { Batcher } from "./batcher.js";
+import { readKeys } from "./buckets.js";
 import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { Consumer } from "./consumer.js";
 import { tokenFile } from "./credentials.js";
 import * as definitions from "./definitions.js";
+import { guardDuplicates } from "./duplicates.js";
 import { hasCode } from "./errors.js";
 import { uniqueId } from "./guards.js";
 import { register } from "./hosts.js";
+import type { Judge } from "./judge.js";
+import { collecting, remember } from "./mistakes.js";
 import { commitOnce } from "./once.js";
 import * as rules from "./options.js";
 import { type OutputOptions, type OutputPart, OutputReader } from "./output.js";
@@ -16,7 +20,7 @@ import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } 
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
 import { call } from "./requests.js";
-import { checked, lenientShape, throwing, withoutUndefined } from "./rules.js";
+import { checked, lenientShape, only, withoutUndefined } from "./rules.js";
 import * as runs from "./runs.js";
 import { setSchedule, triggerSchedule } from "./schedules.js";
 import { Server } from "./server.js";
@@ -61,19 +65,26 @@ import * as wire from "./wire.js";
 
 /** A client of one cluster. Calls throw EdriError if they fail. Writes may also throw OutcomeUnknown. */
 export class Client {
+  readonly #judge: Judge;
   readonly #transport: Transport;
   readonly #sessions: Sessions;
   readonly #batcher: Batcher;
   readonly #repairs: Repairs;
   readonly #source: string;
   readonly #closed = new AbortController();
+  /** The clients for the steps of runs that have other defaults, by version. */
+  readonly #siblings = new Map<string, Client>();
 
   static {
-    checkMethods(this.prototype, ofClient, (client) => ({ ...throwing, warn: client.#transport.warn }), iterators);
+    checkMethods(this.prototype, ofClient, (client) => client.#judge, iterators);
   }
 
   constructor(options: ClientOptions = {}) {
-    options = checked(lenientShape(rules.client), options, "options of Client");
+    const judge = rules.judgeOf(options);
+    const ofOptions = collecting(judge); // a worker may declare the defaults later
+    options = checked(lenientShape(rules.client), options, "options of Client", ofOptions);
+    remember(ofOptions, this);
+    this.#judge = { ...judge, warn: options.warn ?? console.warn };
     const servers = options.servers?.length ? options.servers : env.EDRI_URL || "127.0.0.1:7420";
     const tls = options.tls || env.EDRI_TLS || undefined;
     const file = env.EDRI_TOKEN_FILE;
@@ -86,18 +97,26 @@ export class Client {
       return (typeof urls === "string" ? urls.split(",") : urls).map((url) => new Server(url.trim(), tls, token));
     };
     const nodes = connect(servers);
-    this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, options.warn ?? console.warn);
+    this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, this.#judge);
     this.#sessions = new Sessions(this.#transport);
     this.#batcher = new Batcher(this.#transport, (ops, each, tries) => this.#sessions.commit(ops, each, tries));
     this.#repairs = new Repairs(this.#transport, this.#sessions);
     const hosts = options.hosts?.length ? options.hosts : env.EDRI_HOST_URL;
-    register(this, { hosts: hosts ? connect(hosts) : nodes, warn: this.#transport.warn });
+    const connection = { ...only(rules.client, options), servers, tls, token: token || null, defaults: undefined };
+    register(this, {
+      hosts: hosts ? connect(hosts) : nodes,
+      judge: this.#judge,
+      transport: this.#transport,
+      sessions: this.#sessions,
+      withDefaults: (defaults) => this.#withDefaults(connection, defaults),
+    });
     this.#source = options.source ?? "/typescript";
   }
 
   /** Ends sessions and connections. Call it after all other calls have ended. */
   async close(): Promise<void> {
     this.#closed.abort();
+    for (const sibling of this.#siblings.values()) await sibling.close();
     await this.#sessions.close();
     this.#transport.close();
   }
@@ -105,12 +124,13 @@ export class Client {
   /**
    * Executes all operations or none. Returns the history's last position after them.
    * A repeat with an idempotency key returns the position of the earlier commit's first event.
+   * With the defaults 0.7, a commit that has a duplicate event and other changes than appends fails.
    */
   async commit(ops: readonly Op[], { idempotencyKey }: Once = {}): Promise<number> {
     const checking = definitions.checkOps(ops);
     if (checking) await checking;
-    const encoded = ops.map((op) => wire.encodeOp(op, this.#source));
-    const { position } = await sending(this.#transport, encoded, (traced) =>
+    const encoded = ops.map((op) => wire.encodeOp(op, this.#source, this.#judge));
+    const { position } = await sending(this.#transport, guardDuplicates(encoded, this.#judge), (traced) =>
       idempotencyKey === undefined
         ? this.#batcher.addCommit(traced)
         : commitOnce(this.#batcher, idempotencyKey, ops, traced),
@@ -157,9 +177,9 @@ export class Client {
     return readBatches(this.#transport, query, true);
   }
 
-  /** Returns a key, or undefined if the key or its bucket does not exist. */
+  /** Returns a key, or undefined if it does not exist. With the defaults 0.7, a missing bucket fails with "not_found". */
   async get<T = unknown>(key: string, { bucket = "default" }: InBucket = {}): Promise<Entry<T> | undefined> {
-    const message = await this.#find("Keys/Get", { bucket, key });
+    const message = await readKeys(this.#transport, "Keys/Get", { bucket, key });
     return message && wire.decodeEntry(message);
   }
 
@@ -167,7 +187,7 @@ export class Client {
   async *entries<T = unknown>(prefix = "", { bucket = "default" }: InBucket = {}): AsyncGenerator<Entry<T>, void> {
     let after = "";
     for (;;) {
-      const { keys = [], more } = (await this.#find("Keys/List", { bucket, prefix, after })) ?? {};
+      const { keys = [], more } = (await readKeys(this.#transport, "Keys/List", { bucket, prefix, after })) ?? {};
       yield* keys.map(wire.decodeEntry);
       if (!more) return;
       after = keys.at(-1).key;
@@ -300,6 +320,7 @@ export class Client {
     const opening = wire.encodeEvent(
       { ...event, attributes: { ...event.attributes, edrikind: "tunnel" } },
       this.#source,
+      this.#judge,
     );
     return openTunnel(this.#transport, opening, { ...event.messages, ...withoutUndefined(options) }, this.#closed.signal);
   }
@@ -451,7 +472,7 @@ export class Client {
   async #execute(op: Op, idempotencyKey?: string): Promise<wire.Message> {
     const checking = definitions.checkOps([op]);
     if (checking) await checking;
-    const encoded = wire.encodeOp(op, this.#source);
+    const encoded = wire.encodeOp(op, this.#source, this.#judge);
     if (idempotencyKey === undefined) return sending(this.#transport, [encoded], ([one]) => this.#batcher.add(one));
     const { results, position } = await sending(this.#transport, [encoded], (traced) =>
       commitOnce(this.#batcher, idempotencyKey, [op], traced),
@@ -462,6 +483,14 @@ export class Client {
   /** Reads a definition before it is replaced, so that the settings that this client cannot name stay. */
   async #stored(procedure: string, name: string): Promise<wire.Message> {
     return (await this.#find(procedure, { name, consistency: runs.linearizable })) ?? {};
+  }
+
+  #withDefaults(connection: ClientOptions, defaults = "0.6"): Client {
+    if (defaults === (this.#judge.defaults ?? "0.6")) return this;
+    const sibling = this.#siblings.get(defaults) ?? new Client(connection);
+    Object.assign(sibling.#judge, this.#judge, { defaults });
+    this.#siblings.set(defaults, sibling);
+    return sibling;
   }
 
   async #find(procedure: string, request: wire.Message): Promise<wire.Message | undefined> {

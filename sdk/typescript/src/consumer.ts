@@ -5,7 +5,7 @@
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./batcher.js";
-import { failure, handle } from "./effects.js";
+import { failure, handle, isDeliberate } from "./effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
@@ -88,11 +88,12 @@ export class Consumer<T> {
       lost.abort(why);
     });
     try {
-      const effects = await handle(this.subscription, this.handler, delivery, keys).finally(() => (handling = false));
+      const { judge } = this.transport;
+      const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => (handling = false));
       const traced = carryInStarts(effects, traceOf(delivery.event.attributes), this.transport);
       await this.#settle(held, Array.isArray(traced) ? traced : await traced);
     } catch (error) {
-      this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
+      if (!isDeliberate(error)) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.
       await this.#settle({ ...held, ...failure(error) }, []).catch(() => {});
     } finally {

@@ -5,6 +5,7 @@ import { check, type Defined, type Messages, parse } from "./definitions.js";
 import { EdriError, Problem } from "./errors.js";
 import type { Conversation } from "./handler.js";
 import { toJSON } from "./json.js";
+import type { Judge } from "./judge.js";
 import { checkLine } from "./link.js";
 import type { Delivery } from "./types.js";
 import { fromBase64, type Message, toBase64 } from "./wire.js";
@@ -37,6 +38,7 @@ export class HandlerTunnel implements Conversation {
     delivery: Delivery,
     { kept = false, next = 1, sent = 0 }: Message,
     private readonly write: (line: string) => void,
+    private readonly judge: Judge,
   ) {
     ({ event: this.event, attempt: this.attempt, effectId: this.effectId, signal: this.signal } = delivery);
     this.kept = kept;
@@ -101,7 +103,7 @@ export class HandlerTunnel implements Conversation {
   }
 
   async commit(...effects: Write[]): Promise<void> {
-    const writes = new Writes();
+    const writes = new Writes(this.judge);
     const read = this.#read;
     writes.add(effects);
     this.#committed = { read, next: this.#next };

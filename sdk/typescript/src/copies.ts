@@ -22,6 +22,7 @@ export class Copies {
     workflows: readonly Workflow[],
     private readonly link: Link,
     private readonly warn: (message: string, error: unknown) => void,
+    private readonly silence?: readonly string[],
   ) {
     for (const each of workflows) this.#programs.set(`${each.name}/${each.version}`, programOf(each));
   }
@@ -31,7 +32,7 @@ export class Copies {
     const program = start && this.#programs.get(`${start.workflow}/${start.version}`);
     if (program) {
       const send = (line: string) => this.#copies.get(id) === copy && this.link.send(line);
-      const copy: Copy = new Copy(id, start, program, send, this.warn, this.link);
+      const copy: Copy = new Copy(id, start, program, send, this.warn, this.link, this.silence);
       this.#copies.set(id, copy);
     }
     this.#schedule(id, (copy) => copy.play(turn));

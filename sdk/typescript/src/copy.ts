@@ -10,12 +10,14 @@ import { canceled, checkLength, encodeFailure, encodeValue, failureOf, shorten }
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { CopyInputs } from "./inputs.js";
 import { fromJSON, toJSON } from "./json.js";
+import type { Judge } from "./judge.js";
 import type { Link } from "./link.js";
 import { GlobalRandom, Random } from "./random.js";
-import type { Judge } from "./rules.js";
 import { Scope, type Waiter } from "./scope.js";
-import { checkSent, refusal, warnOnce } from "./unchanged.js";
+import { checkSent, checkValue } from "./unchanged.js";
 import { Unfinished } from "./unfinished.js";
+import type { WarningCode } from "./warning-codes.js";
+import { warnOnce } from "./warnings.js";
 import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
@@ -64,10 +66,8 @@ export class Copy implements Guarded {
   readonly random: Random;
   /** Ends the code with the command continue. */
   onContinue?: (command: Message) => void;
-  readonly judge: Judge = {
-    refuse: (message) => this.#refuse(message),
-    warn: (message, error) => this.warn(message, error),
-  };
+  /** Has the run's defaults, which may differ from the worker's. */
+  readonly judge: Judge;
 
   readonly #globalRandom: GlobalRandom;
   /** A turn has begun and is not answered yet. An async hook may run before the turn begins. */
@@ -86,9 +86,11 @@ export class Copy implements Guarded {
     readonly start: Message,
     readonly program: Program,
     private readonly send: (line: string) => void,
-    private readonly warn: (message: string, error: unknown) => void,
-    readonly host: Pick<Link, "features" | "inputs">,
+    warn: Judge["warn"],
+    readonly host: Pick<Link, "features" | "inputs" | "queues">,
+    silence?: Judge["silence"],
   ) {
+    this.judge = { defaults: start.defaults, silence, warn, refuse: (message) => this.#refuse(message) };
     this.random = new Random(BigInt(start.seed ?? 0));
     this.#globalRandom = new GlobalRandom(this.random);
   }
@@ -134,9 +136,9 @@ export class Copy implements Guarded {
       if (!handler) throw new Failure("edri.not_found", `the run has no handler of the ${kind} ${name}`);
       const value = await handler(input);
       if (kind === "update" && value === false)
-        this.advise(`the validator of update ${name} returns false, which accepts the update: throw an error to reject it`);
+        this.advise("validator-returns-false", `the validator of update ${name} returns false, which accepts the update: throw an error to reject it`);
       if (kind !== "query") return;
-      checkSent(value, `result of query ${name}`);
+      checkSent(value, `result of query ${name}`, this.judge);
       answer.value = fromJSON(encodeValue(value ?? null));
     };
     ask().then(
@@ -246,14 +248,17 @@ export class Copy implements Guarded {
     return error;
   }
 
-  advise(message: string): void {
-    warnOnce(`workflow ${this.start.workflow}: ${message}`, this.warn);
+  advise(code: WarningCode, message: string): void {
+    warnOnce(this.judge, code, `workflow ${this.start.workflow}: ${message}`);
   }
 
   /** Pauses the run if a value is refused. A replay lets it pass, and so does a run with earlier rules. */
   mustArrive(value: unknown, what: string): void {
-    const message = this.start.rules && !this.turn.replay && refusal(value, what, this.warn);
-    if (message) throw this.forbid(message);
+    if (!this.start.rules || this.turn.replay) return;
+    const refuse = (message: string) => {
+      throw this.forbid(message);
+    };
+    checkValue(value, what, { ...this.judge, refuse });
   }
 
   unhandled(reason: unknown): void {
@@ -270,7 +275,7 @@ export class Copy implements Guarded {
     if (isPlaying(this)) return;
     // If the host has no use for this message, the next turn pauses the run.
     this.send(toJSON({ crash: { copy: this.id, ...crash } }));
-    this.warn(`edri: run ${this.start.id} cannot go on: ${message}`, error ?? new Error(message));
+    this.judge.warn(`edri: run ${this.start.id} cannot go on: ${message}`, error ?? new Error(message));
   }
 
   /** Pauses the run for a wrong option. A replay repeats what an earlier SDK has let pass: that turn has no mark. */
@@ -308,7 +313,8 @@ export class Copy implements Guarded {
     if (!isPlaying(this)) return this.crash("the workflow ended after a promise that does not come from its context");
     if (command.op === "return") this.mustArrive(command.value, `result of workflow ${this.start.workflow}`);
     const [unawaited] = this.unfinished.unawaited.values();
-    if (unawaited && command.op !== "fail") this.advise(`the run ends, but never awaited its ${unawaited}: check for a missing await`);
+    if (unawaited && command.op !== "fail")
+      this.advise("missing-await", `the run ends, but never awaited its ${unawaited}: check for a missing await`);
     this.#last ??= this.#encode({ at: this.start.trace && this.program.place, ...command }, false);
   }
 

@@ -4,6 +4,8 @@
 
 import type { Arrived } from "./arrived.js";
 import { fromJSON, toJSON } from "./json.js";
+import type { Judge } from "./judge.js";
+import { collecting, remember } from "./mistakes.js";
 import * as rules from "./options.js";
 import { checked, lenientShape, text } from "./rules.js";
 import type { NewEvent, Recorded } from "./types.js";
@@ -87,7 +89,8 @@ export interface Visit {
 
 /** Defines a type of events. Without a schema, only the compiler checks the data. */
 export function eventType<In = unknown, Out = Arrived<In>>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
-  return define(type, "notification", checked(rules.schema, schema, "schema of eventType"), {});
+  const judge = collecting();
+  return define(type, "notification", checked(rules.schema, schema, "schema of eventType", judge), {}, judge);
 }
 
 /**
@@ -98,9 +101,10 @@ export function requestType<In = unknown, Answer = unknown, Out = Arrived<In>, R
   type: string,
   options: { data?: Schema<In, Out>; response?: Schema<Answer, Response>; recorded?: boolean } = {},
 ): RequestType<In, Out, Answer, Response> {
+  const judge = collecting();
   const rule = lenientShape<typeof options>({ data: rules.schema, response: rules.schema, recorded: rules.flag });
-  const { data, response, recorded } = checked(rule, options, "options of requestType");
-  return define(type, "request", data, { response, recorded });
+  const { data, response, recorded } = checked(rule, options, "options of requestType", judge);
+  return define(type, "request", data, { response, recorded }, judge);
 }
 
 /** Defines the request of a gateway's guard. Its handler admits the client with a user, or throws a Problem. */
@@ -113,9 +117,10 @@ export function tunnelType<In = unknown, Out = unknown, Data = unknown>(
   type: string,
   options: Messages<In, Out> & { data?: Schema<unknown, Data> } = {},
 ): TunnelType<In, Out, Data> {
+  const judge = collecting();
   const rule = lenientShape<typeof options>({ data: rules.schema, input: rules.schema, output: rules.schema, kept: rules.flag });
-  const { data, ...messages } = checked(rule, options, "options of tunnelType");
-  return define(type, "tunnel", data, { messages });
+  const { data, ...messages } = checked(rule, options, "options of tunnelType", judge);
+  return define(type, "tunnel", data, { messages }, judge);
 }
 
 function define<T, Own extends object, Kind>(
@@ -123,14 +128,15 @@ function define<T, Own extends object, Kind>(
   kind: Kind,
   schema: Schema<unknown, T> | undefined,
   own: Own,
+  judge: Judge,
 ) {
   type = checked(text, type, "type of a definition");
-  const make = (data?: unknown, more: More = {}) => ({ ...more, ...own, type, data, schema });
+  const make = (data?: unknown, more: More = {}) => remember(judge, { ...more, ...own, type, data, schema });
   const parseEvent = async (event: Recorded): Promise<Recorded<T>> => {
     if (event.type !== type) throw new TypeError(`the event has the type ${event.type}, and not ${type}`);
     return { ...event, data: await parse(schema, event.data, type) };
   };
-  return Object.assign(make, own, { type, kind, schema, parse: parseEvent });
+  return remember(judge, Object.assign(make, own, { type, kind, schema, parse: parseEvent }));
 }
 
 export function nameOf(type: Named): string {

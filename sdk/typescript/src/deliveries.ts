@@ -4,15 +4,16 @@ import { Answering } from "./answering.js";
 import { HandlerTunnel } from "./conversation.js";
 import { check, type Defined, parse, type RequestType } from "./definitions.js";
 import { milliseconds } from "./duration.js";
-import { givesUp, handle, reasonOf } from "./effects.js";
+import { callHandler, givesUp, handle, isDeliberate, reasonOf } from "./effects.js";
 import { Problem, Reject, Retry } from "./errors.js";
 import type { Subscriber } from "./handler.js";
 import { toJSON } from "./json.js";
+import { type Judge, throwing } from "./judge.js";
 import { checkLine, type Link } from "./link.js";
 import { type Middleware, wrapHandler } from "./middleware.js";
 import { decode } from "./reader.js";
 import type { Delivery, Effect, Handler } from "./types.js";
-import type { Warn } from "./unchanged.js";
+import { unsendable } from "./unsendable.js";
 import type { Message } from "./wire.js";
 import { onProgress } from "./uploads.js";
 import type { Write } from "./workflow.js";
@@ -33,7 +34,7 @@ export class Deliveries {
   constructor(
     subscribers: readonly Subscriber[],
     private readonly link: Link,
-    private readonly warn: (message: string, error: unknown) => void,
+    private readonly judge: Judge,
     private readonly around: readonly Middleware[] = [],
   ) {
     for (const subscriber of subscribers) {
@@ -69,17 +70,17 @@ export class Deliveries {
       },
     };
     if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
-    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send);
+    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send, this.judge);
     try {
-      const inner = handlerOf(this.#subscribers.get(subscription), this.warn, running.tunnel);
+      const inner = handlerOf(this.#subscribers.get(subscription), this.judge, running.tunnel);
       const handler = wrapHandler(this.around, subscription, inner);
       if (running.tunnel) {
-        const writes = new Writes();
-        writes.add(((await handler(delivery)) ?? []) as Write[]);
+        const writes = new Writes(this.judge);
+        writes.add((await callHandler(handler, delivery, this.judge)) as Write[]);
         await running.tunnel.sent();
         send(checkLine(toJSON({ ack: { id, ...(await writes.fields()) } })));
       } else {
-        const ops = await handle(subscription, handler, delivery, { generation });
+        const ops = await handle(subscription, handler, delivery, { generation }, this.judge);
         // The number of an unrecorded request is too large for a JavaScript number.
         for (const { respond } of ops) if (respond) respond.request = raw.edriposition;
         send(checkLine(toJSON({ ack: { id, ops: ops.length ? ops : undefined } })));
@@ -87,8 +88,8 @@ export class Deliveries {
     } catch (error) {
       await running.tunnel?.sent().catch(() => {});
       const answer = refusal(id, error, !!tunnel);
-      if (!answer.end && this.#running.get(id) === running)
-        this.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
+      if (!answer.end && !isDeliberate(error) && this.#running.get(id) === running)
+        this.judge.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       send(JSON.stringify(answer));
     }
     if (this.#running.get(id) === running) this.#running.delete(id);
@@ -118,7 +119,7 @@ export function typesOf({ functions }: Subscriber): Defined[] {
 }
 
 /** Returns a handler that checks an event's data, and calls the function of its type. */
-export function handlerOf(subscriber: Subscriber | undefined, warn: Warn, tunnel?: HandlerTunnel): Handler {
+export function handlerOf(subscriber: Subscriber | undefined, judge: Judge = throwing, tunnel?: HandlerTunnel): Handler {
   return async (delivery) => {
     const { event } = delivery;
     const found = subscriber?.functions.get(event.type) ?? subscriber?.functions.get("");
@@ -130,7 +131,7 @@ export function handlerOf(subscriber: Subscriber | undefined, warn: Warn, tunnel
       if (type.schema) event.data = await parse(type.schema, event.data, event.type);
     } catch (error) {
       if (!(error instanceof TypeError)) throw error;
-      throw asks || tunnel ? new Problem(400, "Bad Request", error.message) : new Reject(error.message);
+      throw asks || tunnel ? new Problem(400, "Bad Request", error.message) : unsendable(new Reject(error.message));
     }
     if (type.kind === "tunnel") {
       if (!tunnel)
@@ -140,7 +141,7 @@ export function handlerOf(subscriber: Subscriber | undefined, warn: Warn, tunnel
       return call(tunnel.typed(type));
     }
     if (type.kind === "notification") return call(event.data, delivery);
-    const answering = new Answering(event.type, warn);
+    const answering = new Answering(event.type, judge);
     let data: unknown;
     try {
       data = await call(event.data, Object.assign(delivery, { commit: answering.commit, reply: answering.reply }));

@@ -4,6 +4,8 @@ import { checkOps } from "./definitions.js";
 import { describe, Problem, Reject, Retry } from "./errors.js";
 import { Ids, type Keys } from "./ids.js";
 import { toJSON } from "./json.js";
+import { type Judge, throwing } from "./judge.js";
+import { checkDefinition } from "./mistakes.js";
 import * as rules from "./options.js";
 import { encodePassSignal } from "./pass-signal.js";
 import { checked } from "./rules.js";
@@ -19,15 +21,16 @@ export function handle<T>(
   handler: Handler<T>,
   delivery: Delivery<T>,
   keys: Keys,
+  judge: Judge = throwing,
 ): Promise<Message[]> {
   const ids = new Ids(delivery.effectId.slice(subscription.length + 1), delivery.event.position, keys);
-  return processing(subscription, delivery, () => call(subscription, handler, delivery, ids));
+  const effects = new Effects(delivery.event, ids, "/subscriptions/" + encodeURIComponent(subscription), judge);
+  return processing(subscription, delivery, judge, () => call(handler, delivery, effects, judge));
 }
 
-async function call<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>, ids: Ids): Promise<Message[]> {
-  const effects = new Effects(delivery.event, ids, "/subscriptions/" + encodeURIComponent(subscription));
+async function call<T>(handler: Handler<T>, delivery: Delivery<T>, effects: Effects, judge: Judge): Promise<Message[]> {
   try {
-    const returned = checked(rules.effects, (await handler(delivery)) ?? [], "effects");
+    const returned = checked(rules.effects, await callHandler(handler, delivery, judge), "effects", judge);
     await checkOps(returned);
     return refusing(() => effects.encodeAll(returned));
   } catch (error) {
@@ -35,6 +38,21 @@ async function call<T>(subscription: string, handler: Handler<T>, delivery: Deli
     const { status, title, detail, type } = error;
     return [effects.respond({ data: { status, title, detail, type }, attributes: { datacontenttype: problemType } })];
   }
+}
+
+/** Returns a handler's effects. The judge sees the mistake in a Retry that the handler throws. */
+export async function callHandler<T>(handler: Handler<T>, delivery: Delivery<T>, judge: Judge): Promise<Effect[]> {
+  try {
+    return (await handler(delivery)) ?? [];
+  } catch (error) {
+    checkDefinition(judge, error);
+    throw error;
+  }
+}
+
+/** Reports whether a handler has given its event up on purpose. That outcome is not logged. */
+export function isDeliberate(error: unknown): boolean {
+  return error instanceof Reject && !isUnsendable(error);
 }
 
 /** Reports whether a handler's error makes its event a dead letter at once. */
@@ -65,6 +83,7 @@ export class Effects {
     private readonly cause: Recorded,
     private readonly ids: Ids,
     private readonly source: string,
+    private readonly judge: Judge,
   ) {}
 
   get mayRespond(): boolean {
@@ -76,7 +95,7 @@ export class Effects {
     const checks: Message[] = [];
     const others: Message[] = [];
     for (const effect of effects) {
-      if (effect.op === "checkStream") checks.push(encodeOp(effect, this.source));
+      if (effect.op === "checkStream") checks.push(encodeOp(effect, this.source, this.judge));
       else others.push(this.encode(effect, others.length));
     }
     return checks.concat(others);
@@ -86,11 +105,11 @@ export class Effects {
     if (effect.op === "respond") return this.respond(effect);
     if (effect.op === "start") {
       const { id, cause } = this.ids.ofStart(effect.id, index, encodePassSignal(effect));
-      const { startRun } = encodeOp({ ...effect, id }, this.source);
+      const { startRun } = encodeOp({ ...effect, id }, this.source, this.judge);
       return { startRun: { ...startRun, cause: startRun.cause || cause } };
     }
     if ("event" in effect) effect = { ...effect, event: this.#complete(effect.event, String(index)) };
-    return encodeOp(effect, this.source);
+    return encodeOp(effect, this.source, this.judge);
   }
 
   respond({
@@ -102,7 +121,7 @@ export class Effects {
     if (!this.mayRespond) throw new Reject("the handler responded, but the event is not a request");
     if (http) attributes = { ...attributes, edrihttp: toJSON(http) };
     const event = this.#complete({ type, data, attributes: { ...attributes, edrikind: "response" } }, "response");
-    return { respond: { request: this.cause.position, event: encodeEvent(event, this.source) } };
+    return { respond: { request: this.cause.position, event: encodeEvent(event, this.source, this.judge) } };
   }
 
   #complete(event: NewEvent, index: string): NewEvent {

@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
-import { doubting, integer, ms, optional, text, throwing, tolerated } from "./rules.js";
+import { collecting, remember } from "./mistakes.js";
+import { doubting, integer, ms, optional, text, tolerated } from "./rules.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -105,9 +106,14 @@ export class Retry extends Error {
     readonly delayMs: number,
   ) {
     super(reason);
-    this.delayMs = optional(ms)(delayMs, "delayMs of Retry", doubting(throwing)) as number; // else the backoff applies
+    const judge = collecting();
+    this.delayMs = optional(ms)(delayMs, "delayMs of Retry", doubting(judge)) as number; // else the backoff applies
+    remember(judge, this);
   }
 }
+
+/** The errors "not_found" that are about a bucket, and not about one of its keys. */
+export const missingBuckets = new WeakSet<object>();
 
 export function hasCode(error: unknown, ...codes: string[]): boolean {
   return error instanceof EdriError && codes.includes(error.code);

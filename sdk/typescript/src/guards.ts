@@ -13,6 +13,7 @@ import timers from "node:timers/promises";
 import { isOwnFrame } from "./location.js";
 import type { Random } from "./random.js";
 import { isDeno, realProcess } from "./runtime.js";
+import type { WarningCode } from "./warning-codes.js";
 
 export interface Guarded {
   readonly unfinished: {
@@ -26,7 +27,7 @@ export interface Guarded {
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
   /** Logs a warning once. */
-  advise(message: string): void;
+  advise(code: WarningCode, message: string): void;
   /** Takes the error of a promise or callback that the code has not handled in this turn. */
   unhandled(reason: unknown): void;
 }
@@ -80,7 +81,7 @@ function randomSource(owner: object, what: string): Swap {
 
 /** Only warns, because a logger may send requests that are safe to repeat. */
 function noticeRequest(): void {
-  guarded?.advise("the code sends an HTTP request, and each replay sends it again: send it in a step");
+  guarded?.advise("side-effect-in-workflow", "the code sends an HTTP request, and each replay sends it again: send it in a step");
 }
 
 const now = () => guarded?.time();

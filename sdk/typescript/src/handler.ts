@@ -2,6 +2,7 @@
 
 import type { Defined, EventType, RequestType, TunnelType } from "./definitions.js";
 import type { Duration } from "./duration.js";
+import { collecting, remember } from "./mistakes.js";
 import * as rules from "./options.js";
 import { callback, checked, text } from "./rules.js";
 import type { Delivery, Effect, Op, Reply, SubscribeOptions } from "./types.js";
@@ -71,18 +72,19 @@ export interface Subscriber {
 
 /** Defines a subscription that selects the types of its functions. */
 export function handler(name: string, options: HandlerOptions = {}): Subscriber {
+  const judge = collecting();
   name = checked(text, name, "name of handler");
-  options = checked(rules.handler, options, "options of handler");
+  options = checked(rules.handler, options, "options of handler", judge);
   const functions = new Map<string, { type: Defined; handle: (...args: never[]) => unknown }>();
   const add = (type: Defined, handle: (...args: never[]) => unknown) => {
-    checked(rules.defined, type, `type of handler ${name}`);
+    checked(rules.defined, type, `type of handler ${name}`, judge);
     checked(callback, handle, `handle of handler ${name}`);
     if (functions.has(type.type))
       throw new TypeError(`handler ${name} has two functions for ${type.type || "other events"}`);
     functions.set(type.type, { type, handle });
-    return subscriber;
+    return remember(judge, subscriber);
   };
   const otherwise: Subscriber["otherwise"] = (handle) => add({ type: "", kind: "notification" }, handle);
   const subscriber: Subscriber = { name, options, functions, on: add, answer: add, serve: add, otherwise };
-  return subscriber;
+  return remember(judge, subscriber);
 }

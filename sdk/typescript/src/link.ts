@@ -10,6 +10,7 @@ import type { Settings } from "./hosts.js";
 import { InputStore } from "./inputs.js";
 import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "./json.js";
+import { hasDefaults } from "./judge.js";
 import { watchNode } from "./node-monitor.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
 import { missingThread } from "./runtime.js";
@@ -62,7 +63,11 @@ export class Link {
   #flushIsDue = false;
   #onMessage: (message: FromThread) => void = () => {};
 
-  constructor(private readonly settings: Settings) {
+  constructor(
+    private readonly settings: Settings,
+    /** The limits that the worker sets at its start, by queue. Only the defaults 0.7 have them. */
+    readonly queues?: ReadonlyMap<string, Message>,
+  ) {
     this.#chooser = new Chooser(settings.hosts);
     this.#measuresFirst = settings.hosts.length > 1;
   }
@@ -143,7 +148,7 @@ export class Link {
   }
 
   async #connect(worker: Served, ended: AbortSignal): Promise<void> {
-    const { hosts: servers, warn } = this.settings;
+    const { hosts: servers, judge } = this.settings;
     // Workers spread over the nodes.
     let index = Math.floor(Math.random() * servers.length);
     let failures = 0;
@@ -187,7 +192,7 @@ export class Link {
         throw new NoHost("unavailable", `no address takes a WebSocket at /v1/work: ${advice} (${error.detail})`);
       }
       if (!leads && (worked || failures % (10 * servers.length) === servers.length)) {
-        warn(`edri: the worker has no host, and connects again: ${error.message}`, error);
+        judge.warn(`edri: the worker has no host, and connects again: ${error.message}`, error);
       }
       if (!worked && ++failures % servers.length === 0) {
         await sleep(Math.min(50 * 2 ** rounds, 1000) * (1 - Math.random() / 2), undefined, { signal: ended }).catch(
@@ -281,8 +286,9 @@ export class Link {
       const kind = Object.keys(decoded)[0] ?? "";
       const message = decoded[kind];
       if (kind === "hello") {
-        ending.worked = true;
         this.features = new Set(message.features);
+        if (hasDefaults(this.settings.judge, "0.7") && !this.features.has("defaults")) return this.#leaveOlderHost(ending);
+        ending.worked = true;
       }
       if (kind !== "bye") worker.receive(kind, message, line);
       else {
@@ -291,6 +297,14 @@ export class Link {
       }
     }
     this.#flushSoon(); // so the answers to turns need no further round of the event loop
+  }
+
+  /** Such a host would begin new runs with earlier defaults. */
+  #leaveOlderHost(ending: Partial<Ending>): void {
+    const message = `the host does not know the defaults ${this.settings.judge.defaults}: upgrade edri on the nodes and workflow hosts`;
+    ending.bye = { code: "unavailable", message, retry: true };
+    this.#open = false;
+    this.#post({});
   }
 
   #post(message: ToThread): void {

@@ -1,16 +1,19 @@
 // The rules of the options that several calls share.
 
 import type { HandlerOptions } from "./handler.js";
+import { type Judge, sharedDefaults, throwing } from "./judge.js";
 import type { KeyLimits, Limits } from "./queues.js";
 import * as is from "./rules.js";
-import { anything, condition, type Fields, listOf, nullable, optional, type Rule, shape } from "./rules.js";
+import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
 import type { WorkflowOptions } from "./runs.js";
 import type * as types from "./types.js";
+import { isError } from "./warnings.js";
 import type { WorkOptions } from "./work.js";
 import type { RetryPolicy, StepDefinition, Write } from "./workflow.js";
 
 export const text = optional(is.text);
 export const texts = optional(listOf(is.text));
+export const selector = condition(nonEmpty(is.text));
 export const integer = optional(is.lenient(is.integer, Number.isFinite));
 export const flag = optional(is.flag);
 export const ms = optional(is.ms);
@@ -41,24 +44,42 @@ export const run: Rule = (value, ...rest) => ("id" in Object(value) && !is.asTex
 function written(given: Rule): Rule {
   return (value, name, judge) => {
     if (value !== undefined && value !== null) return given(value, name, judge);
-    is.doubt(judge, `${name} is ${value}: pass a value, or leave it out`);
+    is.doubt(judge, `${name} is ${value}: pass a value, or leave it out`, "empty-value");
     return value;
   };
 }
 
 const compared = is.rule("the string, number or boolean that the event must have", is.asCompared);
 
-/** If a replay lets undefined pass, the host gets null. It goes on only with a wait that is recorded. */
-export const match = is.recordOf((...given) => compared(...given) ?? null);
+/** Is for a value of a match or filter. undefined sets no condition. */
+function mayBeUnset(given: Rule): Rule {
+  return (value, name, judge) => {
+    if (value !== undefined) return given(value, name, judge);
+    return compared(value, name, { ...judge, refuse: (message) => is.doubt(judge, message, "empty-value") });
+  };
+}
 
-function filterOf(value: Rule): Rule {
-  const pairs = condition(is.recordOf(value));
-  const nested: Rule = (...given) => dialects(...given);
-  const filters = condition(listOf(nested));
-  const dialects = shape<types.Filter>({
-    exact: pairs,
-    prefix: pairs,
-    suffix: pairs,
+/** The values that an awaited event must have. One may be undefined only if another is left. */
+function awaitedValues(item: Rule): Rule {
+  const all = is.recordOf(item);
+  const some = is.recordOf(mayBeUnset(item));
+  return (value, name, judge) => {
+    const hasCondition = is.isObject(value) && Object.values(value).some((each) => each !== undefined);
+    return (hasCondition && !isError(judge, "empty-value", true) ? some : all)(value, name, judge);
+  };
+}
+
+/** If a replay lets a refused undefined pass, the host gets null. It goes on only with a wait that is recorded. */
+export const match = nonEmpty(awaitedValues((...given) => compared(...given) ?? null));
+
+function filterOf(pairsOf: (item: Rule) => Rule): Rule {
+  const parts = condition(nonEmpty(pairsOf(nonEmpty(compared))));
+  const nested = nonEmpty((...given) => dialects(...given));
+  const filters = condition(nonEmpty(listOf(nested)));
+  const dialects: Rule = shape<types.Filter>({
+    exact: condition(nonEmpty(pairsOf(compared))),
+    prefix: parts,
+    suffix: parts,
     all: filters,
     any: filters,
     not: condition(nested),
@@ -66,7 +87,7 @@ function filterOf(value: Rule): Rule {
   return dialects;
 }
 
-export const filter = filterOf(compared);
+export const filter = nonEmpty(filterOf(awaitedValues));
 
 /** An integer of CloudEvents has 32 bits. */
 const attribute = is.rule("a string, an integer or a boolean", (value) => {
@@ -176,14 +197,14 @@ const beginning = is.rule('"first", "now", a position or a Date', (value) => {
 });
 
 const settings: Fields<Omit<types.SubscribeOptions, "types" | "target">> = {
-  typePrefix: condition(is.text),
-  streamPrefix: condition(is.text),
+  typePrefix: selector,
+  streamPrefix: selector,
   start: optional(beginning),
   orderingKey: text,
   ackWaitMs: ms,
   maxDeliver: integer,
   backoffMs: optional(listOf(is.ms)),
-  filter: condition(filterOf(is.lenient(compared, (value) => value === undefined))),
+  filter: condition(filterOf((item) => is.recordOf(mayBeUnset(item)))),
   where: condition(is.text),
   stream: condition(is.text),
   maxInFlight: nullable(is.integer),
@@ -199,7 +220,7 @@ const settings: Fields<Omit<types.SubscribeOptions, "types" | "target">> = {
 
 export const subscription: Fields<types.SubscribeOptions> = {
   ...settings,
-  types: condition(listOf(type)),
+  types: condition(listOf(nonEmpty(type))),
   target: optional(
     shape<types.Target>({ push: text, secret: text, binary: flag, headers: text, startWorkflow: text, signal: text, runId: text }),
   ),
@@ -221,7 +242,8 @@ export const keyLimits = shape<KeyLimits>({ key: is.text, atOnce: integer, rate:
 
 const declared = is.including({ name: is.text, limits });
 const noQueue = is.having("limits", "the result of queue(name, limits)");
-const queue = optional((value, ...rest) => (is.has(value, "limits") ? declared : noQueue)(value, ...rest));
+const givenQueue: Rule = (value, ...rest) => (is.has(value, "limits") ? declared : noQueue)(value, ...rest);
+const queue = optional(givenQueue);
 
 const attempts: Rule = (value, name, judge) => {
   if (value === Infinity) return value; // no limit
@@ -287,6 +309,8 @@ const pem = optional(orString(is.suchThat("PEM as a string", (value) => ArrayBuf
 const certificates = optional(orString(is.including({ ca: pem, cert: pem, key: pem })));
 
 export const client: Fields<types.ClientOptions> = {
+  defaults: text,
+  silence: texts,
   servers: urls,
   hosts: urls,
   tls: (value, ...rest) => (value === true ? {} : certificates(value, ...rest)), // true: the system's authorities
@@ -296,6 +320,13 @@ export const client: Fields<types.ClientOptions> = {
   warn: is.lenient(callback),
 };
 
+/** Returns the judge that the unchecked options of a client or worker ask for. It then checks the other options. */
+export function judgeOf(options: types.ClientOptions | undefined, ofClient: Judge = throwing): Judge {
+  const defaults = sharedDefaults(is.checked(text, options?.defaults, "the option defaults"), ofClient.defaults);
+  const silence = new Set([ofClient.silence ?? [], is.checked(texts, options?.silence, "the option silence") || []].flat());
+  return { ...ofClient, defaults, silence: [...silence] };
+}
+
 /** `Object.values(module)` also lists the module's helpers and constants. */
 const steps: Rule = (...given) => [listOf(is.lenient(step))(...given)].flat().filter((item) => is.has(item, "run"));
 
@@ -304,6 +335,7 @@ export const worker: Fields<WorkOptions> = {
   workflows: optional(listOf(is.having("code", "the result of workflow(...)"))),
   steps: optional(steps),
   handlers: optional(listOf(is.having("functions", "the result of handler(...)"))),
+  queues: optional(listOf(givenQueue)),
   client: optional(is.having("subscribe", "a Client")),
   name: text,
   concurrency: integer,

@@ -1,6 +1,7 @@
 // Queues, which limit runs and steps in the whole cluster. docs/queues.md has the meaning of the limits.
 
 import { type Duration, milliseconds } from "./duration.js";
+import { collecting, remember } from "./mistakes.js";
 import * as rules from "./options.js";
 import { checked, text } from "./rules.js";
 import { decodeTime, type Message, nanoseconds } from "./wire.js";
@@ -50,9 +51,14 @@ export interface QueueState extends Queue {
   keys: (KeyLimits & { held: number; waiting: number })[];
 }
 
-/** Names a queue. The limits apply only if its first use creates it. */
+/**
+ * Defines a queue. With the defaults 0.7, a worker sets these limits when it starts, except those that an operator has set.
+ * With earlier defaults, the limits apply only if the queue's first use creates it.
+ */
 export function queue(name: string, limits: Limits = {}): Queue {
-  return { name: checked(text, name, "name of queue"), limits: checked(rules.limits, limits, "limits of queue") };
+  const judge = collecting();
+  name = checked(text, name, "name of queue");
+  return remember(judge, { name, limits: checked(rules.limits, limits, "limits of queue", judge) });
 }
 
 /** Returns edri.v1.QueueLimits. */

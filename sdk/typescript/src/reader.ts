@@ -11,6 +11,7 @@ import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
 import { typeParameters } from "./type-parameters.js";
 import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
+import { warn } from "./warnings.js";
 import { fromBase64, type Message } from "./wire.js";
 
 // A node sends a cursor this often, even without events.
@@ -62,9 +63,9 @@ export async function* readBatches<T>(
         }
         if (first && stream && !events.length) transport.epochs.sawEmptyRead(options.tries.epoch, stream);
         first = false;
-        for (const warning of [mark.warning, ...(mark.where_warnings ?? [])]) {
-          if (warning) transport.warn(`edri: read of ${stream ?? "the history"}`, new Error(warning));
-        }
+        const headline = `read of ${stream ?? "the history"}`;
+        if (mark.warning) warn(transport.judge, "deleted-events", mark.warning, { headline });
+        for (const warning of mark.where_warnings ?? []) warn(transport.judge, "doubtful-where", warning, { headline });
         for (const event of events) {
           reached = place(event);
           transport.epochs.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));

@@ -7,6 +7,7 @@ import { linearizable } from "./runs.js";
 import type { Sessions } from "./sessions.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Recorded, Run } from "./types.js";
+import { warn } from "./warnings.js";
 import { encodeRun, type Message } from "./wire.js";
 
 // A node may have a worker replay the run before it answers.
@@ -144,8 +145,10 @@ export class Repairs {
   }
 
   #warn(risks: RepairPreview["risks"], accepted: string[]): void {
-    for (const [kind, reasons] of Object.entries(risks ?? {}))
-      if (!accepted.includes(kind)) this.transport.warn(`edri: the repair has the risk ${kind}:`, reasons.join("; "));
+    for (const [kind, reasons] of Object.entries(risks ?? {})) {
+      if (accepted.includes(kind)) continue;
+      warn(this.transport.judge, "repair-risk", `the repair has the risk ${kind}:`, { detail: reasons.join("; ") });
+    }
   }
 
   async #checkDecided(run: Run | string, repeat?: readonly string[]): Promise<void> {

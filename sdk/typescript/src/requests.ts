@@ -14,7 +14,8 @@ export async function call<T>(
 ): Promise<Recorded<T>> {
   const checking = checkOps([{ event }]);
   if (checking) await checking;
-  return requesting(wire.encodeEvent(event, source), (encoded) => send(transport, encoded, event.response, options));
+  const { judge } = transport;
+  return requesting(wire.encodeEvent(event, source, judge), judge, (encoded) => send(transport, encoded, event.response, options));
 }
 
 async function send<T>(

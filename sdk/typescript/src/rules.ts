@@ -3,17 +3,12 @@
 // A rule returns a value in its declared type, or tells a judge why it cannot. A value that has that type stays the
 // same, so ids and digests do not change. options.ts and signatures.ts say which rule applies where.
 
-import { env } from "node:process";
 import { type Duration, milliseconds } from "./duration.js";
-import { deepTypeError, placeOf, unguarded } from "./guards.js";
 import { ExactNumber } from "./json.js";
-import { unsendable } from "./unsendable.js";
-
-/** Decides about wrong values. If it returns, the value is used as it is. */
-export interface Judge {
-  refuse(message: string): void;
-  warn(message: string, error: unknown): void;
-}
+import { type Judge, onConsole, throwing } from "./judge.js";
+import { checkDefinition } from "./mistakes.js";
+import type { WarningCode } from "./warning-codes.js";
+import { warn, warnOnce } from "./warnings.js";
 
 export type Rule = (value: unknown, name: string, judge: Judge) => unknown;
 
@@ -22,28 +17,9 @@ export type Fields<T> = Record<T extends unknown ? keyof T : never, Rule>;
 
 type Members = Record<string, unknown>;
 
-const maxWarnings = 1000;
-const warned = new Set<string>();
-
-/** The judge outside a workflow. */
-export const throwing: Judge = {
-  refuse(message) {
-    throw unsendable(deepTypeError(message));
-  },
-  warn: (message) => console.warn(message),
-};
-
-/** Warns once of a value that some programs pass on purpose. The strict mode refuses it. */
-export function doubt(judge: Judge, message: string): void {
-  if (env.EDRI_STRICT_VALUES === "1") return judge.refuse(message);
-  warnOnce(judge, message);
-}
-
-function warnOnce(judge: Judge, message: string): void {
-  if (warned.has(message) || warned.size >= maxWarnings) return;
-  warned.add(message);
-  const error = deepTypeError(message);
-  unguarded(() => judge.warn(`edri: ${placeOf(error)}: ${message}`, error));
+/** Warns once of a value that some programs pass on purpose. The defaults 0.7 and the strict mode refuse it. */
+export function doubt(judge: Judge, message: string, code: WarningCode = "doubtful-option"): void {
+  warnOnce(judge, code, message, { strict: true });
 }
 
 /** Returns a judge that only doubts wrong values. */
@@ -59,6 +35,7 @@ export function lenient(given: Rule, mayWork: (value: unknown) => boolean = () =
 /** Makes a rule of a function that returns undefined for a value that it cannot convert. */
 export function rule(remedy: string, convert: (value: unknown) => unknown): Rule {
   return (value, name, judge) => {
+    checkDefinition(judge, value);
     const converted = convert(value);
     if (converted !== undefined) return converted;
     judge.refuse(`${name} is ${show(value)}: pass ${remedy}`);
@@ -160,7 +137,22 @@ export function condition(given: Rule): Rule {
 /** Is for a value that the program has written, and not left out. */
 export function checkWritten(given: Rule, value: unknown, name: string, judge: Judge): void {
   if ((value === undefined || value === null) && conditions.has(given))
-    doubt(judge, `${name} is ${value}: that sets no condition, so pass a value or leave it out`);
+    doubt(judge, `${name} is ${value}: that sets no condition, so pass a value or leave it out`, "empty-value");
+}
+
+/** Is for a string, list or record that selects everything if it is empty. The defaults 0.7 refuse that. */
+export function nonEmpty(given: Rule): Rule {
+  return (value, name, judge) => {
+    const taken = given(value, name, judge);
+    const isEmpty = taken === "" || ((Array.isArray(taken) || isObject(taken)) && Object.keys(taken).length === 0);
+    if (isEmpty) refuseEmpty(judge, name);
+    return taken;
+  };
+}
+
+/** Refuses an empty value with the defaults 0.7. Earlier defaults take it without a warning. */
+export function refuseEmpty(judge: Judge, name: string): void {
+  warn(judge, "empty-value", `${name} is empty: that sets no condition, so pass a value or leave it out`, { quiet: true });
 }
 
 /** A single item stands for a list of one. */
@@ -191,6 +183,7 @@ export function including(fields: Record<string, Rule>): Rule {
   const keys = Object.keys(fields);
   return (value, name, judge) => {
     if (!isObject(value)) return object(value, name, judge);
+    checkDefinition(judge, value);
     let taken = value;
     for (const key of keys) {
       const given = value[key];
@@ -239,21 +232,21 @@ export function only<T extends object>(fields: Record<string, Rule>, options: T)
 }
 
 /** Applies a rule outside a workflow. */
-export function checked<T>(given: Rule, value: T, name: string): T {
-  return given(value, name, throwing) as T;
+export function checked<T>(given: Rule, value: T, name: string, judge: Judge = throwing): T {
+  return given(value, name, onConsole(judge)) as T;
 }
 
-/** Converts a value that may come from another program. If it cannot, it warns, also in the strict mode. */
+/** Converts a value that may come from another program. If it cannot, it only warns. */
 export function tolerated<T>(given: Rule, value: T, name: string): T {
   return value === undefined || value === null ? value : (given(value, name, warning) as T);
 }
 
-const warning: Judge = { ...throwing, refuse: (message) => warnOnce(throwing, message) };
+const warning: Judge = { ...throwing, refuse: (message) => warnOnce(throwing, "changed-value", message) };
 
 const object = suchThat("a plain object", isObject);
 
 /** An AbortController or a Request may stand for options, since it has a signal. */
-function isObject(value: unknown): value is Members {
+export function isObject(value: unknown): value is Members {
   return kindOf(value) === "Object" || kindOf(value) === "Module" || has(value, "signal");
 }
 

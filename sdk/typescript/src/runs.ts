@@ -8,7 +8,8 @@ import { fromJSON } from "./json.js";
 import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
-import { checkSent, warnOnce } from "./unchanged.js";
+import { checkSent } from "./unchanged.js";
+import { warn, warnOnce } from "./warnings.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
 
 export const linearizable = "CONSISTENCY_LINEARIZABLE";
@@ -84,7 +85,7 @@ export async function define(
 
 /** Returns the run of a start, and reports the node's warning. */
 export function started(transport: Transport, id: string, { number, warning }: Message): Run {
-  if (warning) transport.warn(`edri: the start of run ${id} has returned a warning`, new Error(warning));
+  if (warning) warn(transport.judge, "doubtful-start", warning, { headline: `the start of run ${id} has returned a warning` });
   return { id, number: Number(number) };
 }
 
@@ -102,15 +103,17 @@ export async function wait<T>(transport: Transport, run: Run | string, signal?: 
 }
 
 export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
-  checkSent(input, `input of query ${name}`);
+  checkSent(input, `input of query ${name}`, transport.judge);
   const request = { ...encodeRun(run), name, input: encodeInput(input) };
   const tries = new Tries(transport.timeoutMs);
   const outcome = await transport.call("Workflows/Query", request, { tries, waitMs });
   if (typeof run !== "string") {
     // The answer counts even if the caller may not read the run.
     const state = await transport.call("Workflows/Get", encodeRun(run), { tries }).catch(() => undefined);
-    if (state?.status === "CONTINUED")
-      warnOnce(`query ${name} went to a run that has continued as new: pass run.id to ask the latest run`, transport.warn);
+    if (state?.status === "CONTINUED") {
+      const advice = `query ${name} went to a run that has continued as new: pass run.id to ask the latest run`;
+      warnOnce(transport.judge, "query-of-old-run", advice);
+    }
   }
   return answer(outcome);
 }
@@ -122,7 +125,7 @@ export async function update<T>(
   input: unknown,
   { id = uniqueId(), timeoutMs = 30_000 }: UpdateOptions,
 ): Promise<T> {
-  checkSent(input, `input of update ${name}`);
+  checkSent(input, `input of update ${name}`, transport.judge);
   const request = { ...encodeRun(run), updateId: id, name, input: encodeInput(input) };
   const tries = new Tries(timeoutMs);
   const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {

@@ -1,8 +1,12 @@
+import { hasTooLargeStep } from "./cron.js";
 import { checkOps } from "./definitions.js";
 import { hasCode } from "./errors.js";
+import type { Judge } from "./judge.js";
 import type { Sessions } from "./sessions.js";
 import type { Transport } from "./transport.js";
 import type { Schedule } from "./types.js";
+import { texts, type WarningCode } from "./warning-codes.js";
+import { warn } from "./warnings.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "./wire.js";
 
 /** Creates a schedule, or replaces its spec. */
@@ -16,6 +20,10 @@ export async function setSchedule(
 ): Promise<void> {
   const { everyMs, at, jitterMs, start, end, overlap, catchUp, catchUpWindowMs, action } = schedule;
   const { cron, zone, excludeDates, excludeCron, limit, catchUpCap, description } = schedule;
+  for (const expression of [cron, excludeCron].flat()) {
+    if (expression && hasTooLargeStep(String(expression)))
+      warnOf(transport, name, "cron-step-too-large", `${expression}: ${texts["cron-step-too-large"]}`);
+  }
   await checkOps([action]);
   const spec = {
     ...before.spec,
@@ -28,7 +36,7 @@ export async function setSchedule(
     overlap: overlap?.toUpperCase(),
     catchUp: catchUp?.toUpperCase(),
     catchUpWindow: nanoseconds(catchUpWindowMs),
-    action: encodeAction(action, source),
+    action: encodeAction(action, source, transport.judge),
   };
   try {
     await sessions.commit([{ createSchedule: { name, spec } }]);
@@ -44,10 +52,10 @@ function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, 
   const { action, catchUp, overlap, limit } = schedule;
   const canOverlap = action.op === "start" || action.op === "request";
   if (canOverlap && catchUp === "all" && overlap !== "buffer_all" && overlap !== "allow") {
-    warn(transport, name, 'the overlap policy skips most missed times: add overlap: "buffer_all"');
+    warnOf(transport, name, "catch-up-skipped", 'the overlap policy skips most missed times: add overlap: "buffer_all"');
   }
   if (limit && limit !== Number(before.spec?.limit) && Number(before.fired) > 0) {
-    warn(transport, name, `the new limit of ${limit} does not count the ${before.fired} fires so far`);
+    warnOf(transport, name, "schedule-limit-restarts", `the new limit of ${limit} does not count the ${before.fired} fires so far`);
   }
 }
 
@@ -55,19 +63,20 @@ function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, 
 export async function triggerSchedule(sessions: Sessions, transport: Transport, name: string): Promise<void> {
   const { results } = await sessions.commit([{ triggerSchedule: { name } }]);
   const { reason = "" } = results[0].scheduleFired;
-  if (!["", "buffered", "conditions do not hold"].includes(reason)) warn(transport, name, `it did not fire: ${reason}`);
+  if (!["", "buffered", "conditions do not hold"].includes(reason))
+    warnOf(transport, name, "schedule-not-fired", `it did not fire: ${reason}`);
 }
 
-function warn(transport: Transport, name: string, problem: string): void {
-  transport.warn(`edri: schedule ${name}: ${problem}`, new Error(problem));
+function warnOf({ judge }: Transport, name: string, code: WarningCode, problem: string): void {
+  warn(judge, code, problem, { headline: `schedule ${name}: ${problem}` });
 }
 
-function encodeAction(action: Schedule["action"], source: string): Message {
-  if (action.op === "start") return { start: encodeStart(action) };
+function encodeAction(action: Schedule["action"], source: string, judge: Judge): Message {
+  if (action.op === "start") return { start: encodeStart(action, judge) };
   if (action.op === "put" || action.op === "delete") {
-    return { keys: { then: [{ [action.op]: Object.values(encodeOp(action, source))[0] }] } };
+    return { keys: { then: [{ [action.op]: Object.values(encodeOp(action, source, judge))[0] }] } };
   }
-  const event = { ...encodeEvent(action.event, source), id: undefined }; // each fire has its own id
+  const event = { ...encodeEvent(action.event, source, judge), id: undefined }; // each fire has its own id
   const timeout = action.op === "request" ? nanoseconds(action.timeoutMs) : undefined;
   return { [action.op]: { stream: action.stream, event, timeout } };
 }

@@ -4,7 +4,7 @@ import * as http from "node:http";
 import * as https from "node:https";
 import { clearTimeout, setTimeout as setTimer } from "node:timers";
 import { readFolder, rereading } from "./credentials.js";
-import { describe, EdriError, NoToken } from "./errors.js";
+import { describe, EdriError, missingBuckets, NoToken } from "./errors.js";
 import type { Certificates, ClientOptions } from "./types.js";
 import type { Message } from "./wire.js";
 
@@ -185,7 +185,10 @@ export function connectError(answer: Message, code = answer.code): EdriError {
   return decodeError(detail ?? { code, message: answer.detail ?? answer.message });
 }
 
-export function decodeError({ code, message = "", violations = [], position }: Message): EdriError {
+export function decodeError({ code, message = "", violations = [], position, stream }: Message): EdriError {
   const failed = new Map<number, EdriError>(violations.map((v: Message) => [v.op ?? 0, decodeError(v.error)]));
-  return new EdriError(code, message, failed, position && Number(position));
+  const error = new EdriError(code, message, failed, position && Number(position));
+  // The first put creates the bucket "default", so it counts as existing.
+  if (code === "not_found" && stream?.startsWith("kv/") && stream !== "kv/default") missingBuckets.add(error);
+  return error;
 }

@@ -3,12 +3,13 @@
 import type { TunnelOptions } from "./caller.js";
 import type { Client } from "./client.js";
 import type * as context from "./context.js";
+import type { Judge } from "./judge.js";
 import * as o from "./options.js";
-import { duration, flag, integer, ms, run, schema, signal, text } from "./options.js";
+import { duration, flag, integer, ms, run, schema, selector, signal, text } from "./options.js";
 import type { OutputOptions } from "./output.js";
 import type { ResetOptions, RetryOptions } from "./repairs.js";
 import * as is from "./rules.js";
-import { anything, condition, type Fields, type Judge, optional, type Rule } from "./rules.js";
+import { anything, condition, type Fields, optional, type Rule } from "./rules.js";
 import type { UpdateOptions } from "./runs.js";
 import type * as types from "./types.js";
 import type { StepOptions } from "./workflow.js";
@@ -51,7 +52,7 @@ function options<T = Signature>(fields: NoInfer<Fields<T>>): Rule {
 const name = is.text;
 const key = is.text;
 const input = anything;
-const once = { idempotencyKey: condition(is.text) };
+const once = { idempotencyKey: selector };
 const inBucket = options<types.InBucket>(o.bucket);
 const cancelable = options<context.Cancelable>({ signal });
 
@@ -63,7 +64,7 @@ const urlText = is.lenient(
   }),
   (value) => value === true || (Array.isArray(value) && value.length === 1),
 );
-const selecting = condition(urlText);
+const selecting = condition(is.nonEmpty(urlText));
 
 const query: Fields<types.ReadQuery & types.Resume> = {
   stream: selecting,
@@ -73,7 +74,7 @@ const query: Fields<types.ReadQuery & types.Resume> = {
   subject: selecting,
   source: selecting,
   correlation: selecting,
-  where: condition(is.text),
+  where: selector,
   start: integer,
   signal,
   reverse: flag,
@@ -103,7 +104,7 @@ const schedule = is.shape<types.Schedule>({
 
 const results = optional(is.recordOf(anything));
 const risks = { accept: o.texts, strict: flag };
-const retry = { run, options: options<RetryOptions>({ note: text, repeat: o.texts, step: condition(is.text), results, ...risks }) };
+const retry = { run, options: options<RetryOptions>({ note: text, repeat: o.texts, step: selector, results, ...risks }) };
 const point = is.shape<ResetOptions>({ step: text, seq: integer, revision: integer, reason: text, dropSignals: flag, ...risks });
 
 /** The methods of Client that return no promise. */
@@ -125,7 +126,7 @@ export const ofClient: Record<keyof Client, Signature> = {
   delete: { key, options: options<types.InBucket & types.Expected>({ ...o.bucket, ...o.expected }) },
   watch: {
     prefix: condition(is.text),
-    options: options<types.WatchOptions>({ ...o.bucket, key: condition(is.text), start: integer, initial: flag, signal }),
+    options: options<types.WatchOptions>({ ...o.bucket, key: selector, start: integer, initial: flag, signal }),
   },
   createBucket: {
     name,
@@ -174,7 +175,7 @@ export const ofClient: Record<keyof Client, Signature> = {
   setQueue: { name, limits: (value, ...rest) => ("key" in Object(value) ? o.keyLimits : o.limits)(value, ...rest) },
   pauseQueue: { name, paused: is.nullable(is.flag) },
   deleteQueue: { name },
-  describeQueue: { name, options: options({ key: condition(is.text) }) },
+  describeQueue: { name, options: options({ key: selector }) },
   queues: {},
 };
 
@@ -210,7 +211,7 @@ export const ofContext: Record<Exclude<keyof context.Context, "info" | "signal">
     options: options<context.EventOptions>({
       ...wait,
       match: condition(o.match),
-      streamPrefix: condition(is.text),
+      streamPrefix: selector,
       filter: condition(o.filter),
       after: integer,
     }),

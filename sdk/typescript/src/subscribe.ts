@@ -6,9 +6,12 @@
 import { nameOf } from "./definitions.js";
 import { EdriError, hasCode } from "./errors.js";
 import { toJSON } from "./json.js";
+import { refuseEmpty } from "./rules.js";
 import type { Sessions } from "./sessions.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Filter, SubscribeOptions, Target } from "./types.js";
+import type { WarningCode } from "./warning-codes.js";
+import { warn } from "./warnings.js";
 import { encodeTime, nanoseconds } from "./wire.js";
 
 type Config = Record<string, unknown> & { filter?: string; target?: Target };
@@ -33,11 +36,13 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types = [], typePrefix, start = "first", target, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, start = "first", target, ...options }: SubscribeOptions,
 ): Promise<void> {
+  if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
+  const types = givenTypes ?? [];
   const get = (): Promise<Subscription> =>
     transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
-  const warn = (text: string) => transport.warn(`edri: subscription ${name} ${text}`, new Error(text));
+  const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
   const first =
     typeof start === "string"
       ? { [start]: true }
@@ -92,17 +97,18 @@ export async function subscribe(
         );
       }
       if (!hasCode(error, "exists")) throw error;
-      if (hidden) return warn("keeps its settings: the caller needs the right to read them");
+      if (hidden) return advise("subscription-unreadable", "keeps its settings: the caller needs the right to read them");
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
     }
   }
-  for (const warning of found.warnings ?? []) warn(`has a warning: ${warning}`);
+  for (const warning of found.warnings ?? []) advise("doubtful-subscription", `has a warning: ${warning}`);
   const stored = found.config ?? {};
   const fromTypes = types.length > 0 || typePrefix ? 1 : 0;
   for (const setting of ["stream", "where", "filter"] as const) {
     if (!stored[setting] || options[setting] !== undefined) continue;
     if (setting === "filter" && conditions(JSON.parse(stored.filter ?? "{}") as Filter).length <= fromTypes) continue;
-    warn(
+    advise(
+      "doubtful-subscription",
       `keeps its stored ${setting} ${stored[setting] as string}, and skips the events that do not match; ` +
         `pass ${setting} to confirm it, or pass an empty value to remove it`,
     );
@@ -130,8 +136,8 @@ export async function warnOfMembers(transport: Transport, name: string): Promise
   const request = { name, consistency: "CONSISTENCY_LINEARIZABLE" };
   const found = await transport.call("Subscriptions/Get", request, { tries: new Tries(2000) }).catch(() => undefined);
   if (!found?.members || found.config.target) return;
-  const risk = new Error("if their program creates it again, it may handle all events again");
-  transport.warn(`edri: deleting subscription ${name}, which has members`, risk);
+  const risk = "if their program creates it again, it may handle all events again";
+  warn(transport.judge, "subscription-has-members", risk, { headline: `deleting subscription ${name}, which has members` });
 }
 
 /** Returns the settings that stay as they are unless they are given. */

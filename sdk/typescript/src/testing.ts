@@ -15,7 +15,8 @@ import type { Message } from "./wire.js";
 import { type WorkOptions, work } from "./work.js";
 
 export interface TestOptions
-  extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn" | "around" | "inherit"> {
+  extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn" | "around" | "inherit">,
+    Pick<WorkOptions, "defaults" | "silence" | "queues"> {
   /** The program edri. Default: EDRI_BINARY, else the package edri-bin-PLATFORM-ARCH, else edri on the PATH. */
   binary?: string;
 }
@@ -34,7 +35,8 @@ export interface TestCluster {
 
 /** Starts a cluster and a worker for one test. */
 export async function testCluster(options: TestOptions): Promise<TestCluster> {
-  options = checked(shape({ ...rules.worker, binary: rules.text }), options, "options of testCluster");
+  const judge = rules.judgeOf(options);
+  options = checked(shape({ ...rules.worker, binary: rules.text }), options, "options of testCluster", judge);
   const { url, end } = await startServer(options.binary ?? (env.EDRI_BINARY || findBinary()));
   const client = new Client({ servers: url, hosts: url, token: null, tls: {}, warn: options.warn });
   const stop = new AbortController();
@@ -66,9 +68,9 @@ export async function testCluster(options: TestOptions): Promise<TestCluster> {
     url,
     client,
     close,
-    advance: (time) => pass({ ms: milliseconds(checked(rules.duration, time, "time of advance")) }),
+    advance: (time) => pass({ ms: milliseconds(checked(rules.duration, time, "time of advance", judge)) }),
     async result<T>(run: Run<T> | string) {
-      run = checked(rules.run, run, "run of result");
+      run = checked(rules.run, run, "run of result", judge);
       await pass({ run: typeof run === "string" ? run : run.id });
       return client.wait(run);
     },

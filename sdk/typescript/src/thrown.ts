@@ -54,7 +54,7 @@ export function asFailure(error: unknown, classes: readonly ErrorClass[], warn: 
   for (const [name, value] of Object.entries(error)) {
     if (value === undefined || known.includes(name)) continue;
     if (comesBack(value)) fields[name] = value;
-    else warn(`edri: the workflow gets ${names[0]} without its field ${name}, which is not plain JSON`);
+    else warn(`the workflow gets ${names[0]} without its field ${name}, which is not plain JSON`);
   }
   const { type, message, details } = encodeFailure(error);
   const declared = { classes: names, fields, details };

@@ -5,9 +5,11 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { EdriError, Failure } from "./errors.js";
+import { type Judge, onConsole } from "./judge.js";
 import { ownURL } from "./location.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Delivery } from "./types.js";
+import { warn } from "./warnings.js";
 import type { Message } from "./wire.js";
 
 /** Names a span, as the headers of W3C Trace Context do. */
@@ -60,13 +62,13 @@ const levels = new WeakMap<Transport, { takes: Promise<boolean>; until: number }
 let loaded: API | null | undefined;
 
 /** Returns the API if the program has registered a provider. */
-function library(): API | undefined {
+function library(judge: Judge): API | undefined {
   if (!(globalThis as Record<symbol, Message | undefined>)[registry]?.trace) return undefined;
-  if (loaded === undefined) loaded = load();
+  if (loaded === undefined) loaded = load(judge);
   return loaded ?? undefined;
 }
 
-function load(): API | null {
+function load(judge: Judge): API | null {
   for (const from of [ownURL, process.argv[1], process.cwd() + "/"]) {
     try {
       return createRequire(from)("@opentelemetry/api") as API;
@@ -74,7 +76,7 @@ function load(): API | null {
       // A linked package does not see the program's modules.
     }
   }
-  console.warn("edri: traces are off: @opentelemetry/api cannot be loaded; install it beside the program");
+  warn(onConsole(judge), "traces-off", "traces are off: @opentelemetry/api cannot be loaded; install it beside the program");
   return null;
 }
 
@@ -182,7 +184,7 @@ function takesTraces(transport: Transport): Promise<boolean> {
 
 /** Commits in a span, which is named after the first event or start. A commit without these has none. */
 export function sending<T>(transport: Transport, ops: Message[], commit: (ops: Message[]) => Promise<T>): Promise<T> {
-  const api = library();
+  const api = library(transport.judge);
   const items = api ? ops.filter((op) => op.startRun ?? Object.values(op)[0].event) : [];
   if (!api || items.length === 0) return commit(ops);
   const [{ event, type, id }] = Object.values(items[0]);
@@ -202,8 +204,8 @@ export function sending<T>(transport: Transport, ops: Message[], commit: (ops: M
 }
 
 /** Makes a request with an encoded event in a span. */
-export function requesting<T>(event: Message, send: (event: Message) => Promise<T>): Promise<T> {
-  const api = library();
+export function requesting<T>(event: Message, judge: Judge, send: (event: Message) => Promise<T>): Promise<T> {
+  const api = library(judge);
   if (!api) return send(event);
   const attributes = messaging("request", "send", event);
   return inSpan(api, ["request " + event.type, "client", attributes], senderOf(api, event), (trace) =>
@@ -215,9 +217,10 @@ export function requesting<T>(event: Message, send: (event: Message) => Promise<
 export function processing(
   subscription: string,
   { event, attempt }: Delivery,
+  judge: Judge,
   handle: () => Promise<Message[]>,
 ): Promise<Message[]> {
-  const api = library();
+  const api = library(judge);
   if (!api) return handle();
   const cause = traceOf(event.attributes);
   const attributes = messaging("process", "process", event);
@@ -228,8 +231,8 @@ export function processing(
 }
 
 /** Calls the function of a step in a span. */
-export function executing(step: Message, run: () => unknown): unknown {
-  const api = library();
+export function executing(step: Message, judge: Judge, run: () => unknown): unknown {
+  const api = library(judge);
   if (!api) return run();
   const { name, workflow, attempt } = step;
   const attributes = { "edri.step.name": name, "edri.workflow.name": workflow, "edri.run.id": step.run };

@@ -6,6 +6,8 @@ import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { refuseClient } from "./guards.js";
 import { toJSON } from "./json.js";
+import type { Judge } from "./judge.js";
+import { LevelCheck } from "./level.js";
 import { watchNode } from "./node-monitor.js";
 import { describeOutage } from "./outage.js";
 import { join, type Server } from "./server.js";
@@ -54,19 +56,26 @@ interface CallOptions {
   signal?: AbortSignal;
 }
 
+type AttemptOptions = CallOptions & { tries: Tries; headers: Record<string, string> };
+
 /** Stays with one node until that node fails, or the chooser finds a better one. */
 export class Transport {
   readonly epochs: Epochs;
+  /** Logs reports about operation, which have no code. */
+  readonly warn: Judge["warn"];
   readonly #chooser: Chooser;
+  readonly #level: LevelCheck;
   #current = 0;
 
   constructor(
     readonly servers: Server[],
     readonly timeoutMs: number,
-    readonly warn: (message: string, error: unknown) => void,
+    readonly judge: Judge,
   ) {
     this.#chooser = new Chooser(servers);
-    this.epochs = new Epochs(warn);
+    this.#level = new LevelCheck(judge);
+    this.warn = judge.warn;
+    this.epochs = new Epochs(judge.warn);
   }
 
   get server(): Server {
@@ -98,11 +107,25 @@ export class Transport {
   }
 
   /** Sends one request, and yields the response's text in pieces. */
-  async *attempt(
-    path: string,
-    body: string | Uint8Array | undefined,
-    options: CallOptions & { tries: Tries; headers: Record<string, string> },
-  ): AsyncGenerator<string> {
+  attempt(path: string, body: string | Uint8Array | undefined, options: AttemptOptions): AsyncGenerator<string> {
+    const pieces = this.#exchange(path, body, options);
+    // A call that may have taken effect must not fail because a worker has declared the defaults meanwhile.
+    return this.#level.isDue && !options.tries.inDoubt ? this.#afterLevelCheck(pieces, options) : pieces;
+  }
+
+  async *#afterLevelCheck(pieces: AsyncGenerator<string>, { tries, signal }: AttemptOptions): AsyncGenerator<string> {
+    const options = { tries, signal, headers: { "Content-Type": "application/json" } };
+    const readStatus = async () => JSON.parse(await join(this.#exchange("/edri.v1.Cluster/Status", "{}", options)));
+    try {
+      await this.#level.run(readStatus, () => this.failOver());
+    } catch (error) {
+      tries.inDoubt = false; // the call itself was not sent
+      throw error instanceof SyntaxError ? new EdriError("unavailable", "the status is not JSON") : error;
+    }
+    yield* pieces;
+  }
+
+  async *#exchange(path: string, body: string | Uint8Array | undefined, options: AttemptOptions): AsyncGenerator<string> {
     const { tries, headers, waitMs = 0, signal } = options;
     this.#current = this.servers.indexOf(this.#chooser.choose(this.server));
     const leastMs = leastPatienceMs(this.server);

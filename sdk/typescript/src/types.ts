@@ -1,6 +1,10 @@
 import type { Named, Schema } from "./definitions.js";
 
 export interface ClientOptions {
+  /** The version of the defaults. Declare "0.7" in a new program. A worker and its client share one declaration. */
+  defaults?: string;
+  /** The codes of the warnings that are not logged. This does not turn off an error. */
+  silence?: readonly string[];
   /** The nodes' URLs. Default: EDRI_URL, else 127.0.0.1:7420. */
   servers?: string | readonly string[];
   /** The URLs of `edri workflow host`, for a worker. Default: EDRI_HOST_URL, else the nodes. */

@@ -1,25 +1,20 @@
 // Values that JSON holds, but gives back as another type. Types do not exist at run time, so nothing restores them.
 
-import { env } from "node:process";
-import { deepTypeError, placeOf, unguarded } from "./guards.js";
 import { ExactNumber, fromJSON, toJSON } from "./json.js";
-import { unsendable } from "./unsendable.js";
+import { type Judge, onConsole } from "./judge.js";
+import type { Start } from "./types.js";
+import { isError, warn, warnOnce } from "./warnings.js";
 
 interface Target {
   name: string;
   options?: { input?: unknown };
 }
 
-export type Warn = (message: string, error: unknown) => void;
-
 /** Says why an object or a bigint would not arrive as it is, with the remedy, or returns "". */
 type Fault = (value: object | bigint) => string;
 
 // For an older target, TypeScript and esbuild replace the # with a call.
 const usesPrivateField = /this\.#|__classPrivateFieldGet|__privateGet/;
-
-const maxWarnings = 1000;
-const warned = new Set<string>();
 
 /** The value arrives in its JSON form, which a reader may expect. */
 const changes: Fault = (value) => {
@@ -65,51 +60,34 @@ function find(fault: Fault, value: unknown, parents: object[] = []): string {
   return "";
 }
 
-/** Returns the message that refuses a changed value in the strict mode. Otherwise it warns once, and returns "". */
-export function refusal(value: unknown, what: string, warn: Warn = (message) => console.warn(message)): string {
+/** Tells the judge of a value that would not arrive as it is. */
+export function checkValue(value: unknown, what: string, judge: Judge): void {
   const change = find(changes, value);
-  if (!change) return "";
-  const describe = (found: string) => what + (found.startsWith("/") ? ": " : "") + found;
-  if (env.EDRI_STRICT_VALUES === "1") return describe(change);
-  const loss = find(vanishes, value);
-  const key = loss ? `${what} vanishes` : what; // the warning of a Date must not hide a later loss
-  if (!warned.has(key) && warned.size < maxWarnings) {
-    warned.add(key);
-    const message = describe(loss || change);
-    unguarded(() => warn(`edri: ${message}`, new TypeError(message)));
-  }
-  return "";
-}
-
-/** Logs a message once, with the program's line. */
-export function warnOnce(message: string, warn: Warn = (text) => console.warn(text)): void {
-  if (warned.has(message) || warned.size >= maxWarnings) return;
-  warned.add(message);
-  unguarded(() => {
-    const error = deepTypeError(message);
-    const place = placeOf(error, "");
-    warn(`edri: ${place && place + ": "}${message}`, error);
-  });
+  if (!change) return;
+  const loss = isError(judge, "lossy-value", true) ? "" : find(vanishes, value);
+  const found = loss || change;
+  const once = loss ? `${what} vanishes` : what; // the warning of a Date must not hide a later loss
+  warn(judge, "lossy-value", what + (found.startsWith("/") ? ": " : "") + found, { strict: true, once });
 }
 
 /** Encodes the data of an event, response or key. Lost private fields only cause a warning, since they may be caches. */
-export function encodeStored(value: unknown): string {
+export function encodeStored(value: unknown, judge: Judge): string {
   const json = toJSON(value);
   const found = find(hidesFields, value);
-  if (found) warnOnce(found.slice(found.indexOf(": ") + 2)); // without the path, which may differ in each value
+  // The message leaves out the path, which may differ in each value.
+  if (found) warnOnce(onConsole(judge), "changed-value", found.slice(found.indexOf(": ") + 2));
   return json;
 }
 
 /** Throws the refusal of a value as a TypeError. */
-export function checkSent(value: unknown, what: string): void {
-  const message = refusal(value, what);
-  if (message) throw unsendable(new TypeError(message));
+export function checkSent(value: unknown, what: string, judge: Judge): void {
+  checkValue(value, what, onConsole(judge));
 }
 
 /** A schema may restore a start's input, and a workflow's name does not tell. */
-export function checkStart(workflow: string | Target, input: unknown, signal?: { name: string; input?: unknown }): void {
-  if (takesAsIs(workflow)) checkSent(input, `input of workflow ${workflow.name}`);
-  if (signal) checkSent(signal.input, `input of signal ${signal.name}`);
+export function checkStart({ workflow, input, signal }: Start, judge: Judge): void {
+  if (takesAsIs(workflow)) checkSent(input, `input of workflow ${workflow.name}`, judge);
+  if (signal) checkSent(signal.input, `input of signal ${signal.name}`, judge);
 }
 
 /** Reports whether a workflow is known to have no schema for its input. */

@@ -12,27 +12,41 @@ export type WarningCode =
   | "doubtful-start"
   | "doubtful-subscription"
   | "doubtful-wait"
+  | "doubtful-where"
+  | "dropped-cookies"
+  | "dropped-step-option"
   | "empty-value"
   | "error-field-lost"
   | "heartbeat-details-lost"
   | "ignored-effects"
+  | "ignored-input"
   | "literal-star"
   | "lossy-value"
+  | "missing-await"
+  | "outer-context"
   | "query-of-old-run"
   | "repair-risk"
   | "reverse-start"
   | "schedule-limit-restarts"
   | "schedule-not-fired"
+  | "schema-mismatch"
+  | "side-effect-in-workflow"
   | "step-does-not-stop"
   | "step-result-after-shutdown"
   | "step-succeeded-late"
-  | "subscription-changed"
   | "subscription-has-members"
   | "subscription-unreadable"
+  | "timestamp-as-duration"
+  | "traces-off"
+  | "transformed-twice"
   | "tunnel-random-id"
   | "tunnel-reads-ahead"
   | "tunnel-repeats-replies"
-  | "tunnel-reply-before-commit";
+  | "tunnel-reply-before-commit"
+  | "unlisted-queue"
+  | "unnamed-error"
+  | "validator-returns-false"
+  | "workflows-on-bun";
 
 /** The version of the defaults from which each mistake is an error. */
 export const errorFrom: Partial<Record<WarningCode, string>> = {
@@ -40,6 +54,7 @@ export const errorFrom: Partial<Record<WarningCode, string>> = {
   "doubtful-option": "0.7",
   "empty-value": "0.7",
   "lossy-value": "0.7",
+  "workflows-on-bun": "0.7",
 };
 
 /** The messages that several languages share. */

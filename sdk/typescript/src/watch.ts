@@ -1,7 +1,9 @@
 // Watches of keys that resume at another node, without gaps or repeats.
 
+import { checkBucket, listKeys } from "./buckets.js";
 import { envelope, messages, streamType } from "./envelopes.js";
 import { hasCode } from "./errors.js";
+import { hasDefaults } from "./judge.js";
 import { retryable, type Transport, Tries } from "./transport.js";
 import type { Change, WatchOptions } from "./types.js";
 import { decodeEntry, type Message } from "./wire.js";
@@ -14,9 +16,10 @@ export async function* watch<T>(
   prefix: string,
   { bucket = "default", key, start, initial = false, signal }: WatchOptions,
 ): AsyncGenerator<Change<T>, void> {
+  if (!initial && hasDefaults(transport.judge, "0.7")) await checkBucket(transport, bucket, prefix, key, signal);
   // The watch begins where the first page was read. A later page may have seen changes that come again.
   for (let after = "", more = initial; more;) {
-    const page = await transport.call("Keys/List", { bucket, prefix: key ?? prefix, after }, { signal });
+    const page = await listKeys(transport, { bucket, prefix: key ?? prefix, after }, signal);
     const { keys = [], position = 0 } = page;
     start ??= Number(position) + 1;
     yield* keys.filter((entry: Message) => entry.key === (key ?? entry.key)).map(decodeChange);

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import { hasDefaults, type Judge } from "./judge.js";
 import { encodePassSignal } from "./pass-signal.js";
 import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 import { checkSent, checkStart, encodeStored } from "./unchanged.js";
@@ -34,14 +35,15 @@ export function fromBase64(text = ""): Uint8Array {
   return new Uint8Array(Buffer.from(text, "base64"));
 }
 
-export function encodeOp(op: Op, source: string): Message {
+export function encodeOp(op: Op, source: string, judge: Judge): Message {
   switch (op.op) {
     case "append":
-      return { append: { stream: op.stream, revision: revision(op), event: encodeEvent(op.event, source) } };
+      return { append: { stream: op.stream, revision: revision(op), event: encodeEvent(op.event, source, judge) } };
     case "put": {
       const [value, contentType] = encodeData(
         op.value,
         op.contentType ?? (typeof op.value === "string" ? "text/plain; charset=utf-8" : ""),
+        judge,
       );
       const key = { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) };
       return { putKey: { ...key, value, contentType, ttl: nanoseconds(op.ttlMs) } };
@@ -49,9 +51,9 @@ export function encodeOp(op: Op, source: string): Message {
     case "delete":
       return { deleteKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "start":
-      return { startRun: { ...encodeStart(op), id: runId(op) } };
+      return { startRun: { ...encodeStart(op, judge), id: runId(op) } };
     case "appendLater":
-      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source), at: encodeTime(dueTime(op)) } };
+      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source, judge), at: encodeTime(dueTime(op)) } };
     case "cancelLater":
       return { cancelLater: { source: op.source, id: op.id } };
     case "check":
@@ -63,7 +65,7 @@ export function encodeOp(op: Op, source: string): Message {
     case "terminate":
       return { [op.op + "Run"]: { ...encodeRun(op.run), reason: op.reason } };
     case "signal":
-      checkSent(op.input, `input of signal ${op.name}`);
+      checkSent(op.input, `input of signal ${op.name}`, judge);
       return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: encodeInput(op.input) } } };
     default:
       throw new TypeError(
@@ -77,9 +79,9 @@ export function runId({ id, cause }: Pick<Start, "id" | "cause">): string {
   return id || (cause ? "effect/" : "") + uniqueId();
 }
 
-export function encodeStart(start: Start): Message {
+export function encodeStart(start: Start, judge: Judge): Message {
   const { workflow, id, version, correlation, cause, priority, signal } = start;
-  checkStart(workflow, start.input, signal);
+  checkStart(start, judge);
   return {
     type: typeof workflow === "string" ? workflow : workflow.name,
     id,
@@ -91,6 +93,7 @@ export function encodeStart(start: Start): Message {
     input: encodeInput(start.input),
     reuse: start.reuse?.toUpperCase(),
     conflict: start.conflict?.toUpperCase(),
+    sameWorkflow: (start.conflict === "use" && hasDefaults(judge, "0.7")) || undefined,
     delay: nanoseconds(start.delayMs),
     timeout: nanoseconds(start.timeoutMs),
     attributes: encodeInput(start.attributes),
@@ -117,11 +120,11 @@ export function encodeRun(run: Run | string): Message {
   return typeof run === "string" ? { id: run } : { id: run.id, number: run.number };
 }
 
-export function encodeEvent(event: NewEvent, source: string): Message {
+export function encodeEvent(event: NewEvent, source: string, judge: Judge): Message {
   const attributes = copyAttributes(event);
   let binaryData;
   if (event.data !== undefined) {
-    [binaryData, attributes.datacontenttype] = encodeData(event.data, String(attributes.datacontenttype ?? ""));
+    [binaryData, attributes.datacontenttype] = encodeData(event.data, String(attributes.datacontenttype ?? ""), judge);
   }
   const typed = Object.entries(attributes).map(([name, value]) => [name, { [attributeKind(name, value)]: value }]);
   return {
@@ -181,10 +184,10 @@ export function encodeInput(input: unknown): string | undefined {
 }
 
 /** Returns the data in base64, and its content type. */
-export function encodeData(data: unknown, contentType: string): [string, string] {
+export function encodeData(data: unknown, contentType: string, judge: Judge): [string, string] {
   if (data instanceof Uint8Array) return [toBase64(data), contentType || "application/octet-stream"];
   contentType ||= "application/json";
-  const text = typeof data === "string" && !isJSON(contentType) ? data : encodeStored(data);
+  const text = typeof data === "string" && !isJSON(contentType) ? data : encodeStored(data, judge);
   if (/\p{Surrogate}/u.test(text)) throw new TypeError("the text has a lone surrogate, which UTF-8 cannot hold");
   return [Buffer.from(text, "utf8").toString("base64"), contentType];
 }

@@ -9,16 +9,19 @@ import { Deliveries, handlerOf, typesOf } from "./deliveries.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { EdriError, hasCode, OutcomeUnknown } from "./errors.js";
 import type { Subscriber } from "./handler.js";
-import { settingsOf } from "./hosts.js";
+import { judgeOfClient, settingsOf } from "./hosts.js";
+import { hasDefaults, type Judge, newestDefaults } from "./judge.js";
 import { Link, NoHost } from "./link.js";
 import { type Middleware, wrapHandler } from "./middleware.js";
 import * as rules from "./options.js";
-import { declared } from "./queues.js";
-import { checked, only, shape } from "./rules.js";
-import { checkRuntime } from "./runtime.js";
+import { declared, type Queue } from "./queues.js";
+import { checked, only, shape, withoutUndefined } from "./rules.js";
+import { checkRuntime, isBun } from "./runtime.js";
+import { limitsOf, startUp } from "./startup.js";
 import { OrderingKeyBlocked } from "./subscribe.js";
 import type { ClientOptions } from "./types.js";
 import { VERSION } from "./version.js";
+import { warn } from "./warnings.js";
 import type { Message } from "./wire.js";
 import type { Step, Workflow } from "./workflow.js";
 
@@ -29,6 +32,8 @@ export interface WorkOptions extends ClientOptions {
   steps?: readonly Step[];
   /** The handlers of the subscriptions that this worker consumes. */
   handlers?: readonly Subscriber[];
+  /** The queues that only calls of ctx.run name. With the defaults 0.7, the worker sets their limits too when it starts. */
+  queues?: readonly Queue[];
   /** Middleware that wraps each attempt of a step or handler. The first is the outermost. */
   around?: readonly Middleware[];
   /** The members of a run's memo that its children and spawned runs inherit. */
@@ -54,11 +59,18 @@ const goodbyeMs = 5000;
 
 /** Works until it is stopped, and then lets running work finish. It throws if the cluster refuses the worker. */
 export async function work(options: WorkOptions): Promise<void> {
-  options = checked(shape(rules.worker), options, "options of work");
+  const declaration = rules.judgeOf(options, judgeOfClient(options?.client));
+  options = checked(shape(rules.worker), options, "options of work", declaration);
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
-  if (workflows.length > 0) await checkRuntime();
   const client = options.client ?? new Client(only(rules.client, options));
+  const { judge } = settingsOf(client);
+  judge.defaults = declaration.defaults;
+  judge.silence = declaration.silence;
+  if (workflows.length > 0) {
+    if (isBun) warnOfBun(judge);
+    await checkRuntime();
+  }
   const signals = options.signal ? undefined : onSignals();
   const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
   const blocked = new Set<string>();
@@ -66,7 +78,7 @@ export async function work(options: WorkOptions): Promise<void> {
     await serve(client, options, blocked, stop);
   } catch (error) {
     if (!(error instanceof NoHost) || workflows.length > 0) throw error;
-    settingsOf(client).warn(`edri: the handlers fetch their events: ${error.detail}`, error);
+    judge.warn(`edri: the handlers fetch their events: ${error.detail}`, error);
     await fetchAll(client, { ...options, handlers: handlers.filter(({ name }) => !blocked.has(name)) }, stop);
   } finally {
     signals?.remove();
@@ -74,17 +86,27 @@ export async function work(options: WorkOptions): Promise<void> {
   }
 }
 
+function warnOfBun(judge: Judge): void {
+  const reason = "it reports unhandled rejections too late, so a failed step could end the process";
+  warn(judge, "workflows-on-bun", `Bun cannot run workflows safely, because ${reason}: run the worker with Node.js`);
+}
+
 /** Works on a host. A handler whose new ordering key is blocked does not run, and its name is added to `blocked`. */
 async function serve(client: Client, options: WorkOptions, blocked: Set<string>, stop: AbortSignal): Promise<void> {
   const { workflows = [], steps = [], handlers = [], around, inherit } = options;
   const settings = settingsOf(client);
-  const link = new Link(settings);
-  const copies = new Copies(workflows, link, settings.warn);
-  const attempts = new Attempts(steps, link, client, settings.warn, around);
-  const deliveries = new Deliveries(handlers, link, settings.warn, around);
+  const { judge } = settings;
+  const used = [...workflows, ...steps].map((definition) => definition.options?.queue).concat(options.queues);
+  const queues = hasDefaults(judge, "0.7") ? limitsOf(used) : undefined;
+  const link = new Link(settings, queues);
+  const copies = new Copies(workflows, link, judge.warn, judge.silence);
+  const attempts = new Attempts(steps, link, client, judge, around);
+  const deliveries = new Deliveries(handlers, link, judge, around);
   const graceMs = milliseconds(options.grace ?? "5s");
   const hello = {
     sdk: `typescript ${VERSION}`,
+    newestDefaults,
+    defaults: hasDefaults(judge, "0.7") ? judge.defaults : undefined,
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
     ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
     workflows: workflows.map(({ name, version, options }) => {
@@ -99,7 +121,7 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   const onHello = (epoch: string = lastEpoch) => {
     if (lastEpoch && epoch !== lastEpoch) {
       const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
-      settings.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
+      judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
     }
     lastEpoch = epoch;
     if (inherit?.length && workflows.length > 0 && !link.features.has("memo")) {
@@ -110,7 +132,7 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   const receive = (kind: string, message: Message, line: string) => {
     if (kind === "turn") copies.turn(message);
     else if (kind === "hello") onHello(message.epoch);
-    else if (kind === "log") log(client, message);
+    else if (kind === "log") log(judge, message);
     else if (kind === "look") copies.look(message);
     else if (kind === "drop") copies.drop(message.copy);
     else if (kind === "step") attempts.step(message);
@@ -124,6 +146,7 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   };
   const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
 
+  if (queues) await startUp(settings, queues, stop);
   for (const each of handlers) {
     try {
       await subscribe(client, each, stop);
@@ -131,7 +154,7 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
       if (!(error instanceof OrderingKeyBlocked)) throw error;
       blocked.add(each.name);
       if (blocked.size === handlers.length && workflows.length === 0) throw error;
-      settings.warn(`edri: handler ${each.name} does not run: ${error.detail}`, error);
+      judge.warn(`edri: handler ${each.name} does not run: ${error.detail}`, error);
     }
   }
   hello.subscriptions = hello.subscriptions.filter(({ name }) => !blocked.has(name));
@@ -157,18 +180,22 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
 const failedAttempts = new Set<unknown>(["step failed", "event comes again", "event is given up", "tunnel's handler failed"]);
 
 /** Passes on the host's warnings and errors, such as a paused run. */
-function log(client: Client, { message, fields = {} }: Message): void {
+function log(judge: Judge, { message, fields: { code, ...fields } = {} }: Message): void {
   if (failedAttempts.has(message)) return;
   const details = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
-  settingsOf(client).warn(`edri: ${message}: ${details.join(" ")}`, new Error(message));
+  const headline = `${message}: ${details.join(" ")}`;
+  // The host has decided by the run's defaults that this is no error.
+  if (code) warn({ ...judge, defaults: undefined }, code, message, { headline });
+  else judge.warn(`edri: ${headline}`, new Error(message));
 }
 
 /** A worker may start before its cluster. */
 async function subscribe(client: Client, subscriber: Subscriber, stop: AbortSignal): Promise<void> {
-  const settings = only(rules.subscription, subscriber.options);
+  const types = typesOf(subscriber);
+  const settings = { ...only(rules.subscription, subscriber.options), types: types.length > 0 ? types : undefined };
   while (!stop.aborted) {
     try {
-      return await client.subscribe(subscriber.name, { ...settings, types: typesOf(subscriber) });
+      return await client.subscribe(subscriber.name, withoutUndefined(settings));
     } catch (error) {
       if (!hasCode(error, "unavailable") && !(error instanceof OutcomeUnknown)) throw error;
     }
@@ -183,7 +210,7 @@ async function fetchAll(client: Client, { handlers = [], around = [] }: WorkOpti
   stop.addEventListener("abort", end);
   const consuming = handlers.map((each) => {
     const { concurrency, timeout } = each.options;
-    const handler = wrapHandler(around, each.name, handlerOf(each, settingsOf(client).warn));
+    const handler = wrapHandler(around, each.name, handlerOf(each, settingsOf(client).judge));
     return client
       .consume(each.name, handler, { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
       .finally(end);

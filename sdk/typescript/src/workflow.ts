@@ -5,6 +5,7 @@ import type { Context } from "./context.js";
 import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { placeOf } from "./guards.js";
+import { collecting, remember } from "./mistakes.js";
 import * as rules from "./options.js";
 import { declared, type Queue } from "./queues.js";
 import { callback, checked, integer, text } from "./rules.js";
@@ -80,7 +81,7 @@ export interface Attempt {
   readonly details: unknown;
   /** Aborted when the step is canceled or timed out, or the worker has lost the run. */
   readonly signal: AbortSignal;
-  /** The worker's client. Its calls take effect at once, and again in each attempt. */
+  /** The worker's client, with the defaults of the step's run. Its calls take effect at once, and again in each attempt. */
   readonly client: Client;
   /** Adds effects. They are committed once, with the step's result. */
   commit(...effects: Write[]): void;
@@ -117,10 +118,11 @@ export function step<In = void, Out = void>(
 ): Step<In, Out>;
 export function step(name: string, ...rest: [Step["run"]] | [StepDefinition, Step["run"]]): Step {
   const [given, run] = rest.length === 1 ? [{}, ...rest] : rest;
-  const options = checked(rules.stepDefinition, given, "options of step");
+  const judge = collecting();
+  const options = checked(rules.stepDefinition, given, "options of step", judge);
   encodeOptions(options); // a wrong duration shows at once
   checkClasses(options.throws);
-  return { name: checked(text, name, "name of step"), options, run: checked(callback, run, "run of step") };
+  return remember(judge, { name: checked(text, name, "name of step"), options, run: checked(callback, run, "run of step") });
 }
 
 /** Defines one version of a workflow, from 1. Its code waits only for promises that come from its context. */
@@ -143,13 +145,14 @@ export function workflow(
   ...rest: [Workflow["code"]] | [WorkflowOptions, Workflow["code"]]
 ): Workflow {
   const [options, code] = rest.length === 1 ? [{}, ...rest] : rest;
-  return {
+  const judge = collecting();
+  return remember(judge, {
     name: checked(text, name, "name of workflow"),
     version: checked(integer, version, "version of workflow"),
-    options: checked(rules.workflowDefinition, options, "options of workflow"),
+    options: checked(rules.workflowDefinition, options, "options of workflow", judge),
     code: checked(callback, code, "code of workflow"),
     place: placeOf(new Error()),
-  };
+  });
 }
 
 export function encodeOptions({

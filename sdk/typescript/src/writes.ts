@@ -3,6 +3,7 @@
 import { checkOps } from "./definitions.js";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
+import { type Judge, throwing } from "./judge.js";
 import * as rules from "./options.js";
 import { checked } from "./rules.js";
 import type { NewEvent, StartOptions } from "./types.js";
@@ -15,13 +16,16 @@ export class Writes {
   readonly #fields: Record<string, Message[]> = {};
   readonly #checks: Promise<unknown>[] = [];
 
+  constructor(private readonly judge: Judge = throwing) {}
+
   /** Encodes at once, since the caller may change the values afterwards. */
   add(writes: readonly Write[]): void {
-    writes = checked(rules.writes, writes, "effects");
+    writes = checked(rules.writes, writes, "effects", this.judge);
     const checking = checkOps(writes);
     checking?.catch(() => {}); // fields reports it
     if (checking) this.#checks.push(checking);
-    for (const [op, encoded] of refusing(() => writes.map(encode))) (this.#fields[op] ??= []).push(encoded);
+    const items = refusing(() => writes.map((write) => encode(write, this.judge)));
+    for (const [op, encoded] of items) (this.#fields[op] ??= []).push(encoded);
   }
 
   async fields(): Promise<Message> {
@@ -31,16 +35,16 @@ export class Writes {
 }
 
 /** Returns the name of the effect's list, and its item. */
-function encode(write: Write): [string, Message] {
+function encode(write: Write, judge: Judge): [string, Message] {
   switch (write.op) {
     case "append":
-      return ["append", { stream: write.stream, expected: write.expected, event: encodeEvent(write.event) }];
+      return ["append", { stream: write.stream, expected: write.expected, event: encodeEvent(write.event, judge) }];
     case "appendLater":
-      return ["append", { stream: write.stream, at: dueTime(write), event: encodeEvent(write.event) }];
+      return ["append", { stream: write.stream, at: dueTime(write), event: encodeEvent(write.event, judge) }];
     case "checkStream":
       return ["append", { stream: write.stream, expected: write.expected, checkOnly: true }];
     case "put": {
-      const { bucket, key, value, contentType } = encodeOp(write, "").putKey;
+      const { bucket, key, value, contentType } = encodeOp(write, "", judge).putKey;
       const ttlMs = write.ttlMs && Math.ceil(write.ttlMs);
       return ["put", { bucket, key, expected: write.expected, valueBase64: value, contentType, ttlMs }];
     }
@@ -49,12 +53,12 @@ function encode(write: Write): [string, Message] {
     case "start": {
       const { workflow, input, id, attributes, priority, signal } = write;
       if ((write as StartOptions).passSignal) throw new TypeError("commit does not support passSignal: use ctx.spawn");
-      checkStart(workflow, input, signal);
+      checkStart(write, judge);
       const name = typeof workflow === "string" ? workflow : workflow.name;
       return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal })) as Message];
     }
     case "signal":
-      checkSent(write.input, `input of signal ${write.name}`);
+      checkSent(write.input, `input of signal ${write.name}`, judge);
       return ["signal", fromJSON(toJSON({ id: write.run, name: write.name, input: write.input })) as Message];
     default:
       throw new TypeError(
@@ -63,9 +67,9 @@ function encode(write: Write): [string, Message] {
   }
 }
 
-function encodeEvent(given: NewEvent): Message {
+function encodeEvent(given: NewEvent, judge: Judge): Message {
   const { type, id, source, data } = given;
   const event: Message = { ...copyAttributes(given), type, id, source };
-  if (data !== undefined) [event.data_base64, event.datacontenttype] = encodeData(data, event.datacontenttype ?? "");
+  if (data !== undefined) [event.data_base64, event.datacontenttype] = encodeData(data, event.datacontenttype ?? "", judge);
   return event;
 }

@@ -237,4 +237,4 @@ workflows.push(...valueFlows(traced, write, record));
 workflows.push(...errorFlows(traced, slow, echo, add));
 workflows.push(...applicationFlows(traced, record));
 
-await work({ workflows, steps, inherit: ["tenant"], around: [setScope], warn() {} });
+await work({ defaults: env.EDRI_CONFORM_DEFAULTS || undefined, workflows, steps, inherit: ["tenant"], around: [setScope], warn() {} });

@@ -16,6 +16,6 @@ warnings:
     remedy: Pass the run's id to ask the latest run.
 
   - code: dropped-step-option
-    in: [go, python]
+    in: [go, python, typescript]
     meaning: The options of a call replace an option that the step declares.
     remedy: Repeat the step's option in the call.

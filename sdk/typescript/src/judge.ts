@@ -1,0 +1,50 @@
+// The settings that decide about a wrong value: the version of the defaults, the silenced codes and the logger.
+//
+// Each client has a judge, which its worker shares. Workflow code and steps have a judge with their run's defaults.
+
+import { deepTypeError } from "./guards.js";
+import { unsendable } from "./unsendable.js";
+
+export const newestDefaults = "0.7";
+const versions = ["0.6", newestDefaults];
+
+export interface Judge {
+  /** The declared version of the defaults. */
+  defaults?: string;
+  silence?: readonly string[];
+  /** If it returns, as in a replay, the value is used as it is. */
+  refuse(message: string): void;
+  warn(message: string, error: unknown): void;
+  /** Collects the mistakes of a definition, which does not know yet who will use it. */
+  mistakes?: string[];
+}
+
+/** The judge outside a workflow, without a declaration. */
+export const throwing: Judge = {
+  refuse(message) {
+    throw unsendable(deepTypeError(message));
+  },
+  warn: (message) => console.warn(message),
+};
+
+/** Returns a judge with the same defaults that throws its refusals, and warns on the console. */
+export function onConsole(judge: Judge): Judge {
+  return { ...judge, ...throwing };
+}
+
+/** Reports whether a judge has this version of the defaults, or a later version. */
+export function hasDefaults({ defaults = "" }: Judge, version: string): boolean {
+  return versions.indexOf(defaults) >= versions.indexOf(version);
+}
+
+/** Returns the version of a worker and its client. One declaration is enough. */
+export function sharedDefaults(declared: string | undefined, ofClient: string | undefined): string | undefined {
+  if (declared === undefined) return ofClient;
+  if (!versions.includes(declared)) {
+    throw new TypeError(`the defaults "${declared}" are unknown to this release of edri: declare "${newestDefaults}", or upgrade edri`);
+  }
+  if (ofClient !== undefined && ofClient !== declared) {
+    throw new TypeError(`the worker declares the defaults "${declared}", but its client declares "${ofClient}": declare one version`);
+  }
+  return declared;
+}

@@ -1,0 +1,188 @@
+// Each difference of the defaults 0.7, without and with the declaration.
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { test } from "node:test";
+import { eventType, handler, queue, requestType, Retry, step, tunnelType, workflow } from "edri";
+import { cluster, connect, idle, startProxy, startWorker, unique, until } from "./rig.mjs";
+
+/** `refused` expects a call to fail only with the declaration. */
+function row(title, body) {
+  for (const defaults of [undefined, "0.7"]) {
+    test(`${title} (${defaults ?? "undeclared"})`, async (t) => {
+      t.mock.method(console, "warn", () => {});
+      const refused = (call, error) => (defaults ? rejects(async () => call(), error, String(call)) : call());
+      await body({ t, defaults, refused, client: connect(t, { defaults }), name: unique() });
+    });
+  }
+}
+
+row("buckets", async ({ client, refused, name }) => {
+  const changes = client.watch(name, { initial: true }); // in the first test, no put has created the default bucket
+  const first = changes.next();
+  equal(await client.get(name), undefined);
+  ok((await client.entries(name).next()).done);
+  await client.put(name, 1);
+  equal((await first).value.value, 1);
+  await changes.return();
+  const inBucket = { bucket: name };
+  await refused(async () => equal(await client.get("k", inBucket), undefined), { code: "not_found" });
+  await refused(() => client.entries("", inBucket).next(), { code: "not_found" });
+  await client.createBucket(name);
+  equal(await client.get("k", inBucket), undefined);
+  const start = await client.put("k", 1, inBucket);
+  const watch = async (options) => {
+    for await (const change of client.watch("", { ...inBucket, start, ...options })) return change;
+  };
+  await watch();
+  await client.deleteBucket(name);
+  for (const options of [{}, { key: "k" }]) await refused(() => watch(options), { code: "not_found" });
+});
+
+row("mistakes of a client", async ({ client, refused, name }) => {
+  await refused(() => client.put(name, 1, { ttl: 5 }), /ttl .* is unknown.*\[doubtful-option\]$/);
+  await refused(() => client.start(idle, new Date()), /a Date.*\[lossy-value\]$/);
+  await refused(async () => client.signal(await client.start(idle), "s", 1n), /lossy-value/);
+  await refused(() => client.schedule(name, { everyMs: 1e9, action: { op: "start", workflow: idle, input: 1n } }), /lossy-value/);
+});
+
+row("mistakes in definitions", async ({ t, defaults, client, refused, name }) => {
+  const odd = workflow(name, 1, { retension: "1d" }, async () => {});
+  const Odd = requestType(name, { record: false });
+  const atItsLine = /(defaults|rig)\.mjs:\d+: [^[]*\[(doubtful-option|empty-value)\]$/;
+  await refused(() => client.start(odd), atItsLine);
+  await refused(() => client.append(name, Odd()), atItsLine);
+  for (const options of [
+    { workflows: [odd] },
+    { steps: [step("s", { retry: 3 }, () => {})] },
+    { steps: [step("s", { queue: queue("q", { at_once: 1 }) }, () => {})] },
+    { handlers: [handler(unique(), { start: "now" }).answer(Odd, () => {})] },
+    { handlers: [handler(unique(), { start: "now", streamPrefix: undefined }).on(eventType(name), () => {})] },
+    { client: connect(t, { timeout: 5 }) },
+  ]) {
+    await refused(async () => (await startWorker(t, { defaults, workflows: [workflow(name, 1, odd.code)], ...options }))(), atItsLine);
+  }
+});
+
+row("mistakes in workflows and steps", async ({ t, defaults, client, refused, name }) => {
+  const dated = step("dated", () => new Date());
+  const puts = step("puts", (_, attempt) => attempt.commit({ op: "put", key: name, value: 1, expected: undefined }));
+  const cases = [(ctx) => ctx.run(dated), (ctx) => ctx.run(puts), (ctx) => ctx.sleep(1, { sygnal: 1 }), async () => new Date()];
+  const odd = workflow(name, 1, (ctx, i) => cases[i](ctx));
+  await startWorker(t, { defaults, workflows: [odd], steps: [dated, puts] });
+  for (const i of cases.keys()) await refused(async () => cluster.result(await client.start(odd, i)), /\[\w+-(value|option)\]/);
+});
+
+row("mistakes in handlers", async ({ t, defaults, client, name }) => {
+  const put = (key) => ({ op: "put", key: name + key, value: 1, expected: undefined });
+  const odd = handler(name, { backoffMs: [1] })
+    .on(eventType(name + "on"), () => [put("on")])
+    .answer(requestType(name + "answer"), (_, request) => request.commit(put("answer")))
+    .serve(tunnelType(name), (tunnel) => tunnel.commit(put("serve")))
+    .on(eventType(name + "retry"), (_, { attempt }) => (attempt > 1 ? [] : Promise.reject(new Retry("busy", "soon"))));
+  let refusals = 0;
+  await startWorker(t, { defaults, handlers: [odd], warn: (_, error) => (refusals += Number(error.message.endsWith("]"))) });
+  for (const kind of ["on", "answer", "retry"]) await client.append(name, { type: name + kind });
+  await client.openTunnel({ type: name });
+  await until(() => (defaults ? refusals === 4 : client.get(name + "serve")));
+  await cluster.advance("1s");
+  for (const key of ["on", "answer", "serve"]) equal((await client.get(name + key))?.value, defaults ? undefined : 1);
+});
+
+row("empty values", async ({ client, refused, name }) => {
+  const entry = await client.get(name);
+  await refused(() => client.put(name, 1, { expected: entry?.revision }), /empty-value/);
+  await refused(() => client.commit([{ op: "delete", key: name, expected: null }]), /empty-value/);
+  const selectors = [{ types: [] }, { streamPrefix: "" }, { typePrefix: "" }, { stream: undefined }];
+  for (const query of [...selectors, { stream: "" }, { subject: "" }, { where: "" }]) {
+    await refused(() => client.read({ ...query, limit: 0 }).next(), /empty-value/);
+  }
+  for (const options of [...selectors, { filter: { exact: { subject: "a", tenant: undefined } } }]) {
+    await refused(() => client.subscribe(name, options), /empty-value/);
+    await client.unsubscribe(name);
+  }
+  await refused(() => client.watch("", { key: "" }), /empty-value/);
+  await client.subscribe(name, { types: [], typePrefix: name });
+});
+
+row("undefined in a match or filter", async ({ t, defaults, client, refused, name }) => {
+  const cases = [
+    { match: { "/order": 2, "/shop": undefined } },
+    { filter: { exact: { subject: "2", shop: undefined } } },
+    { match: { "/order": undefined } },
+    { match: { "/order": 2, "/shop": null } },
+  ];
+  const paid = workflow(name, 1, async (ctx, i) => (await ctx.nextEvent(name, cases[i])).data.order);
+  await startWorker(t, { defaults, workflows: [paid] });
+  const runs = await Promise.all(cases.map((_, i) => client.start(paid, i)));
+  await cluster.advance();
+  for (const order of [1, 2]) await client.append(name, { type: name, data: { order, shop: "a" }, attributes: { subject: order } });
+  for (const run of runs.slice(0, 2)) await refused(async () => equal(await cluster.result(run), 2), /shop .* is undefined/);
+  for (const run of runs.slice(2)) await rejects(cluster.result(run), /paused.* is (undefined|null)/s);
+});
+
+row("reads", async ({ t, defaults, name }) => {
+  const proxy = await startProxy(t);
+  await connect(t, { defaults, servers: proxy.url }).read({ stream: name }).next();
+  match(proxy.paths.at(-1), /consistency=linearizable/);
+});
+
+row("duplicates", async ({ defaults, client, refused, name }) => {
+  const paid = { op: "append", stream: name, event: { type: "paid", id: name } };
+  const book = (value, options) => client.commit([paid, { op: "put", key: name, value }], options);
+  await book(10, { idempotencyKey: name });
+  await book(10, { idempotencyKey: name });
+  const namesEvent = (error) => error.violations.get(0).code === "exists" && error.message.includes(name);
+  await refused(() => book(20), namesEvent);
+  await refused(() => book(20, { idempotencyKey: unique() }), namesEvent);
+  equal((await client.get(name)).value, defaults ? 10 : 20);
+  await client.commit([{ op: "checkStream", stream: name, expected: 1 }, paid, { ...paid, event: { type: "other" } }]);
+  const [{ duplicate }] = await Promise.all([client.append(name, paid.event), client.put(name, 30)]);
+  ok(duplicate);
+});
+
+row("subscriptions", async ({ t, defaults, client, name }) => {
+  await client.append(name, { type: name, data: "early" });
+  const seen = [];
+  await startWorker(t, { defaults, handlers: [handler(name, { stream: name }).otherwise((data) => void seen.push(data))] });
+  await client.waitHandled(name);
+  deepEqual(seen, ["early"]);
+});
+
+row("queues", async ({ t, defaults, client, name }) => {
+  const names = ["step", "run", "call"].map((kind) => name + kind);
+  const deploy = async (limits) => {
+    const [ofStep, ofRun, ofCall] = names.map((each) => queue(each, limits));
+    const limited = step("limited", { queue: ofStep }, () => {});
+    const job = workflow(name, 1, { queue: ofRun }, async (ctx) => ctx.run(limited, await ctx.run(limited), { queue: ofCall }));
+    const stop = await startWorker(t, { defaults, workflows: [job], steps: [limited], queues: [ofCall] });
+    await cluster.result(await client.start(job));
+    await stop();
+    return Promise.all(names.map(async (each) => (await client.describeQueue(each)).limits.atOnce));
+  };
+  deepEqual(await deploy({ atOnce: 4 }), [4, 4, 4]);
+  deepEqual(await deploy({ atOnce: 1 }), defaults ? [1, 1, 1] : [4, 4, 4]);
+  await client.setQueue(names[0], { atOnce: 9 });
+  for (const limits of [{ atOnce: 2 }, {}]) deepEqual(await deploy(limits), defaults ? [9, 2, 2] : [9, 4, 4]);
+});
+
+row("cron", async ({ client, refused, name }) => {
+  const schedule = (times) => client.schedule(name, { ...times, action: { op: "put", key: name, value: 1 } });
+  for (const cron of ["*/90 * * * *", "0 1,*/25 * * *", "*/61 * * * * *", "0 0 0 1 */13 *", "0 0 * * */8"]) {
+    await refused(() => schedule({ cron }), /cron-step-too-large/);
+  }
+  await refused(() => schedule({ cron: "@daily", excludeCron: ["* * */32 * *"] }), /cron-step-too-large/);
+  await schedule({ cron: "*/60 */24 */31 */12 */7" });
+  await client.deleteSchedule(name);
+});
+
+row("starts", async ({ t, defaults, client, refused, name }) => {
+  const use = { id: name, conflict: "use" };
+  const refund = workflow(name, 1, (ctx) => ctx.spawn(name, null, use));
+  const start = { op: "start", workflow: refund, ...use };
+  await startWorker(t, { defaults, workflows: [refund], handlers: [handler(name, { maxDeliver: 1 }).on(eventType(name), () => [start])] });
+  deepEqual(await client.start(idle, null, use), await client.start(idle, null, use));
+  await refused(() => client.start(refund, null, use), { code: "exists" });
+  await refused(() => client.commit([start], { idempotencyKey: name }), { code: "exists" });
+  await refused(async () => cluster.result(await client.start(refund)), { status: "failed" });
+  await client.append(name, { type: name });
+  equal((await client.waitHandled(name)).dead.length, defaults ? 1 : 0);
+});
