@@ -121,11 +121,11 @@ export const ofClient: Record<keyof Client, Signature> = {
   readBatches: read,
   followBatches: read,
   get: { key, options: inBucket },
-  entries: { prefix: condition(is.text), options: inBucket },
+  entries: { prefix: selector, options: inBucket },
   put: { key, value: anything, options: options<types.PutOptions>(o.put) },
   delete: { key, options: options<types.InBucket & types.Expected>({ ...o.bucket, ...o.expected }) },
   watch: {
-    prefix: condition(is.text),
+    prefix: selector,
     options: options<types.WatchOptions>({ ...o.bucket, key: selector, start: integer, initial: flag, signal }),
   },
   createBucket: {
@@ -163,7 +163,7 @@ export const ofClient: Record<keyof Client, Signature> = {
   wait: { run, options: cancelable },
   output: { run, options: options<OutputOptions>({ after: text, signal }) },
   describe: { run },
-  runs: { filter: condition(is.text) },
+  runs: { filter: selector },
   history: { run },
   pause: { run, note: text },
   resume: { run, note: text },

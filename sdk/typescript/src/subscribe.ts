@@ -6,6 +6,7 @@
 import { nameOf } from "./definitions.js";
 import { EdriError, hasCode } from "./errors.js";
 import { toJSON } from "./json.js";
+import { hasDefaults } from "./judge.js";
 import { refuseEmpty } from "./rules.js";
 import type { Sessions } from "./sessions.js";
 import { type Transport, Tries } from "./transport.js";
@@ -36,10 +37,14 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types: givenTypes, typePrefix, start = "first", target, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, start = "first", target, remove, ...options }: SubscribeOptions,
 ): Promise<void> {
   if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
   const types = givenTypes ?? [];
+  for (const setting of remove || []) {
+    if (setting === "filter") options.filter ??= {};
+    else options[setting] ??= "";
+  }
   const get = (): Promise<Subscription> =>
     transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
   const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
@@ -107,10 +112,11 @@ export async function subscribe(
   for (const setting of ["stream", "where", "filter"] as const) {
     if (!stored[setting] || options[setting] !== undefined) continue;
     if (setting === "filter" && conditions(JSON.parse(stored.filter ?? "{}") as Filter).length <= fromTypes) continue;
+    const removal = hasDefaults(transport.judge, "0.7") ? `remove: ["${setting}"]` : "an empty value";
     advise(
       "doubtful-subscription",
       `keeps its stored ${setting} ${stored[setting] as string}, and skips the events that do not match; ` +
-        `pass ${setting} to confirm it, or pass an empty value to remove it`,
+        `pass ${setting} to confirm it, or pass ${removal} to remove it`,
     );
   }
 }
@@ -170,6 +176,7 @@ function withTypes(filter: string, types: readonly string[], prefix?: string): s
 
 /** Returns a filter with the program's conditions and its types, and without any stored condition. */
 function wholeFilter(given: Filter, types: string): string {
+  if (Object.keys(given).length === 0) return types;
   return toJSON(types ? { all: [given, JSON.parse(types)] } : given);
 }
 

@@ -289,9 +289,11 @@ export interface SubscribeOptions {
   target?: Target;
   /** Conditions beside the types. This setting and all below stay as they are if they are left out. */
   filter?: Filter;
-  /** A condition as in a read, without relative times. "" removes it. */
+  /** A condition as in a read, without relative times. */
   where?: string;
   stream?: string;
+  /** The stored conditions to remove. Without the defaults 0.7, an empty value of a condition also removes it. */
+  remove?: readonly ("filter" | "where" | "stream")[];
   maxInFlight?: number;
   maxPending?: number;
   priority?: number;

@@ -25,12 +25,12 @@ row("buckets", async ({ client, refused, name }) => {
   await changes.return();
   const inBucket = { bucket: name };
   await refused(async () => equal(await client.get("k", inBucket), undefined), { code: "not_found" });
-  await refused(() => client.entries("", inBucket).next(), { code: "not_found" });
+  await refused(() => client.entries(undefined, inBucket).next(), { code: "not_found" });
   await client.createBucket(name);
   equal(await client.get("k", inBucket), undefined);
   const start = await client.put("k", 1, inBucket);
   const watch = async (options) => {
-    for await (const change of client.watch("", { ...inBucket, start, ...options })) return change;
+    for await (const change of client.watch(undefined, { ...inBucket, start, ...options })) return change;
   };
   await watch();
   await client.deleteBucket(name);
@@ -91,16 +91,23 @@ row("empty values", async ({ client, refused, name }) => {
   const entry = await client.get(name);
   await refused(() => client.put(name, 1, { expected: entry?.revision }), /empty-value/);
   await refused(() => client.commit([{ op: "delete", key: name, expected: null }]), /empty-value/);
-  const selectors = [{ types: [] }, { streamPrefix: "" }, { typePrefix: "" }, { stream: undefined }];
-  for (const query of [...selectors, { stream: "" }, { subject: "" }, { where: "" }]) {
+  const selectors = [{ types: [] }, { streamPrefix: "" }, { typePrefix: "" }, { stream: undefined }, { stream: "" }, { where: "" }];
+  for (const query of [...selectors, { subject: "" }]) {
     await refused(() => client.read({ ...query, limit: 0 }).next(), /empty-value/);
   }
-  for (const options of [...selectors, { filter: { exact: { subject: "a", tenant: undefined } } }]) {
+  for (const options of [...selectors, { filter: {} }, { filter: { exact: { subject: "a", tenant: undefined } } }]) {
     await refused(() => client.subscribe(name, options), /empty-value/);
     await client.unsubscribe(name);
   }
-  await refused(() => client.watch("", { key: "" }), /empty-value/);
-  await client.subscribe(name, { types: [], typePrefix: name });
+  for (const call of ["entries", "watch", "runs"]) await refused(() => client[call](""), /empty-value/);
+  await refused(() => client.watch(undefined, { key: "" }), /empty-value/);
+  await client.subscribe(name, { types: [], typePrefix: name, stream: "a", where: "data.n = 1", filter: { exact: { subject: "a" } } });
+  await client.subscribe(name, { typePrefix: name, remove: ["stream", "where", "filter"] });
+  await client.append("b", { type: name });
+  const stop = new AbortController();
+  const consuming = client.consume(name, () => stop.abort(), { signal: stop.signal });
+  await until(() => stop.signal.aborted).finally(() => stop.abort());
+  await consuming;
 });
 
 row("undefined in a match or filter", async ({ t, defaults, client, refused, name }) => {
