@@ -13,6 +13,7 @@
   history: [step.completed relay, completed]
 
 - name: undeclared-value-arrives-as-json
+  defaults: "0.6"
   workflow: untyped
   result: "2030-01-02"
   history: [step.completed dated, completed]
