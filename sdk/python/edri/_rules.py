@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import logging
 import math
+import operator
 import os
 import sys
-from collections.abc import Callable, Hashable, Iterable, Mapping
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -19,6 +21,7 @@ from pathlib import PurePath
 from typing import Any
 from uuid import UUID
 
+from ._changes import find_secret
 from ._corrections import refuse_strictly
 from ._mismatch import Unsendable
 from ._places import place_of_frame, with_place
@@ -91,6 +94,8 @@ def text(value: Any, name: str) -> str:
         return value.isoformat()
     if _is_whole(value):
         return str(int(value))
+    if type(plain := _wrapped(value)) in (str, int):
+        return str(plain)
     raise refusal(value, name, "pass a str")
 
 
@@ -98,6 +103,8 @@ def url_text(value: Any, name: str) -> Any:
     """A read also takes bytes, fractions, and ids of any class that has its own str()."""
     if isinstance(value, (bytes, Decimal)) or (isinstance(value, float) and math.isfinite(value) and value % 1):
         return value
+    if is_model(type(value)) and not type(value).__str__.__module__.startswith("pydantic."):
+        return str(value)
     try:
         return text(value, name)
     except Refused as error:
@@ -112,6 +119,11 @@ def url_text(value: Any, name: str) -> Any:
 def integer(value: Any, name: str) -> int:
     if isinstance(value, Enum):
         return integer(value.value, name)
+    if type(plain := _wrapped(value)) in (int, float, str):
+        return integer(plain, name)
+    if not isinstance(value, int) and hasattr(value, "__index__") and not is_mock(value):
+        with suppress(TypeError):  # an array has __index__ too
+            return operator.index(value)
     if isinstance(value, bytes) and value.isdigit():  # as a position that comes from Redis
         return int(value)
     if not _is_whole(value) and not (isinstance(value, str) and value.removeprefix("-").isdecimal()):
@@ -138,6 +150,8 @@ def seconds(value: Any, name: str) -> float:
 
 
 def flag(value: Any, name: str) -> bool:
+    if isinstance(plain := value.value if isinstance(value, Enum) else _wrapped(value), bool):
+        return plain
     word = value.lower() if isinstance(value, str) else value
     if word not in (False, True, "false", "true", "0", "1"):
         raise refusal(value, name, "pass True or False")
@@ -201,6 +215,8 @@ def list_of(item: Rule) -> Rule:
     """A single item stands for a list of one."""
 
     def rule(value: Any, name: str) -> Any:
+        if isinstance(plain := _wrapped(value), (list, str)):
+            value = plain
         if isinstance(value, (str, bytes)) or not isinstance(value, Iterable):
             return (item(value, name),)
         if isinstance(value, Mapping):
@@ -247,11 +263,24 @@ def is_matcher(value: object) -> bool:
 def _as_mapping(value: Any, name: str) -> Any:
     if isinstance(value, (dict, Mapping)):
         return value
-    if is_record(value):
-        return to_plain(value)
-    if value and isinstance(value, list) and all(isinstance(pair, tuple) and len(pair) == 2 for pair in value):
+    if is_record(value) and isinstance(plain := to_plain(value), dict):
+        return plain
+    if is_record(value) or is_mock(value) or isinstance(value, (str, bytes, type)):
+        raise refusal(value, name, "pass a dict")
+    if hasattr(value, "keys") and hasattr(value, "__getitem__"):  # such as a database's row
         return dict(value)
+    if hasattr(value, "items"):
+        return dict(value.items())
+    if isinstance(value, Iterable) and (not isinstance(value, (list, tuple)) or value):
+        pairs = list(value)
+        if all(isinstance(pair, Sequence) and not isinstance(pair, (str, bytes)) and len(pair) == 2 for pair in pairs):
+            return dict(pairs)
     raise refusal(value, name, "pass a dict")
+
+
+def _wrapped(value: Any) -> Any:
+    """Returns the JSON form of a model, which for a RootModel may be a single value. A secret's form is only a mask."""
+    return to_plain(value) if is_model(type(value)) and not find_secret(value, "") else None
 
 
 def _is_number(value: Any) -> bool:
