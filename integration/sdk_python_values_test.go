@@ -26,7 +26,7 @@ func TestPythonValuesWithPydantic(t *testing.T) {
 	must(t, err)
 	for _, python := range []string{installed, "python3"} {
 		if exec.Command(python, "-c", "from pydantic import RootModel").Run() == nil {
-			runFlowTests(t, python, env, "-k", "models", "test_round_trip", "test_sent", "test_lossy", "test_annotations")
+			runFlowTests(t, python, env, "-k", "models", "test_round_trip", "test_sent", "test_lossy", "test_annotations", "test_unset", "test_conversions")
 			return
 		}
 	}

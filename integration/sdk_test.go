@@ -49,6 +49,7 @@ func TestSDK(t *testing.T) {
 var installCommands = map[string]string{
 	"curl":    "apt-get install curl",
 	"python3": "apt-get install python3",
+	"pypy3":   "apt-get install pypy3",
 	"node":    "micromamba install nodejs",
 	"npm":     "micromamba install nodejs, and let npm reach its registry",
 }

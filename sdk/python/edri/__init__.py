@@ -15,6 +15,7 @@ from ._calls_repair import RepairPreview
 from ._calls_runs import RunInfo
 from ._calls_uploads import Upload
 from ._client import Client
+from ._defaults import ANY
 from ._define import Queue, RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
@@ -47,6 +48,7 @@ from ._values import Batch, Entry, Event, Recorded, Run
 from ._version import __version__ as __version__
 
 __all__ = [
+    "ANY",
     "App",
     "Append",
     "AppendLater",

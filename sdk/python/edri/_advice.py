@@ -9,7 +9,8 @@ from typing import Any
 
 from ._losses import fingerprint
 from ._places import is_in_runtime
-from ._rules import warn_once
+from ._warning_codes import Code
+from ._warnings import warn_here
 
 _DISCARD = opmap["POP_TOP"]
 _CACHE = opmap.get("CACHE")
@@ -21,19 +22,19 @@ def warn_of_missing_await(mistake: str, more: str = "") -> None:
     """Is called by a method of a future. It warns only if the application has called that method."""
     caller = sys._getframe(2)
     if not is_in_runtime(caller):
-        warn_once(f"in {caller.f_code.co_name}, {mistake}: use await or get() for its result{more}")
+        warn_here("missing-await", f"in {caller.f_code.co_name}, {mistake}: use await or get() for its result{more}")
 
 
-def warn_if_discarded(call: str, advice: str = "does not wait without await or get()") -> None:
+def warn_if_discarded(call: str, advice: str = "does not wait without await or get()", code: Code = "missing-await") -> None:
     """Warns if the application's current call of the SDK is a statement by itself, which discards the result."""
     frame = sys._getframe(1)
     while frame.f_back and frame.f_globals.get("__package__") == __package__:
         frame = frame.f_back
-    code = frame.f_code.co_code
-    for offset in range(frame.f_lasti + _INSTRUCTION_BYTES, len(code), _INSTRUCTION_BYTES):
-        if code[offset] != _CACHE:
-            if code[offset] == _DISCARD and not is_in_runtime(frame):
-                warn_once(f"in {frame.f_code.co_name}, {call} {advice}")
+    bytecode = frame.f_code.co_code
+    for offset in range(frame.f_lasti + _INSTRUCTION_BYTES, len(bytecode), _INSTRUCTION_BYTES):
+        if bytecode[offset] != _CACHE:
+            if bytecode[offset] == _DISCARD and not is_in_runtime(frame):
+                warn_here(code, f"in {frame.f_code.co_name}, {call} {advice}")
             return
 
 
@@ -43,7 +44,8 @@ def warn_if_arguments_change(name: str, start: Callable[[], Any], arguments: obj
 
     def warn_and_start() -> Any:
         if fingerprint(arguments) != registered:
-            warn_once(
+            warn_here(
+                "value-changed-later",
                 f"an argument of compensation {name} changed after flow.compensate, and the step gets the latest value: "
                 "to keep the registered value, pass copy.deepcopy(argument)"
             )
@@ -54,4 +56,7 @@ def warn_if_arguments_change(name: str, start: Callable[[], Any], arguments: obj
 
 def warn_of_timestamp(duration_ms: float, now_ms: int) -> None:
     if abs(duration_ms - now_ms) < _FIVE_YEARS_MS:
-        warn_once("flow.sleep takes a duration, so this timestamp means decades: subtract flow.now().timestamp()")
+        warn_here(
+            "timestamp-as-duration",
+            "flow.sleep takes a duration, so this timestamp means decades: subtract flow.now().timestamp()",
+        )

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overloa
 from ._async_client import AsyncClient
 from ._attempts import Attempts
 from ._copies import Copies
+from ._defaults import Following
 from ._define import (
     Queue,
     RetryPolicy,
@@ -41,7 +42,9 @@ from ._runners import run_until_stopped
 from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Server, Token, find_servers
 from ._signals import stopping_on_signals
+from ._startup import Startup
 from ._transport import logger
+from ._warnings import declaration_of
 from ._worker import Worker
 
 if TYPE_CHECKING:
@@ -86,6 +89,8 @@ class App(Handlers):
     grace:       how long running work may continue after a stop. Then it is canceled, and has as long again.
     stuck_after: how long a workflow's code may run without waiting. Then its run is paused.
     inherit:     the members of a run's memo that its child workflows and spawned runs get too, such as a tenant.
+    defaults:    the release whose defaults apply to handlers, new runs and app.client. Pass "0.7" in a new program.
+    silence:     the codes of warnings that are not logged.
     """
 
     def __init__(
@@ -99,11 +104,15 @@ class App(Handlers):
         grace: Seconds = 5,
         stuck_after: Seconds = 10,
         inherit: Sequence[str] = (),
+        defaults: str | None = None,
+        silence: Sequence[str] = (),
     ) -> None:
         grace, stuck_after = in_seconds(grace), in_seconds(stuck_after)
         if min(steps, runs, grace, stuck_after) <= 0:
             raise ValueError("steps, runs, grace and stuck_after must be above 0")
         super().__init__()
+        self._declaration = declaration_of(self, defaults, silence)
+        self._queues: set[Queue] = set()
         self._access = servers, tls, token
         self._hello = {"steps": steps, "runs": runs, "graceMs": milliseconds(grace)}
         self._stuck_after = stuck_after
@@ -139,7 +148,9 @@ class App(Handlers):
         max_waiting: int | None = None,
         alarm_after: Seconds | None = None,
     ) -> Queue:
-        """Declares a queue for steps or workflows. Its first use creates it; these limits never change it later.
+        """Declares a queue for steps or workflows. With the defaults of 0.7, these limits apply when the worker starts.
+
+        A limit that an operator has set wins. With earlier defaults, the limits apply only if the queue does not exist.
 
         at_once: How many runs or steps may execute at a time (the concurrency limit).
         at_once_per_key: How many runs or steps with the same key may execute at a time.
@@ -150,7 +161,9 @@ class App(Handlers):
         alarm_after: The cluster raises an alarm if work waits longer than this duration. The default is one hour.
         """
         per, alarm_after = in_seconds(per), in_seconds(alarm_after)
-        return Queue(name, at_once, at_once_per_key, rate, rate_per_key, per, max_waiting, alarm_after)
+        queue = Queue(name, at_once, at_once_per_key, rate, rate_per_key, per, max_waiting, alarm_after)
+        self._add_queue(queue)
+        return queue
 
     def step(
         self,
@@ -181,6 +194,7 @@ class App(Handlers):
         _check_name(name, "step")
         options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
         options.update(present(queue=encode_queue(queue), priority=priority, recordInput=record_input or None))
+        self._add_queue(queue)
 
         def declare(function: Callable[..., Any], /) -> Step[..., Any]:
             step: Step[..., Any] = Step(name or function.__name__, function, options, checked_classes(raises))
@@ -218,6 +232,7 @@ class App(Handlers):
         description: A description of the workflow for operators.
         """
         _check_name(name, "workflow")
+        self._add_queue(queue)
         declared = {key: attribute_type(key, kind) for key, kind in (attributes or {}).items()}
         options = {
             "description": description,
@@ -232,7 +247,8 @@ class App(Handlers):
         }
 
         def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:
-            workflow: Workflow[Any, Any] = Workflow(name or function.__name__, version, function, options, queue)
+            with Following(self._declaration):
+                workflow: Workflow[Any, Any] = Workflow(name or function.__name__, version, function, options, queue)
             if self._workflows.setdefault((workflow.name, version), workflow) is not workflow:
                 raise ValueError(f"the App has version {version} of the workflow {workflow.name!r} already")
             return workflow
@@ -292,8 +308,14 @@ class App(Handlers):
 
     @cached_property
     def client(self) -> AsyncClient:
-        """A client with the App's servers and credentials."""
-        return AsyncClient(cast(Any, self._servers))
+        """A client with the App's servers, credentials and defaults."""
+        declared = self._declaration
+        return AsyncClient(cast(Any, self._servers), defaults=declared.version, silence=list(declared.silence))
+
+    def _add_queue(self, queue: Queue | None) -> None:
+        if isinstance(queue, Queue) and not self._workers:  # workflow code may make any number of queues
+            with suppress(TypeError):  # a unit test's matcher has no hash
+                self._queues.add(queue)
 
     async def _serve(self, worker: Worker) -> None:
         ended: Future[None] = Future()
@@ -341,10 +363,14 @@ class App(Handlers):
             parts.append(Copies(self._workflows, self._steps, self._stuck_after))
             parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers)))
         if self._handlers:
-            parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows)))
+            parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows), self._declaration))
         if not parts:
             raise ValueError("the App has nothing to do: declare a workflow or a handler before it runs")
-        worker = Worker(self._hosts, parts, loop, self._hello)
+        hello: dict[str, Any] = dict(self._hello)
+        if self._declaration.has("0.7"):
+            hello["defaults"] = self._declaration.version
+            parts.insert(0, Startup(self._servers, self._declaration, self._queues))
+        worker = Worker(self._hosts, parts, loop, hello, self._declaration)
         self._workers.add(worker)
         return worker
 

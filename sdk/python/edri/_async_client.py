@@ -30,6 +30,7 @@ from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
+from ._warnings import declaration_of
 
 
 class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, OutputCalls, RepairCalls, QueueCalls, UploadCalls):
@@ -54,8 +55,11 @@ class AsyncClient(Calls):
         token: Token | None = None,
         source: str = "/python",
         timeout: Seconds = 30,
+        defaults: str | None = None,
+        silence: Sequence[str] = (),
     ) -> None:
-        super().__init__(Transport(find_servers(servers, tls, token), in_seconds(timeout), OnLoop()), source)
+        declaration = declaration_of(self, defaults, silence)
+        super().__init__(Transport(find_servers(servers, tls, token), in_seconds(timeout), OnLoop(), declaration), source)
         self._batcher = PerLoop(self._new_batcher)
 
     async def __aenter__(self) -> AsyncClient:  # noqa: PYI034 (Python 3.9 lacks Self)
@@ -79,7 +83,8 @@ class AsyncClient(Calls):
 
         timeout: How long a handler may work on one event. The default is 30 seconds.
         """
-        runner = runner_for(Code(subscription, handler), is_async(handler), concurrency, daemon=True)
+        code = Code(subscription, handler, declaration=self._declaration)
+        runner = runner_for(code, is_async(handler), concurrency, daemon=True)
         try:
             runner.start()
             await Consumer(self._transport, runner, concurrency, in_seconds(timeout), (stop or threading.Event()).is_set).run()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import inspect
+import logging
 import threading
 import time
 from collections import deque
@@ -15,6 +16,7 @@ from typing import Any
 
 from . import _traces
 from ._corrections import with_rules
+from ._defaults import UNDECLARED, Following, follow
 from ._define import Step
 from ._effects import warn_of_handler_outcome
 from ._errors import Failure
@@ -31,6 +33,7 @@ from ._places import stack_of_error
 from ._raised import Classes, as_failure
 from ._step_threads import StepThreads
 from ._transport import logger
+from ._unset import inside_run
 from ._values import Message
 from ._writes import worker_effects
 
@@ -71,6 +74,8 @@ class Attempt:
         self._retries_for_ever = True
         self._code: Function | None = None
         self._has_earlier_rules = not step.get("rules")
+        self._declaration = UNDECLARED
+        self._non_retryable: Sequence[str] = ()
         self._span = _traces.executing(step)
         self._began, self._ended = time.monotonic(), 0.0
         self._task: asyncio.Task[None] | None = None
@@ -101,7 +106,7 @@ class Attempt:
 
     def commit(self, *effects: Append | AppendLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
-        with refusing():
+        with Following(self._declaration), refusing():
             encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
         with self._lock:
             if self._has_returned:
@@ -122,11 +127,13 @@ class Attempt:
             if self._has_returned:
                 raise RuntimeError(f"step {self._name} has ended, and takes no more output")
             output = self._output = self._output or OutputWriter(self._sender, self.run, self._name, self._origin)
-        output.add(item)
+        with Following(self._declaration):
+            output.add(item)
 
     def heartbeat(self, details: Any = None) -> None:
         """Says that the step is alive. The next attempt gets the details, of up to 64 KiB; None keeps the last."""
-        beat = b"" if details is None else b',"details":' + to_json(details).encode()
+        with Following(self._declaration):
+            beat = b"" if details is None else b',"details":' + to_json(details).encode()
         too_large = len(beat) > _MAX_HEARTBEAT_BYTES + len(b',"details":')
         with self._lock:
             self._beat = beat if beat and not too_large else self._beat
@@ -180,7 +187,7 @@ class Attempt:
             self._has_returned = True
         try:
             hint = self._code.result_type if self._code else Any
-            text = with_rules(self._has_earlier_rules, encode_as, value, hint, what)
+            text = with_rules(self._has_earlier_rules, inside_run, encode_as, value, hint, what)
             result = f'"value":{text}'.encode()
             effects = self._encode_effects() if self._effects else b""
         except Exception as error:  # noqa: BLE001
@@ -232,7 +239,8 @@ class Attempt:
         if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
-            logger.warning("step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
+            level = logging.INFO if type(error).__name__ in self._non_retryable else logging.WARNING
+            logger.log(level, "step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
             warn_of_handler_outcome(self._name, error)
         return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{pause}'.encode()
 
@@ -317,6 +325,8 @@ class Attempts(Part):
         if "memo" not in self._wire.features:
             begun._memo = UNKNOWN_MEMO
         begun._raises = step._origin.raises if step else ()
+        begun._declaration = self._wire.declaration.with_version(message.get("defaults"))
+        begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
         begun._sender = self._sender
         begun._code = step._code if step else None
         declared = step and step._options.get("retry", {}).get("attempts")  # for a host that sends no limit
@@ -338,6 +348,7 @@ class Attempts(Part):
 
     def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message | str) -> None:
         _current.set(begun)
+        follow(begun._declaration)
         function = partial(step._call, arguments, begun._has_earlier_rules)
         try:
             with begun._span():
@@ -365,6 +376,7 @@ class Attempts(Part):
 
     async def _await(self, begun: Attempt, function: Callable[[], Any]) -> None:
         _current.set(begun)
+        follow(begun._declaration)
         begun._task = asyncio.current_task()
         try:
             if begun.canceled.is_set():

@@ -24,7 +24,8 @@ T = TypeVar("T")
 
 class _Background:
     def __init__(self, blocking: Transport, name: str) -> None:
-        self.transport = Transport(blocking.servers, blocking.timeout, OnLoop())
+        self.transport = Transport(blocking.servers, blocking.timeout, OnLoop(), blocking.declaration)
+        self.transport.needs_level = blocking.needs_level
         self.transport.current = blocking.current
         self.transport.epochs = blocking.epochs
         self._loop = asyncio.new_event_loop()

@@ -18,6 +18,7 @@ from typing import Any
 from ._asyncio import Stream
 from ._calls import decode_problem
 from ._calls_keys import take_message
+from ._defaults import Following
 from ._errors import Error, Problem
 from ._frames import STALL_SECONDS, Frame, Input, Output
 from ._http import envelope
@@ -65,7 +66,8 @@ class AsyncTunnel(End):
 
     async def send(self, message: Any) -> None:
         """Queues a message, and waits while the handler is too far behind."""
-        await self._send(*encode_message(message))
+        with Following(self._transport.declaration):
+            await self._send(*encode_message(message))
 
     async def close_send(self) -> None:
         """Tells the handler that no more messages come."""

@@ -11,12 +11,12 @@ from . import _traces
 from ._digest import digest
 from ._errors import Error, Problem
 from ._json import to_json
-from ._ops import Append, Appended, AppendLater, CancelLater, Op, encode_op
-from ._options import checked
+from ._ops import Append, Appended, AppendLater, CancelLater, Check, CheckStream, Op, encode_op
+from ._options import checked, or_any
 from ._reader import read_batches, read_events
 from ._seconds import Seconds, in_seconds
 from ._sessions import Sessions
-from ._transport import Transport, Tries, encode, logger
+from ._transport import Transport, Tries, encode
 from ._types import Types, definition, type_name, type_names
 from ._values import (
     PROBLEM_TYPE,
@@ -32,11 +32,13 @@ from ._values import (
     media_type,
     nanoseconds,
 )
+from ._warnings import meet, warn
 
 
 class Base:
     def __init__(self, transport: Transport, source: str) -> None:
         self._transport = transport
+        self._declaration = transport.declaration
         self._sessions = Sessions(transport)
         self._source = source
 
@@ -85,6 +87,7 @@ class EventCalls(Base):
         """Executes all operations or none. Returns the history's last position after them.
 
         A repeat with the same idempotency key does nothing, and returns the position of the first commit's first event.
+        With the defaults of 0.7, a commit fails if it has a duplicate event and any change other than appends.
 
         idempotency_key: A repeated commit with the same key has no effect.
         """
@@ -98,7 +101,7 @@ class EventCalls(Base):
         idempotency_key: A repeated call with the same key has no effect. The same key with other content fails with
             `id_conflict`.
         """
-        op = Append(stream, event, expected)
+        op = Append(stream, event, or_any(expected))
         if idempotency_key:
             result = await self._commit([op], idempotency_key)
             done = result["results"][1]["appended"] if "results" in result else {**result, "duplicate": True}
@@ -261,9 +264,14 @@ class EventCalls(Base):
         await self._transport.ask("Types/Apply", request, Tries(self._transport.timeout))
 
     async def _commit(self, ops: list[Op], key: str) -> Message:
+        for op in ops:
+            meet(op)
         once = [{"once": {"key": key, "digest": digest(ops, self._source)}}] if key else []
+        encoded = [encode_op(op, self._source) for op in ops]
+        if self._declaration.has("0.7") and not all(isinstance(op, (Append, Check, CheckStream)) for op in ops):
+            encoded = [{"append": {**op["append"], "failIfDuplicate": True}} if "append" in op else op for op in encoded]
         try:
-            return await self._in_span([*once, *(encode_op(o, self._source) for o in ops)], self._write_all)
+            return await self._in_span([*once, *encoded], self._write_all)
         except Error as error:
             if key and error.code == "exists":
                 return {"position": error.position}
@@ -279,7 +287,10 @@ def decode_problem(data: object) -> Problem:
 def _finite(query: Message, reverse: bool) -> Message:
     """Completes the query of a read that does not follow new events."""
     if reverse and query["from"]:
-        logger.warning("a reverse read begins at the newest event and ends at start: to page backwards, use a batch's cursor")
+        warn(
+            "reverse-start",
+            "a reverse read begins at the newest event and ends at start: to page backwards, use a batch's cursor",
+        )
     return {**query, "reverse": reverse, "consistency": "linearizable"}
 
 
@@ -294,12 +305,12 @@ def _query(
     start: int,
 ) -> Message:
     if not types and types not in ((), "") and not type_prefix:
-        logger.warning("types is empty, so the read returns events of all types: skip the read, or omit types")
+        warn("empty-value", "types is empty, so the read returns events of all types: skip the read, or omit types")
     names = type_names(types)
     if names and not any(names) and not type_prefix:
-        logger.warning("types has only an empty name, so the read returns events of all types")
+        warn("empty-value", "types has only an empty name, so the read returns events of all types")
     for name in (stream, stream_prefix, type_prefix, *names):
         if str(name).endswith("*"):
-            logger.warning("the * in %r is not a wildcard: use stream_prefix or type_prefix, without the *", name)
+            warn("literal-star", f"the * in {name!r} is not a wildcard: use stream_prefix or type_prefix, without the *")
     named = {"stream": stream, "stream_prefix": stream_prefix, "type": names, "type_prefix": type_prefix}
     return {**named, "subject": subject, "correlation": correlation, "where": where, "from": start}

@@ -9,14 +9,16 @@ from datetime import datetime
 from typing import Any, Literal
 
 from ._calls import Base
+from ._cron import check_steps
 from ._errors import Error
 from ._ops import Append, Delete, Put, Start, encode_op, encode_start
 from ._options import checked
 from ._seconds import Seconds, in_seconds
 from ._subscribe import Selection, Target, subscribe, target_settings
-from ._transport import Tries, logger
+from ._transport import Tries
 from ._types import Types, type_names, type_of
 from ._values import Event, Message, encode_event, encode_time, nanoseconds
+from ._warnings import meet, warn
 
 _LINEARIZABLE = {"consistency": "CONSISTENCY_LINEARIZABLE"}
 
@@ -55,7 +57,7 @@ class DefiningCalls(Base):
         """Creates a subscription, or sets these settings of it. start applies only to a new one.
 
         Up to backoff, an option that is left out gets its default. From target on, it stays as it is.
-        where is a condition as in read, without relative times; "" removes it.
+        where is a condition as in read, without relative times. edri.ANY removes a stored where, stream or filter.
 
         types: Selects the events that have one of these types.
         type_prefix: Also selects the events whose type starts with this prefix.
@@ -119,10 +121,10 @@ class DefiningCalls(Base):
         with suppress(Error):  # a caller may delete a subscription that it cannot read
             found = await self._transport.call("Subscriptions/Get", {"name": name, **_LINEARIZABLE}, Tries(2))
             if found.get("members") and not found["config"].get("target"):
-                logger.warning(
-                    "deleting subscription %s, which has members; "
-                    "if their program creates it again, it may handle all events again",
-                    name,
+                warn(
+                    "subscription-has-members",
+                    f"deleting subscription {name}, which has members; "
+                    f"if their program creates it again, it may handle all events again",
                 )
         return await self._remove({"deleteSubscription": {"name": name}})
 
@@ -189,6 +191,9 @@ class DefiningCalls(Base):
         catch_up_window: Missed times that are older than this duration do not fire.
         description: A description of the schedule for operators.
         """
+        meet(action)
+        for expression in filter(None, (cron, *(exclude_cron or ()))):
+            check_steps(name, expression)
         optional = {
             "zone": zone,
             "excludeDates": exclude_dates,
@@ -235,7 +240,7 @@ class DefiningCalls(Base):
         result = await self._execute({"triggerSchedule": {"name": name}})
         reason = result["scheduleFired"].get("reason", "")
         if reason not in ("", "buffered", "conditions do not hold"):
-            logger.warning("schedule %s did not fire: %s", name, reason)
+            warn("schedule-not-fired", f"schedule {name} did not fire: {reason}")
 
     async def delete_schedule(self, name: str) -> bool:
         """Deletes a schedule, and reports whether it existed."""
@@ -247,20 +252,24 @@ def _warn_of_schedule(name: str, spec: Message, before: Message) -> None:
     was = before.get("spec", {})
     can_overlap = "start" in spec["action"] or "request" in spec["action"]
     if can_overlap and spec.get("catchUp") == "ALL" and spec.get("overlap") not in ("BUFFER_ALL", "ALLOW"):
-        logger.warning('schedule %s: the overlap policy skips most missed times: add overlap="buffer_all"', name)
+        warn("catch-up-skipped", f'schedule {name}: the overlap policy skips most missed times: add overlap="buffer_all"')
     limit = int(spec.get("limit", 0))
     if limit and limit != int(was.get("limit", 0)):
         if fired := int(before.get("fired", 0)):
-            logger.warning("schedule %s: the new limit of %d does not count the %d fires so far", name, limit, fired)
+            warn(
+                "schedule-limit-restarts",
+                f"schedule {name}: the new limit of {limit} does not count the {fired} fires so far",
+            )
     elif limit and not int(before.get("left", 0)):
-        logger.warning("schedule %s does not fire, because it has reached its limit: limit=0 removes the limit", name)
+        warn("schedule-ended", f"schedule {name} does not fire, because it has reached its limit: limit=0 removes the limit")
     if 0 < int(spec.get("end", 0)) < time.time_ns():
-        logger.warning("schedule %s does not fire, because its end has passed: give a later end", name)
+        warn("schedule-ended", f"schedule {name} does not fire, because its end has passed: give a later end")
 
 
 def _encode_action(action: Append | Start | Put | Delete, source: str, was: Message) -> Message:
     if isinstance(action, Start):
-        return {"start": {**was.get("start", {}), **encode_start(action)}}
+        kept = {name: value for name, value in was.get("start", {}).items() if name != "sameWorkflow"}
+        return {"start": {**kept, **encode_start(action)}}
     if isinstance(action, (Put, Delete)):
         [change] = encode_op(action, source).values()
         return {"keys": {"then": [{"put" if isinstance(action, Put) else "delete": change}]}}

@@ -9,14 +9,16 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from ._calls import Base
+from ._defaults import Following
 from ._epochs import key_name
 from ._errors import Error
 from ._http import envelope, take_envelope
 from ._ops import Delete, Put
-from ._options import checked
+from ._options import checked, or_any
 from ._seconds import Seconds, in_seconds
-from ._transport import Attempt, Tries, encode, error_in, logger
+from ._transport import Attempt, Tries, encode, error_in
 from ._values import Entry, Message, decode_entry, nanoseconds
+from ._warnings import warn
 
 # A node tells a watch its position at least this often.
 _PROGRESS_SECONDS = 5
@@ -34,8 +36,8 @@ class Change(Entry):
 @checked
 class KeyCalls(Base):
     async def get(self, key: str, *, bucket: str = "default") -> Entry | None:
-        """Returns a key, or None if the key or its bucket does not exist."""
-        message = await self._transport.find("Keys/Get", {"bucket": bucket, "key": key})
+        """Returns a key, or None if it does not exist. With the defaults of 0.7, a missing bucket raises "not_found"."""
+        message = await self._find("Keys/Get", {"bucket": bucket, "key": key})
         return decode_entry(message) if message else None
 
     async def entries(self, prefix: str = "", *, bucket: str = "default") -> AsyncGenerator[Entry, None]:
@@ -45,7 +47,7 @@ class KeyCalls(Base):
         """
         request = {"bucket": bucket, "prefix": prefix}
         while True:
-            page = await self._transport.find("Keys/List", request)
+            page = await self._find("Keys/List", request)
             for message in page.get("keys", []):
                 yield decode_entry(message)
             if not page.get("more"):
@@ -61,7 +63,8 @@ class KeyCalls(Base):
         expected: The revision that the key must have (compare-and-swap). Use 0 for a key that must not exist.
         ttl: The time to live, or 0 for no expiry. The default is the bucket's time to live.
         """
-        return int((await self._execute(Put(key, value, bucket, expected, in_seconds(ttl))))["keyChanged"]["revision"])
+        op = Put(key, value, bucket, or_any(expected), in_seconds(ttl))
+        return int((await self._execute(op))["keyChanged"]["revision"])
 
     async def delete(self, key: str, *, bucket: str = "default", expected: int | None = None) -> bool:
         """Deletes a key and reports whether it existed.
@@ -69,7 +72,7 @@ class KeyCalls(Base):
         bucket: The name of the bucket. The default is `"default"`.
         expected: The revision that the key must have.
         """
-        return "revision" in (await self._execute(Delete(key, bucket, expected)))["keyChanged"]
+        return "revision" in (await self._execute(Delete(key, bucket, or_any(expected))))["keyChanged"]
 
     async def watch(
         self, prefix: str = "", *, key: str = "", bucket: str = "default", start: int = 0
@@ -81,10 +84,12 @@ class KeyCalls(Base):
         bucket: The name of the bucket. The default is `"default"`.
         """
         if str(key or prefix).endswith("*"):
-            logger.warning("the * in %r is not a wildcard: use prefix, without the *", key or prefix)
+            with Following(self._declaration):  # a generator runs after its call has returned
+                warn("literal-star", f"the * in {key or prefix!r} is not a wildcard: use prefix, without the *")
         keys = {"bucket": bucket, "key": key, "prefix": prefix}
         place: Message = {"from": start}
         tries = Tries(math.inf)
+        await self._transport.require_level(tries)
         while True:
             try:
                 with Attempt(self._transport, tries) as attempt:
@@ -137,6 +142,16 @@ class KeyCalls(Base):
     async def delete_bucket(self, name: str) -> bool:
         """Deletes a bucket with all its keys, and reports whether it existed."""
         return await self._remove({"deleteBucket": {"name": name}})
+
+    async def _find(self, procedure: str, request: Message) -> Message:
+        """Returns an empty message for a missing key. The error of a missing bucket names the bucket's stream."""
+        try:
+            return await self._transport.call(procedure, request)
+        except Error as error:
+            lacks_bucket = error._stream not in ("", "kv/default")
+            if error.code != "not_found" or (lacks_bucket and self._declaration.has("0.7")):
+                raise
+            return {}
 
 
 def take_message(unread: bytearray) -> Message | None:

@@ -13,8 +13,9 @@ from ._json import to_json
 from ._ops import encode_run
 from ._options import checked
 from ._reader import read_events
-from ._transport import Tries, logger
+from ._transport import Tries
 from ._values import Message, Recorded, Run
+from ._warnings import warn
 
 # A node may have a worker replay the run before it answers.
 _WAIT_SECONDS = 10
@@ -250,7 +251,7 @@ def _policy(accept: Sequence[str], strict: bool = False) -> Message:
 def _warn(risks: Mapping[str, list[str]], accepted: list[str]) -> None:
     for kind, reasons in risks.items():
         if kind not in accepted:
-            logger.warning("the repair has the risk %s: %s", kind, "; ".join(reasons))
+            warn("repair-risk", f"the repair has the risk {kind}: {'; '.join(reasons)}")
 
 
 def _with_number(run: Run | str, number: str) -> Run:

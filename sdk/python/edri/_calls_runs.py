@@ -16,11 +16,11 @@ from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
 from ._options import checked
-from ._rules import warn_once
 from ._seconds import Seconds, in_seconds
-from ._transport import Tries, logger
+from ._transport import Tries
 from ._typed import from_plain
 from ._values import Message, Result, Run, decode_time, nanoseconds
+from ._warnings import warn, warn_here
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -127,7 +127,7 @@ class RunCalls(Base):
             started = await self._execute(op)
         run: Run[Any] = Run(op["startRun"]["id"], int(started["runStarted"]["number"]))
         if warning := started["runStarted"].get("warning"):
-            logger.warning("run %s: %s", run.id, warning)
+            warn("doubtful-start", f"run {run.id}: {warning}")
         if not isinstance(workflow, str):  # no field, so that a run stays plain data
             object.__setattr__(run, "_result_type", workflow.result_type)
         return run
@@ -179,7 +179,10 @@ class RunCalls(Base):
             with suppress(Error):  # the answer counts even if the caller may not read the run
                 state = await self._transport.call("Workflows/Get", encode_run(run), tries)
                 if state["status"] == "CONTINUED":
-                    warn_once(f"query {name} went to a run that has continued as new: pass run.id to ask the latest run")
+                    warn_here(
+                        "query-of-old-run",
+                        f"query {name} went to a run that has continued as new: pass run.id to ask the latest run",
+                    )
         return _answer(outcome, returns)
 
     async def update(self, run: Run | str, name: str, input: Any = None, *, id: str = "", returns: Any = Any) -> Any:

@@ -11,9 +11,9 @@ from enum import Enum
 from typing import Any, NamedTuple
 
 from ._hints import MAPPINGS, SEQUENCES, SETS, Form, alternatives, fields, has_fields, is_row, late_fields
-from ._losses import warn
 from ._plain import is_model, to_plain
 from ._sets import order
+from ._warnings import warn
 
 
 class Lenience(NamedTuple):
@@ -182,10 +182,11 @@ def _is_conversion(sent: Any, got: Any, forms: list[Form], lenience: Lenience | 
 
 
 def _warn_of_lost_set(sent: Any, got: Any, forms: list[Form]) -> None:
-    """A union may allow the set, and still choose a list. No item is lost, so the strict mode only warns too."""
+    """A union may allow the set, and still choose a list. No item is lost, so this is only advice."""
     is_lost = isinstance(sent, (set, frozenset)) and isinstance(got, (list, tuple))
     if is_lost and any(cls in SETS for cls, _ in forms):
-        warn("a set in a union", f"it would arrive as {type(got).__name__}: annotate only one kind of collection")
+        change = f"it would arrive as {type(got).__name__}: annotate only one kind of collection"
+        warn("changed-value", "a set in a union: " + change, once=True)
 
 
 def _order(item: Any) -> Any:

@@ -17,6 +17,7 @@ from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport
 from ._values import AnyEvent, Result, Run
+from ._warnings import declaration_of
 
 T = TypeVar("T")
 if TYPE_CHECKING:
@@ -57,6 +58,8 @@ class Client:
     token:   a token, or a function that returns it. Default: EDRI_TOKEN, else the file EDRI_TOKEN_FILE.
     source:  the source of events that have none.
     timeout: how long a call is retried.
+    defaults: the release whose defaults the client follows. Pass "0.7" in a new program.
+    silence: the codes of warnings that are not logged.
 
     Calls raise Error if they fail. Writes may also raise OutcomeUnknown.
     """
@@ -69,8 +72,11 @@ class Client:
         token: Token | None = None,
         source: str = "/python",
         timeout: Seconds = 30,
+        defaults: str | None = None,
+        silence: Sequence[str] = (),
     ) -> None:
-        self._transport = Transport(find_servers(servers, tls, token), in_seconds(timeout), Blocking())
+        self._declaration = declaration_of(self, defaults, silence)
+        self._transport = Transport(find_servers(servers, tls, token), in_seconds(timeout), Blocking(), self._declaration)
         self._calls = Calls(self._transport, source)
         self._source = source
 
@@ -167,7 +173,8 @@ class Client:
         A plain function runs on threads, and an async one on a loop that belongs to this call.
         """
         daemon = threading.current_thread().daemon
-        runner = runner_for(Code(subscription, handler), is_async(handler), concurrency, daemon)
+        code = Code(subscription, handler, declaration=self._declaration)
+        runner = runner_for(code, is_async(handler), concurrency, daemon)
         consume(self._transport, runner, concurrency, in_seconds(timeout), stop or threading.Event())
 
     def open_tunnel(

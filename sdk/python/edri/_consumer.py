@@ -19,7 +19,7 @@ from functools import partial
 
 from . import _traces
 from ._batch import Batcher
-from ._effects import Delivery, encode_failure
+from ._effects import Delivery, encode_failure, log_failure
 from ._errors import Error, NoToken
 from ._ids import Keys
 from ._runners import Runner
@@ -137,7 +137,7 @@ class Consumer:
         try:
             await self._settle(lease, {}, await self._handle(lease, task))
         except Exception as error:
-            logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
+            log_failure(delivery, error)
             with suppress(Error):  # then the end of the lease counts the attempt
                 await self._settle(lease, encode_failure(error), [])
         except (SystemExit, KeyboardInterrupt) as error:

@@ -13,6 +13,7 @@ from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from ._copy import Copy
+from ._defaults import Following
 from ._define import Step, Workflow
 from ._errors import Error
 from ._guard import guard_thread, unguard_thread
@@ -108,8 +109,10 @@ class Copies(Part):
         sys.set_asyncgen_hooks(firstiter=_keep_generator)
         ended = threading.Event()
         try:
-            while (job := self._jobs.get()) and self._do(job, ended):
-                pass
+            while job := self._jobs.get():
+                with Following(job.copy.declaration):
+                    if not self._do(job, ended):
+                        return
         except Dropped:  # the watchdog's came late
             pass
         except BaseException as error:  # noqa: BLE001

@@ -33,11 +33,12 @@ from ._loop import Loop
 from ._options import checked
 from ._parts import Wire
 from ._places import place_of_error, with_place
-from ._rules import warn_once
 from ._transport import logger
 from ._turns import Command, Dropped
 from ._unfinished import FAILED, OWED, Unfinished
+from ._unset import inside_run
 from ._values import Message
+from ._warnings import warn_here
 
 _MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES
 _MAX_LINE_COMMANDS = 10_000
@@ -56,7 +57,7 @@ class ContinueAsNew(BaseException):
     def __init__(self, input: Any = None, *, version: int | None = None) -> None:
         super().__init__(input)
         if type(self) is ContinueAsNew:
-            warn_if_discarded("ContinueAsNew", "has no effect without raise")
+            warn_if_discarded("ContinueAsNew", "has no effect without raise", "missing-raise")
         self.input, self.version = input, version
 
 
@@ -65,6 +66,7 @@ class Copy(Loop):
         super().__init__()
         self.number, self.workflow, self.start = number, workflow, start
         self.rules = start.get("rules", 0)
+        self.declaration = wire.declaration.with_version(start.get("defaults"))
         self.features, self.inputs = wire.features, wire.inputs
         self.records_inputs = bool(workflow._hello.get("recordInputs"))
         self.kept_inputs: dict[int, KeptInput] = {}
@@ -175,7 +177,8 @@ class Copy(Loop):
         if self.adopts(CLOSES):
             return True
         if self.is_playing():
-            warn_once(
+            warn_here(
+                "generator-not-closed",
                 f"workflow {self.start['workflow']}: runs from an earlier release skip the steps in the finally block "
                 "of an unfinished async generator; check whether these runs need a manual cleanup"
             )
@@ -246,7 +249,7 @@ class Copy(Loop):
             try:
                 if isinstance(first := leaves(error)[0], ContinueAsNew):
                     same = first.version in (None, self.workflow.version)
-                    value = encode_input(self.workflow, first.input) if same else first.input
+                    value = inside_run(encode_input, self.workflow if same else "", first.input)
                     fields = present(version=first.version, undoable=bool(self.compensations) or None)
                     self._finish({"op": "continue", "value": value, **fields})
                 elif self._is_failure(error):
@@ -318,7 +321,10 @@ class Copy(Loop):
             handler, validate = _handler(self.updates, kind, name)
             arguments = handler.arguments(value, what)
             if validate and validate.call(*arguments[: len(validate.signature.parameters)]) is False:
-                warn_once(f"the validator of update {name} returns False, which accepts the update: raise to reject it")
+                warn_here(
+                    "validator-returns-false",
+                    f"the validator of update {name} returns False, which accepts the update: raise to reject it",
+                )
         elif name in steps:
             steps[name]._result(value)
         return None

@@ -19,11 +19,12 @@ from ._json import encode_as, encode_public, from_json, to_json
 from ._loop import Loop, running_loop
 from ._methods import Receiver, is_unbound_method, needing_instance
 from ._mismatch import Unsendable
-from ._options import checked
+from ._options import builds_value, checked
 from ._raised import Classes, Origin
-from ._rules import warn_once
 from ._seconds import Seconds, in_seconds
+from ._unset import inside_run
 from ._values import Message, nanoseconds
+from ._warnings import meet, warn_here
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -97,6 +98,10 @@ class Queue:
     def _counts(self) -> Message:
         at_once = present(atOnce=self.at_once, atOncePerKey=self.at_once_per_key)
         return {**at_once, **present(rate=self.rate, ratePerKey=self.rate_per_key, maxWaiting=self.max_waiting)}
+
+    def _limits(self) -> Message:
+        """Returns an edri.v1.QueueLimits."""
+        return {**self._counts(), **present(per=nanoseconds(self.per), alarmAfter=nanoseconds(self.alarm_after))}
 
 
 def encode_queue(queue: Queue | None) -> Message | None:
@@ -220,12 +225,13 @@ class Step(_Generic[P, Out]):
             arguments = dict(zip(names, args))
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
-        text = self._encode(arguments)
+        meet(self)
+        text = inside_run(self._encode, arguments)
         if len(text) > SMALL_INPUT_CHARACTERS:
             return self._start_large(loop, text)
         return Operation(loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
 
-    @checked
+    @builds_value
     def with_(
         self,
         *,
@@ -253,7 +259,10 @@ class Step(_Generic[P, Out]):
         own = self._options.get("retry", {})
         for field, option in (("attempts", "attempts"), ("nonRetryable", "non_retryable")):
             if own.get(field) and not retry.get(field) and retry.get("attempts") != 1:
-                warn_once(f"retry replaces the whole policy of step {self.name}, so its {option} no longer applies")
+                warn_here(
+                    "dropped-step-option",
+                    f"retry replaces the whole policy of step {self.name}, so its {option} no longer applies",
+                )
 
     def _start_large(self, loop: Loop, text: str) -> Future[Out]:
         owner = cast(InputOwner, loop)
@@ -341,16 +350,15 @@ class Workflow(Generic[In, Out]):
         return self._code.result_type
 
     def _encode_result(self, value: Any) -> str:
-        return encode_public(value, self._code.result_type, "result of workflow " + self.name)
+        return inside_run(encode_public, value, self._code.result_type, "result of workflow " + self.name)
 
     @property
     def _definition(self) -> Message:
         """The workflow as an edri.v1.DefineWorkflow."""
         hello, queue = self._hello, self._queue
-        times = {"per": nanoseconds(queue.per), "alarmAfter": nanoseconds(queue.alarm_after)} if queue else {}
         return {
             **{name: hello.get(name) for name in ("name", "version", "description", "retentionCount", "keyAttribute")},
-            "queue": queue and {"name": queue.name, "limits": {**queue._counts(), **times}},
+            "queue": queue and {"name": queue.name, "limits": queue._limits()},
             "attributes": [{"name": name, "type": kind.upper()} for name, kind in sorted(hello["attributes"].items())],
             "retentionAge": nanoseconds(hello.get("retentionMs", 0) / 1000),
         }

@@ -20,13 +20,15 @@ def with_event(op: Op, change: Callable[[Event], Event]) -> Op:
 
 
 def digest(ops: Sequence[Op], source: str) -> str:
-    """Returns the data that an idempotency key stands for. Generated ids and the clock do not count."""
+    """Returns the data that an idempotency key stands for. Generated ids, the clock and the defaults do not count."""
     sha = hashlib.sha256()
     for op in ops:
         op = with_event(op, lambda event: replace(event, id=event.id or "-"))
         encoded = encode_op(replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
         if isinstance(op, AppendLater) and op.at is None:
             encoded["appendLater"]["at"] = nanoseconds(op.delay)
+        if isinstance(op, Start):
+            encoded["startRun"].pop("sameWorkflow", None)
         sha.update(to_json(_filled(encoded)).encode())
     return base64.b64encode(sha.digest()).decode()
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import logging
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Hashable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
+from traceback import walk_tb
 from typing import Any, Optional, Union, get_args
 from urllib.parse import quote
 
@@ -14,12 +16,15 @@ from ._digest import with_event
 from ._errors import Problem
 from ._ids import Keys
 from ._json import to_json
-from ._losses import fingerprint, warn
+from ._losses import fingerprint, warn_about
 from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import Append, CheckStream, Op, Respond, Start, encode_op
 from ._options import checked
+from ._places import is_in_runtime
 from ._seconds import Seconds
+from ._transport import logger
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
+from ._warnings import meet
 
 _MAX_REASON_BYTES = 8 << 10
 _MAX_CAUSES = 10
@@ -88,6 +93,7 @@ class Effects:
         checks: list[Message] = []
         others: list[Message] = []
         for effect in effects:  # a generator runs the handler's code here
+            meet(effect)
             with refusing():
                 if isinstance(effect, CheckStream):
                     checks.append(encode_op(effect, self._source))
@@ -99,7 +105,11 @@ class Effects:
         """Encodes the effects when the handler has ended, because it may fill in their data after yielding them."""
         yielded = [(effect, fingerprint(effect)) async for effect in generator]
         if any(fingerprint(effect) != before for effect, before in yielded):
-            warn(self._source, "an effect's data changed after yield, and its last value is stored: yield a copy of the data")
+            warn_about(
+                "value-changed-later",
+                self._source,
+                "an effect's data changed after yield, and its last value is stored: yield a copy of the data",
+            )
         return self.encode(effect for effect, _ in yielded)
 
     def refuse(self, problem: Problem) -> list[Message]:
@@ -110,7 +120,11 @@ class Effects:
 
     def _warn_of_return(self, generator: Generator[Any, None, Any]) -> Iterator[Any]:
         if (yield from generator) is not None:
-            warn(self._source, "a generator's return value is ignored: yield each effect, and edri.Respond(data) to answer")
+            warn_about(
+                "ignored-effects",
+                self._source,
+                "a generator's return value is ignored: yield each effect, and edri.Respond(data) to answer",
+            )
 
     def _warn_of_shared_data(self, effects: Iterable[Any]) -> None:
         first: dict[tuple[str, str, int], Append] = {}
@@ -119,7 +133,11 @@ class Effects:
                 event = effect.event
                 name, data = (event.type, event.data) if isinstance(event, Event) else ("", event)
                 if not isinstance(data, Hashable) and first.setdefault((effect.stream, name, id(data)), effect) is not effect:
-                    warn(self._source, "several events share one object, so all get its last value: give each event a copy")
+                    warn_about(
+                        "value-changed-later",
+                        self._source,
+                        "several events share one object, so all get its last value: give each event a copy",
+                    )
 
     def _encode(self, index: int, effect: Op | Respond) -> Message:
         if isinstance(effect, Respond):
@@ -158,9 +176,23 @@ class Effects:
 class Failed(Exception):
     """Carries the settlement of a handler that has failed in another process. Its text is the traceback."""
 
-    def __init__(self, traceback: str, settlement: Message) -> None:
+    def __init__(self, traceback: str, settlement: Message, is_deliberate: bool) -> None:
         super().__init__(traceback)
         self.settlement = settlement
+        self.is_deliberate = is_deliberate
+
+
+def is_deliberate(error: BaseException) -> bool:
+    """Reports whether the handler itself has rejected its event. The SDK also raises Reject, for data that does not fit."""
+    if isinstance(error, Failed):
+        return error.is_deliberate
+    frames = [frame for frame, _ in walk_tb(error.__traceback__)]
+    return isinstance(error, Reject) and not any(map(is_in_runtime, frames[-1:]))
+
+
+def log_failure(delivery: Delivery, error: BaseException) -> None:
+    level = logging.INFO if is_deliberate(error) else logging.WARNING
+    logger.log(level, "delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=error)
 
 
 def encode_failure(error: BaseException) -> Message:
@@ -182,9 +214,17 @@ def warn_of_handler_outcome(step: str, outcome: object) -> None:
     if isinstance(outcome, (list, tuple)):
         outcome = next((item for item in outcome if type(item) in _EFFECTS), None)
     if isinstance(outcome, _EFFECTS):
-        warn("step " + step, "the effects that a step returns are not committed: pass them to edri.attempt().commit")
+        warn_about(
+            "ignored-effects",
+            "step " + step,
+            "the effects that a step returns are not committed: pass them to edri.attempt().commit",
+        )
     elif isinstance(outcome, (Reject, Problem)):
-        warn("step " + step, f"{type(outcome).__name__} does not end a step's retries: raise edri.Failure with final=True")
+        warn_about(
+            "handler-error-in-step",
+            "step " + step,
+            f"{type(outcome).__name__} does not end a step's retries: raise edri.Failure with final=True",
+        )
 
 
 @lru_cache(maxsize=256)

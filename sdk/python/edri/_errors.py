@@ -11,7 +11,8 @@ class Error(Exception):
     """A call failed. If it was a commit, it had no effect and never will."""
 
     position = 0
-    """For "id_conflict", and for "exists" of an idempotency key: where the first event is."""
+    """For "id_conflict", and for "exists" of an idempotency key or a duplicate: where the first event is."""
+    _stream = ""
 
     def __init__(self, code: str, message: str, violations: dict[int, Error] | None = None) -> None:
         super().__init__(code, message)
@@ -28,6 +29,10 @@ class Error(Exception):
 
 class NoToken(Error):
     """The token function failed, so nothing was sent. Its issuer may be back soon."""
+
+
+class LevelTooLow(Error):
+    """The cluster lacks the feature level that the declared defaults need."""
 
 
 class OutcomeUnknown(Exception):

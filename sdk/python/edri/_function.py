@@ -10,7 +10,7 @@ from typing import Any
 
 from ._errors import Failure
 from ._hints import signature, variadic
-from ._losses import fingerprint, warn, warn_of_constraints
+from ._losses import fingerprint, warn_about, warn_of_constraints
 from ._replay import report_undecoded
 from ._typed import from_plain, hints
 
@@ -85,5 +85,9 @@ class Function:
         argument = decode(value, self.input_type, what)
         has_default = parameter.default is not parameter.empty and parameter.default is not None
         if value is None and has_default and fingerprint(argument) != fingerprint(parameter.default):
-            warn(what, "a missing input counts as None, so the parameter's default is not used: pass the value, or default to None")
+            warn_about(
+                "default-not-used",
+                what,
+                "a missing input counts as None, so the parameter's default is not used: pass the value, or default to None",
+            )
         return [argument]

@@ -23,8 +23,8 @@ from ._handoff import call_on_thread
 from ._interrupt import raise_if_stuck, stuck
 from ._loop import Loop
 from ._places import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
-from ._rules import warn_once
 from ._turns import Dropped
+from ._warnings import warn_here
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"
 _RANDOM = "uses randomness, which differs in a replay: use flow.random() or flow.new_id()"
@@ -104,7 +104,7 @@ def _warn_of_effect(frame: FrameType, function: Any) -> None:
     if not effect or (frame.f_back and frame.f_back.f_code is call_on_thread.__code__):
         return
     if not is_in_observer(frame) and not is_in_debugger(frame):
-        warn_once(f"workflow code {effect}, and does so again in each replay: use a step")
+        warn_here("side-effect-in-workflow", f"workflow code {effect}, and does so again in each replay: use a step")
 
 
 def _violation(frame: FrameType, function: Any) -> str | None:

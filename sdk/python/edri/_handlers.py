@@ -7,9 +7,10 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
+from ._defaults import ANY, Declaration, Following
 from ._effects import Delivery, Reject
 from ._hints import UNIONS, hints, signature, split
-from ._losses import warn
+from ._losses import warn_about
 from ._methods import needing_instance
 from ._options import checked
 from ._runners import is_async
@@ -92,7 +93,8 @@ class Bound:
         if self._typed_by_class and event.type not in self.classes:  # a newer program may have changed the filter
             raise LookupError(f"the handler has no class for the type {event.type}")
         if event.type in self._shared_types:
-            warn(
+            warn_about(
+                "shared-event-type",
                 "event type " + event.type,
                 f"a handler has several classes for it, but always gets {self.classes[event.type].__name__} "
                 "and loses other fields: use one class, with defaults for the newer fields",
@@ -116,12 +118,15 @@ class Declared:
 
     @property
     def types(self) -> list[str]:
-        return type_names(self.settings.get("types", ()))
+        types = self.settings.get("types", ANY)
+        return [] if types is ANY else type_names(types)
 
 
 @checked
 class Handlers:
     """The decorators of App that make handlers."""
+
+    _declaration: Declaration
 
     def __init__(self) -> None:
         self._handlers: dict[str, Declared] = {}
@@ -152,7 +157,7 @@ class Handlers:
         self._check(subscription, settings)
 
         def declare(function: F) -> F:
-            with needing_instance(function, "handler"):
+            with Following(self._declaration), needing_instance(function, "handler"):
                 call, selecting = _bind(function, Delivery, settings)
             count = processes or concurrency
             self._handlers[subscription] = Declared(
@@ -177,7 +182,7 @@ class Handlers:
         def declare(function: AsyncF) -> AsyncF:
             if not is_async(function):
                 raise TypeError(f"the handler of the tunnels of {subscription} must be an async def")
-            with needing_instance(function, "tunnel"):
+            with Following(self._declaration), needing_instance(function, "tunnel"):
                 call, selecting = _bind(function, HandlerTunnel, settings)
             self._handlers[subscription] = Declared(subscription, selecting, call, True, 1, tunnels=tunnels)
             return function

@@ -1,7 +1,8 @@
 """Writes a value as JSON. The sender decodes it as its reader will, and compares.
 
 Each function raises Unsendable for a value that JSON cannot hold, or that would arrive as the wrong member of a union.
-It warns of other changes, and refuses them in the strict mode. Each message has the path and the remedy.
+It warns of other changes, and refuses them with the defaults of 0.7 or in the strict mode.
+Each message has the path and the remedy.
 """
 
 from __future__ import annotations
@@ -15,12 +16,13 @@ from typing import Any
 from ._changes import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
 from ._corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals, with_rules
 from ._hints import alternatives, name_of
-from ._losses import is_strict, report, warn, warn_of_repeated_keys
+from ._losses import report, warn_about, warn_of_repeated_keys
 from ._mismatch import Ambiguous, Unsendable
 from ._plain import is_model, to_plain
 from ._simple import SCALARS, write_simple
 from ._text import ExactFloat, Written, from_json, write
 from ._typed import from_plain
+from ._warnings import is_strict
 from ._zones import describe_lost_zone, find_lost_zone, has_zone
 
 __all__ = ["ExactFloat", "encode_as", "encode_input", "encode_public", "from_json", "to_json"]
@@ -69,7 +71,7 @@ def encode_as(value: Any, hint: Any, what: str, *, is_public: bool = False, must
         if refusal and corrects():
             raise Unsendable(f"{what}: {refusal.partition(LOSES)[0]}")  # a history may have this text
         report(what, change)
-        warn(what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # a worse change may follow
+        warn_about("lossy-value", what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # a worse change may follow
     if _TIME.search(text) and (change := outside_workflow(_try_zones, value, text, hint)):
         report(what, change)
     return Written(text)
@@ -111,7 +113,7 @@ def _write_other(value: Any) -> str:
     if hasattr(cls, "__dataclass_fields__") or is_model(cls):
         return write_simple(value, cls) or encode_public(value, cls, cls.__name__)
     if has_zone(value):  # its reader may want only the instant, so the strict mode lets it pass too
-        warn("a value without an annotation", describe_lost_zone(value))
+        warn_about("changed-value", "a value without an annotation", describe_lost_zone(value))
     if isinstance(value, Mapping):
         warn_of_repeated_keys(value)
         return write(dict(value), _write_other)
@@ -138,7 +140,7 @@ def _try_reading(value: Any, text: str, hint: Any, must_fit: bool, lenience: Len
     change = find_change(value, got, alternatives(hint), lenience, path)
     if not change:  # the class itself calls the values equal, so even the strict mode only warns
         with suppress(Exception):  # an annotation that only Pydantic understands
-            warn(type(value).__name__, find_uncompared(value, got, path))
+            warn_about("changed-value", type(value).__name__, find_uncompared(value, got, path))
     return change
 
 

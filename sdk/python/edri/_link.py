@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 
+from ._defaults import VERSIONS, Declaration, Following
 from ._distance import REVIEW_SECONDS, Chooser
 from ._errors import Error, NoToken
 from ._inputs import Inputs
@@ -21,6 +22,7 @@ from ._servers import Server
 from ._transport import logger
 from ._values import Message
 from ._version import __version__
+from ._warnings import warn
 from ._websocket import Refused, WebSocket
 
 _PING_SECONDS = 1
@@ -54,6 +56,7 @@ class Link:
         name = f"{socket.gethostname()}/{os.getpid()}"
         sdk = f"python {__version__}"
         self._hello = {"protocol": 1, "name": name, "sdk": sdk, "instance": os.urandom(16).hex(), **hello}
+        self._hello["newestDefaults"] = VERSIONS[-1]
         self._closed = threading.Event()
         self._stopping = False
         self._socket: WebSocket | None = None
@@ -229,12 +232,14 @@ class Link:
                     on_hello()
                     logger.info("worker: connected to %s", connection.url)
                 elif kind == "log":
-                    _log(message)
+                    _log(message, self._wire.declaration)
                 elif kind == "bye":
                     _end(message)
                     return bool(message.get("moved"))
 
     def _take_hello(self, hello: Message) -> None:
+        if "defaults" in self._hello and "defaults" not in (hello.get("features") or ()):
+            raise ConnectionError("the worker's host is too old for the App's option defaults: upgrade the nodes and hosts")
         epoch = hello.get("epoch", self._epoch)
         if self._epoch and epoch != self._epoch:
             logger.warning(
@@ -250,10 +255,15 @@ class Link:
         self.connected.set()
 
 
-def _log(entry: Message) -> None:
-    level = logging.ERROR if entry.get("level") == "error" else logging.WARNING
-    fields = "".join(f" {name}={value!r}" for name, value in entry.get("fields", {}).items())
-    logger.log(level, "%s:%s", entry.get("message"), fields)
+def _log(entry: Message, declaration: Declaration) -> None:
+    fields = dict(entry.get("fields", {}))
+    code = fields.pop("code") if "-" in str(fields.get("code")) else None  # the codes of errors have no hyphen
+    text = f"{entry.get('message')}:" + "".join(f" {name}={value!r}" for name, value in fields.items())
+    if code:
+        with Following(declaration.with_version(None)):  # the host has already decided that this is no error
+            warn(code, text)
+    else:
+        logger.log(logging.ERROR if entry.get("level") == "error" else logging.WARNING, "%s", text)
 
 
 def _end(bye: Message) -> None:

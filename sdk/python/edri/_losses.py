@@ -2,41 +2,34 @@
 
 from __future__ import annotations
 
-import logging
-import os
 from contextlib import suppress
 from functools import lru_cache
 from types import CodeType
 from typing import Any, get_args
 
 from ._corrections import outside_workflow, refuse_strictly
+from ._unset import keeps_unset
+from ._warning_codes import Code
+from ._warnings import is_strict, warn
 
-_MAX_WARNINGS = 1000
 _UNSET = (
     "the unset fields of a model arrive as set, so the receiver's exclude_unset keeps them: "
     "for a partial update, send model_dump(mode='json', exclude_unset=True) as a dict"
 )
 
-_warned: set[tuple[str, str]] = set()
-
-
-def is_strict() -> bool:
-    return os.environ.get("EDRI_STRICT_VALUES") == "1"
-
 
 def report(what: str, change: str) -> None:
-    """Warns of a change, or refuses it in the strict mode."""
+    """Warns of a change, or refuses it with the defaults of 0.7 or in the strict mode."""
     if is_strict():
         refuse_strictly(f"{what}: {change}")
-    warn(what, change)
+    warn_about("lossy-value", what, change)
 
 
-def warn(what: str, change: str) -> None:
+def warn_about(code: Code, what: str, change: str) -> None:
     """Warns once of each kind of change at a place. A path does not count, since it may have any index or key."""
     key = what, change.partition(": ")[2] if change.startswith("/") else change
-    if change and key not in _warned and len(_warned) < _MAX_WARNINGS:
-        _warned.add(key)
-        outside_workflow(logging.getLogger("edri").warning, "%s: %s", what, change)
+    if change:
+        warn(code, f"{what}: {change}", once=key)
 
 
 def fingerprint(value: object) -> int:
@@ -46,11 +39,14 @@ def fingerprint(value: object) -> int:
     return 0
 
 
-@lru_cache(maxsize=1024)
 def warn_of_iterables(cls: Any) -> None:
     """Pydantic keeps an Iterable field as an iterator, and the SDK may dump a model several times."""
-    if "'type': 'generator'" in repr(getattr(cls, "__pydantic_core_schema__", None)):
-        warn(cls.__name__, "an Iterable field can be read only once, so it may arrive empty: annotate it as a list")
+    if _has_iterable(cls):
+        warn_about(
+            "changed-value",
+            cls.__name__,
+            "an Iterable field can be read only once, so it may arrive empty: annotate it as a list",
+        )
 
 
 def warn_of_repeated_keys(mapping: Any) -> None:
@@ -61,7 +57,7 @@ def warn_of_repeated_keys(mapping: Any) -> None:
         return
     with suppress(Exception):  # another class's method of this name may take other arguments
         if any(len(values_of(mapping, key)) > 1 for key in mapping):
-            warn(cls.__name__, "only one value of a repeated key arrives: send a dict of lists")
+            warn_about("changed-value", cls.__name__, "only one value of a repeated key arrives: send a dict of lists")
 
 
 def warn_of_partial_update(model: Any, dumped: Any) -> None:
@@ -69,20 +65,31 @@ def warn_of_partial_update(model: Any, dumped: Any) -> None:
     fields = type(model).model_fields
     writes_unset = isinstance(dumped, dict) and len(model.model_fields_set) < len(fields) <= len(dumped)
     if writes_unset and all(field.default is None for field in fields.values()):
-        warn(type(model).__name__, _UNSET)
+        warn_about("unset-fields", type(model).__name__, _UNSET)
 
 
 def warn_of_reading_unset(function: Any, hint: Any) -> None:
     """Warns if a function receives a model with this annotation, and asks which fields of a model are set."""
-    has_model = any(hasattr(part, "model_validate_json") for part in _parts(hint))
-    if has_model and _reads_unset(getattr(function, "__code__", None)):
-        warn(function.__qualname__, _UNSET)
+    models = [part for part in _parts(hint) if hasattr(part, "model_validate_json")]
+    if keeps_unset():
+        models = [m for m in models if any(not f.is_required() and f.default is not None for f in m.model_fields.values())]
+    if models and _reads_unset(getattr(function, "__code__", None)):
+        warn_about("unset-fields", function.__qualname__, _UNSET)
 
 
 def warn_of_constraints(what: str, hint: Any) -> None:
     """Warns of an annotation such as PositiveInt, whose constraint the SDK does not check."""
     if any(_is_constraint(item) for part in _parts(hint) for item in getattr(part, "__metadata__", ())):
-        warn(what, "the constraints of an annotation are checked only inside a Pydantic model: put the value into a model")
+        warn_about(
+            "unchecked-constraint",
+            what,
+            "the constraints of an annotation are checked only inside a Pydantic model: put the value into a model",
+        )
+
+
+@lru_cache(maxsize=1024)
+def _has_iterable(cls: Any) -> bool:
+    return "'type': 'generator'" in repr(getattr(cls, "__pydantic_core_schema__", None))
 
 
 def _parts(hint: Any) -> list[Any]:

@@ -17,7 +17,8 @@ from typing import NamedTuple
 from ._async_client import Calls
 from ._asyncio import OnLoop
 from ._consumer import Consumer
-from ._effects import Delivery, Reject, encode_failure
+from ._defaults import UNDECLARED, Declaration, Following
+from ._effects import Delivery, Reject, encode_failure, log_failure
 from ._errors import Error, NoToken, OutcomeUnknown, Problem
 from ._handlers import Declared
 from ._ids import Keys
@@ -51,11 +52,17 @@ class Members(Part):
     kinds = ("deliver", "abort", "frame", "end", "window")
 
     def __init__(
-        self, handlers: dict[str, Declared], servers: list[Server], middleware: tuple[Middleware, ...], has_workflows: bool
+        self,
+        handlers: dict[str, Declared],
+        servers: list[Server],
+        middleware: tuple[Middleware, ...],
+        has_workflows: bool,
+        declaration: Declaration = UNDECLARED,
     ) -> None:
+        self._declaration = declaration
         self._has_workflows = has_workflows
         self._handlers, self._servers = dict(handlers), servers
-        self._runners = {name: _runner(handler, middleware) for name, handler in handlers.items()}
+        self._runners = {name: _runner(handler, middleware, declaration) for name, handler in handlers.items()}
         self._inbox: deque[tuple[str, Message, Outbox]] = deque()  # the host limits its open messages
         self._waking = False
         self._jobs: dict[int, _Job] = {}  # of the current connection
@@ -70,7 +77,7 @@ class Members(Part):
     def prepare(self) -> None:
         for runner in self._runners.values():
             runner.start()
-        calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking()), "")
+        calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking(), self._declaration), "")
         try:
             for handler in list(self._handlers.values()):
                 self._define(calls, handler)
@@ -172,7 +179,8 @@ class Members(Part):
         if message.get("progress"):
             delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
         tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
-        task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
+        with Following(self._declaration):
+            task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
@@ -208,7 +216,7 @@ class Members(Part):
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001 (it fails the attempt)
             if delivery.lost.is_set():
                 return
-            logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
+            log_failure(delivery, error)
             line = _failure_line(id, error)
         except (SystemExit, KeyboardInterrupt) as error:
             logger.warning("delivery %s: its handler stops the worker", delivery.effect_id, exc_info=True)
@@ -238,8 +246,15 @@ async def await_members(transport: Transport, subscriptions: Iterable[str], serv
                 await asyncio.sleep(0.02)
 
 
-def _runner(handler: Declared, middleware: tuple[Middleware, ...]) -> Runner:
-    code = Code(handler.subscription, handler.call, returns_data=True, middleware=middleware, is_async=handler.is_async)
+def _runner(handler: Declared, middleware: tuple[Middleware, ...], declaration: Declaration) -> Runner:
+    code = Code(
+        handler.subscription,
+        handler.call,
+        returns_data=True,
+        middleware=middleware,
+        is_async=handler.is_async,
+        declaration=declaration,
+    )
     if handler.processes:
         return InProcesses(code, handler.processes)
     return runner_for(code, handler.is_async, handler.concurrency, daemon=True)

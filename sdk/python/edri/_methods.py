@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import inspect
-import logging
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
 from ._hints import signature
 from ._turns import TurnLoop
+from ._warnings import warn
 
 
 def is_unbound_method(function: Callable[..., Any]) -> bool:
@@ -35,7 +35,7 @@ def needing_instance(function: Callable[..., Any], decorator: str) -> Iterator[N
         yield
     except TypeError as error:
         raise TypeError(advice) from error
-    logging.getLogger("edri").warning("%s", advice)
+    warn("unbound-method", advice)
 
 
 class Receiver:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from functools import cache
 from typing import Any, TypeVar, Union
 
 from ._transport import logger
 from ._values import Recorded
+from ._warnings import warn
 
 T = TypeVar("T")
 
@@ -54,19 +54,11 @@ def call_within(middleware: Sequence[Middleware], work: Work, function: Callable
     if inspect.isasyncgenfunction(middleware[0]):
         result = call_within(middleware[1:], work, function)
         if not inspect.isawaitable(result) and not inspect.isasyncgen(result):  # or else await_within follows
-            _warn_once_of_skipping(getattr(middleware[0], "__name__", ""), work.name)
+            skips = f"the async middleware {getattr(middleware[0], '__name__', '')} does not wrap {work.name}"
+            warn("middleware-skipped", f"{skips}, which is not async: define the middleware with plain def", once=True)
         return result
     with _Scope(middleware[0](work)):
         return call_within(middleware[1:], work, function)
-
-
-@cache
-def _warn_once_of_skipping(middleware: str, work: str) -> None:
-    logger.warning(
-        "the async middleware %s does not wrap %s, which is not async: define the middleware with plain def",
-        middleware,
-        work,
-    )
 
 
 async def await_within(middleware: Sequence[Middleware], work: Work, function: Callable[[], Awaitable[T]]) -> T:

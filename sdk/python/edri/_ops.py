@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Union
 
+from ._defaults import current
 from ._json import encode_input, to_json
 from ._options import checked
 from ._start_op import Conflict as Conflict
@@ -202,6 +203,7 @@ def encode_start(op: Start) -> Message:
         **({"priority": op.priority} if op.priority else {}),  # an older node refuses even an empty field
         **({"cause": op.cause} if op.cause else {}),
         **({"passSignal": True} if op.pass_signal else {}),
+        **({"sameWorkflow": True} if op.conflict == "use" and current().has("0.7") else {}),
     }
 
 

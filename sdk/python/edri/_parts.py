@@ -9,6 +9,7 @@ from collections.abc import Callable
 from queue import Empty, SimpleQueue
 from typing import Union
 
+from ._defaults import UNDECLARED, Declaration
 from ._inputs import Inputs
 from ._json import from_json, to_json
 from ._values import Message
@@ -90,7 +91,11 @@ class Outbox:
 class Wire:
     """What the parts of a running App share. Any thread may use it."""
 
-    def __init__(self, loop: asyncio.AbstractEventLoop, fail: Callable[[BaseException], None]) -> None:
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, fail: Callable[[BaseException], None], declaration: Declaration = UNDECLARED
+    ) -> None:
+        self.declaration = declaration
+        """The App's. A run takes only its silenced codes, and has its own version."""
         self.loop = loop
         """Runs the async steps and handlers."""
         self.fail = fail

@@ -17,6 +17,7 @@ from uuid import UUID
 
 from ._losses import warn_of_iterables, warn_of_partial_update, warn_of_repeated_keys
 from ._sets import order, sort_sets
+from ._unset import keeps_unset, without_unset
 
 _SCALARS = frozenset({str, int, float, bool, type(None)})
 
@@ -49,6 +50,8 @@ def to_plain(value: Any, in_class: bool = False) -> Any:
 def dump_model(model: Any) -> Any:
     dumped = model.model_dump(mode="json", by_alias=True, round_trip=True)
     warn_of_iterables(model.__class__)
+    if keeps_unset():
+        return without_unset(dumped, model)
     warn_of_partial_update(model, dumped)
     return dumped
 

@@ -19,7 +19,7 @@ from contextlib import suppress
 from multiprocessing.connection import Connection
 from queue import SimpleQueue
 
-from ._effects import Delivery, Failed, encode_failure
+from ._effects import Delivery, Failed, encode_failure, is_deliberate
 from ._runners import Code, OnThreads
 from ._values import Message
 
@@ -125,12 +125,12 @@ class _Child:
             self._pipe.close()
             self.spawn()
 
-    def _receive(self, lost: threading.Event) -> list[Message] | tuple[str, Message] | None:
+    def _receive(self, lost: threading.Event) -> list[Message] | tuple[str, Message, bool] | None:
         with suppress(EOFError, OSError):
             while not self._pipe.poll(_LOOK_SECONDS):
                 if lost.is_set() or not self._process.is_alive():  # its own children may keep the pipe open
                     raise EOFError
-            outcome: list[Message] | tuple[str, Message] | None = self._pipe.recv()
+            outcome: list[Message] | tuple[str, Message, bool] | None = self._pipe.recv()
             return outcome
         self._process.join(0 if lost.is_set() else 1)
         self._process.kill()
@@ -153,7 +153,7 @@ def _serve(pickled: bytes, pipe: Connection) -> None:
     threading.Thread(target=_end_with_parent, daemon=True).start()
     code: Code = pickle.loads(pickled)
     loop = asyncio.new_event_loop()
-    outcome: list[Message] | tuple[str, Message] = []  # says that the process is ready
+    outcome: list[Message] | tuple[str, Message, bool] = []  # says that the process is ready
     sending = threading.Lock()  # a client's thread reports progress
 
     def send(message: object = None) -> None:
@@ -169,7 +169,7 @@ def _serve(pickled: bytes, pipe: Connection) -> None:
                 begun = code.begin_on_thread(delivery)
                 outcome = begun if isinstance(begun, list) else loop.run_until_complete(code.end(delivery, begun))
             except Exception as error:  # noqa: BLE001 (it fails the attempt)
-                outcome = traceback.format_exc(), encode_failure(error)
+                outcome = traceback.format_exc(), encode_failure(error), is_deliberate(error)
             _flush()
 
 

@@ -16,11 +16,11 @@ from typing import Any, NamedTuple, cast, get_type_hints
 from ._errors import Failure
 from ._failure import RECORDED, decode_failure, describe, encode_failure
 from ._json import from_json, to_json
-from ._losses import warn
-from ._transport import logger
+from ._losses import warn_about
 from ._turns import TurnLoop
 from ._typed import from_plain, hints
 from ._values import Message
+from ._warnings import warn
 
 Classes = tuple[type[Exception], ...]
 
@@ -98,12 +98,16 @@ def as_failure(error: BaseException, raises: Classes) -> Failure:
         if _comes_back(value, _hints(cls).get(name, Any)):
             fields[name] = value
         else:
-            logger.warning("the workflow gets %s without its field %s: annotate it, or %s", cls.__name__, name, _REMEDY)
+            warn("error-field-lost", f"the workflow gets {cls.__name__} without its field {name}: annotate it, or {_REMEDY}")
     encoded = encode_failure(error)
     names = [base.__name__ for base in cls.__mro__[: cls.__mro__.index(Exception)]]
     arrives = _class_named(names, raises)
     if arrives not in (None, cls) and RECORDED not in vars(cls):
-        warn(cls.__qualname__, f"the workflow gets {arrives.__qualname__}, because two classes share a name: {_REMEDY}")
+        warn_about(
+            "error-class-lost",
+            cls.__qualname__,
+            f"the workflow gets {arrives.__qualname__}, because two classes share a name: {_REMEDY}",
+        )
     declared = {
         "classes": names,
         "args": list(error.args) if _comes_back(list(error.args), Any) else [describe(error)],
@@ -151,7 +155,11 @@ def _rebuild(error: Message, declared: Message, raises: Classes) -> Exception:
     try:
         rebuilt: Exception = builtin.__new__(_with_failure(cls))
     except TypeError:
-        warn(cls.__qualname__, f"the SDK cannot rebuild this exception, so the workflow cannot catch it by class: {_REMEDY}")
+        warn_about(
+            "error-class-lost",
+            cls.__qualname__,
+            f"the SDK cannot rebuild this exception, so the workflow cannot catch it by class: {_REMEDY}",
+        )
         raise
     vars(rebuilt).update(vars(failure), **{RECORDED: failure})
     object.__setattr__(rebuilt, "args", tuple(declared.get("args", ())))

@@ -13,13 +13,15 @@ from collections.abc import AsyncGenerator
 from datetime import datetime
 from urllib.parse import urlencode
 
+from ._defaults import Following
 from ._epochs import stream_name
 from ._errors import Error
 from ._http import Response
 from ._json import from_json
 from ._older_nodes import skip_older_node
-from ._transport import Attempt, Receiver, Transport, Tries, logger
+from ._transport import Attempt, Receiver, Transport, Tries
 from ._values import Batch, Message, Recorded
+from ._warnings import warn
 
 # A node sends a cursor this often, even without events.
 _PROGRESS_SECONDS = 5
@@ -44,6 +46,7 @@ async def read_batches(
     """whole keeps the events that were appended after the read began: the batch's cursor has passed them."""
     timeout = math.inf if query.get("follow") else transport.timeout
     tries = Tries(timeout)
+    await transport.require_level(tries)
     reached, goal = -math.inf, math.inf  # see _place
     while limit != 0 and reached < goal:
         path = _path({**query, "cursors": True, "cursor": cursor, "limit": limit})
@@ -56,8 +59,8 @@ async def read_batches(
                     if first and not events:
                         transport.epochs.saw_empty_read(attempt.epoch, query.get("stream", ""))
                     first = False
-                    for warning in filter(None, [mark.get("warning"), *mark.get("where_warnings", [])]):
-                        logger.warning("read of %s: %s", query.get("stream") or "the history", warning)
+                    with Following(transport.declaration):
+                        _warn_of_read(query.get("stream") or "the history", mark)
                     for event in events:
                         reached = _place(query, event.position)
                         transport.epochs.saw(attempt.epoch, stream_name(event.stream), event.revision)
@@ -73,6 +76,13 @@ async def read_batches(
         except Error as error:
             if limit != 0 and reached < goal:
                 await transport.back_off(tries, skip_older_node(transport, tries, error))
+
+
+def _warn_of_read(name: str, mark: Message) -> None:
+    if warning := mark.get("warning"):
+        warn("deleted-events", f"read of {name}: {warning}")
+    for warning in mark.get("where_warnings", []):
+        warn("doubtful-where", f"read of {name}: {warning}")
 
 
 def _path(parameters: Message) -> str:

@@ -6,11 +6,8 @@ A value that has that type stays the same object, so ids and digests do not chan
 
 from __future__ import annotations
 
-import logging
 import math
 import operator
-import os
-import sys
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta
@@ -24,15 +21,13 @@ from uuid import UUID
 from ._changes import find_secret
 from ._corrections import refuse_strictly
 from ._mismatch import Unsendable
-from ._places import place_of_frame, with_place
 from ._plain import is_model, to_plain
+from ._warning_codes import Code
+from ._warnings import is_strict, warn_here
 
 Rule = Callable[[Any, str], Any]
 
 _MAX_EXACT_FLOAT = 2**53
-_MAX_WARNINGS = 1000
-
-_warned: set[str] = set()
 
 
 class Refused(Unsendable):
@@ -57,26 +52,20 @@ def refusal(value: object, name: str, remedy: str) -> Refused:
     return error
 
 
-def doubt(error: Refused) -> None:
-    """Warns once of a value that some programs pass on purpose. The strict mode refuses it."""
-    if os.environ.get("EDRI_STRICT_VALUES") == "1":
+def doubt(error: Refused, code: Code = "doubtful-option") -> None:
+    """Warns once of a value that some programs pass on purpose. The defaults of 0.7 and the strict mode refuse it."""
+    if is_strict():
         refuse_strictly(str(error))
-    warn_once(error)
+    warn_here(code, str(error))
 
 
 def tolerate(rule: Rule, value: Any, name: str) -> Any:
-    """Converts a value that may come from another program. If it cannot, it warns, also in the strict mode."""
+    """Converts a value that may come from another program. If it cannot, it only warns."""
     try:
         return value if value is None else rule(value, name)
     except Refused as error:
-        warn_once(error)
+        warn_here("malformed-problem", str(error))
         return value
-
-
-def warn_once(error: Refused | str) -> None:
-    if str(error) not in _warned and len(_warned) < _MAX_WARNINGS:
-        _warned.add(str(error))
-        logging.getLogger("edri").warning("%s", with_place(place_of_frame(sys._getframe()), str(error)))
 
 
 def anything(value: Any, _name: str) -> Any:

@@ -15,9 +15,10 @@ from typing import Any
 
 from . import _traces
 from ._asyncio import complete
+from ._defaults import UNDECLARED, Declaration, Following
 from ._effects import Delivery, Effects
 from ._errors import Problem
-from ._losses import warn
+from ._losses import warn_about
 from ._middleware import Middleware, Work, await_within, call_within
 from ._transport import logger
 from ._values import Message
@@ -51,6 +52,7 @@ class Code:
     returns_data: bool = False
     middleware: tuple[Middleware, ...] = ()
     is_async: bool = False
+    declaration: Declaration = UNDECLARED
 
     def begin(self, delivery: Delivery) -> Any:
         """Returns the operations, or something for `end` to await. A plain function may wrap an async one."""
@@ -72,21 +74,24 @@ class Code:
         finally:
             for variable, value in contextvars.copy_context().items():
                 if before.get(variable) is not value and not isinstance(value, decimal.Context):  # any arithmetic sets it
-                    warn(
-                        "handler " + self.subscription,
-                        f"later events will see the context variable {variable.name}: reset it if it belongs to one event",
-                    )
+                    with Following(self.declaration):
+                        warn_about(
+                            "context-variable-kept",
+                            "handler " + self.subscription,
+                            f"later events will see the context variable {variable.name}: reset it if it belongs to one event",
+                        )
 
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
-        try:
-            if not self.middleware:
-                return self._call(delivery, effects)
-            if self.is_async:
-                return None  # `end` calls the function, inside the middleware
-            return call_within(self.middleware, self.work(delivery), partial(self._call, delivery, effects))
-        except Problem as problem:
-            return effects.refuse(problem)
+        with Following(self.declaration):
+            try:
+                if not self.middleware:
+                    return self._call(delivery, effects)
+                if self.is_async:
+                    return None  # `end` calls the function, inside the middleware
+                return call_within(self.middleware, self.work(delivery), partial(self._call, delivery, effects))
+            except Problem as problem:
+                return effects.refuse(problem)
 
     def work(self, delivery: Delivery) -> Work:
         return Work(self.subscription, event=delivery.event)
@@ -109,12 +114,13 @@ class Code:
                 ops = await self.end(delivery, begun)
             return _traces.carry_in_events(ops, span.trace, _traces.trace_of(delivery.event.attributes))
         effects = Effects(self.subscription, delivery, self.returns_data)
-        try:
-            if not self.middleware:
-                return await self._await(delivery, effects, begun)
-            return await await_within(self.middleware, self.work(delivery), partial(self._await, delivery, effects, begun))
-        except Problem as problem:
-            return effects.refuse(problem)
+        with Following(self.declaration):
+            try:
+                if not self.middleware:
+                    return await self._await(delivery, effects, begun)
+                return await await_within(self.middleware, self.work(delivery), partial(self._await, delivery, effects, begun))
+            except Problem as problem:
+                return effects.refuse(problem)
 
 
 class Runner:

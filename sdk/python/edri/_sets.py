@@ -19,12 +19,12 @@ def sort_sets(plain: Any, value: Any) -> Any:
         items = [sort_sets(dumped, item) for dumped, item in zip(plain, value)]
         return sorted(items, key=order) if isinstance(value, (set, frozenset)) else items
     if isinstance(plain, dict):
-        members = _members(plain, value)
+        members = members_of(plain, value)
         return {name: sort_sets(dumped, members.get(name)) for name, dumped in plain.items()}
     return plain
 
 
-def _members(plain: dict[str, Any], value: Any) -> dict[str, Any]:
+def members_of(plain: dict[str, Any], value: Any) -> dict[str, Any]:
     """Returns the members of a dict, model or dataclass by their names in the dump."""
     if isinstance(value, dict):
         return dict(zip(plain, value.values()))

@@ -17,8 +17,9 @@ from ._errors import Error
 from ._json import to_json
 from ._options import checked
 from ._sessions import Sessions
-from ._transport import Transport, Tries, encode, logger
+from ._transport import Transport, Tries, encode
 from ._values import Message, nanoseconds
+from ._warnings import warn
 
 # The cluster shows these in the place of missing settings. If they were wrong, each call would write.
 _DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanoseconds(s) for s in (1, 5, 30, 60, 300)]}
@@ -120,7 +121,10 @@ async def subscribe(
             if error.code != "exists":
                 raise
             if hidden:
-                logger.warning("subscription %s keeps its settings: the caller needs the right to read them", name)
+                warn(
+                    "subscription-unreadable",
+                    f"subscription {name} keeps its settings: the caller needs the right to read them",
+                )
                 return
             await transport.back_off(tries, Error("unavailable", f"subscription {name} was changed at the same time"))
             continue
@@ -129,15 +133,18 @@ async def subscribe(
             found = await get()
         break
     for warning in found.get("warnings", []):
-        logger.warning("subscription %s has a warning: %s", name, warning)
+        warn("doubtful-subscription", f"subscription {name} has a warning: {warning}")
+    nothing = "edri.ANY" if transport.declaration.has("0.7") else "an empty value"
     for setting in _kept_selectors(config, named, selection):
-        logger.warning(
+        warn(
+            "doubtful-subscription",
             "subscription %s keeps its stored %s %s, and skips the events that do not match; "
-            "pass %s to confirm it, or pass an empty value to remove it",
+            "pass %s to confirm it, or pass %s to remove it",
             name,
             setting,
             config[setting],
             setting,
+            nothing,
         )
 
 

@@ -11,9 +11,10 @@ from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
+from ._defaults import UNDECLARED, Declaration
 from ._distance import Chooser, least_patience
 from ._epochs import Epochs
-from ._errors import Error, NoToken, OutcomeUnknown
+from ._errors import Error, LevelTooLow, NoToken, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
 from ._node_monitor import stop_watching, watching
@@ -39,6 +40,9 @@ _MAX_IDLE_SECONDS = 15
 _MAX_SHORT_CALLS = 64
 # No node reads a larger request, and its refusal could be lost while the client still writes.
 _MAX_REQUEST_BYTES = (8 << 20) + (64 << 10)
+# The feature level that the defaults of 0.7 need, and how long a new cluster may take to reach it.
+_LEVEL = 7
+_LEVEL_SECONDS = 5
 
 _JSON = {"Content-Type": "application/json"}
 _HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
@@ -99,7 +103,9 @@ class Tries:
 class Transport:
     """Stays with one node until that node fails, or the chooser finds a better one."""
 
-    def __init__(self, servers: list[Server], timeout: float, io: IO) -> None:
+    def __init__(self, servers: list[Server], timeout: float, io: IO, declaration: Declaration = UNDECLARED) -> None:
+        self.declaration = declaration
+        self.needs_level = declaration.has("0.7")
         self.servers, self.timeout, self.io = servers, timeout, io
         self.current = servers[0]
         self.chooser = Chooser(servers)
@@ -113,6 +119,8 @@ class Transport:
         if len(body) > _MAX_REQUEST_BYTES:
             raise Error("too_large", f"the request has {len(body)} bytes, and the limit is {_MAX_REQUEST_BYTES}")
         tries = tries or Tries(self.timeout + wait)
+        if self.needs_level and procedure != "Cluster/Status":
+            await self.require_level(tries)
         while True:
             try:
                 async with UNLIMITED if wait else self.io.limit("calls", _MAX_SHORT_CALLS):
@@ -123,6 +131,26 @@ class Transport:
                         return answer
             except Error as error:
                 await self.back_off(tries, error)
+
+    async def require_level(self, tries: Tries) -> None:
+        """Raises LevelTooLow unless the cluster supports the declared defaults."""
+        asking = Tries(tries.left(), tries._stopping)  # a lost answer here casts no doubt on the caller's write
+        deadline = None
+        while self.needs_level:
+            status = await self.call("Cluster/Status", {}, asking)
+            level = status.get("featureLevel", 0)
+            if level >= _LEVEL:
+                self.needs_level = False
+                return
+            self.fail_over(self.current)  # this node may lag
+            if not status.get("epoch"):
+                await self.back_off(asking, Error("unavailable", "the node has not joined a cluster"))
+                continue
+            deadline = deadline or time.monotonic() + _LEVEL_SECONDS
+            if time.monotonic() > deadline:
+                need = f"the defaults of 0.7 need feature level {_LEVEL}, but the cluster has level {level}"
+                raise LevelTooLow("invalid", f"{need}: finish the upgrade of all nodes, or remove the option defaults")
+            await self.io.sleep(0.1)
 
     async def ask(self, procedure: str, request: Message, tries: Tries, wait: float = 0) -> Message:
         """Like call, for a write without a session. The request has an id, so a repeat joins the first."""
@@ -282,4 +310,5 @@ def decode_error(message: Message) -> Error:
     violations = {v.get("op", 0): decode_error(v["error"]) for v in message.get("violations", [])}
     error = Error(message["code"], message.get("message", ""), violations)
     error.position = int(message.get("position", 0))
+    error._stream = message.get("stream", "")
     return error

@@ -33,11 +33,11 @@ from ._hints import (
     scalar_base,
     split,
 )
-from ._losses import warn
 from ._mismatch import Mismatch
 from ._plain import is_model, to_plain
 from ._text import write
 from ._unions import Convert, union
+from ._warnings import warn
 
 __all__ = ["Mismatch", "from_plain", "hints", "to_plain"]
 
@@ -129,7 +129,11 @@ def _iso(text: str) -> str:
 def _duration(seconds: Any) -> timedelta:
     """Warns of an integer that, as nanoseconds, would be whole milliseconds or at least a second."""
     if isinstance(seconds, int) and seconds != 0 and (seconds % 10**6 == 0 or abs(seconds) >= 10**9):
-        warn("timedelta", "the number is read as seconds, but looks like the nanoseconds of a Go time.Duration: send seconds")
+        warn(
+            "changed-value",
+            "timedelta: the number is read as seconds, but looks like the nanoseconds of a Go time.Duration: send seconds",
+            once=True,
+        )
     return timedelta(seconds=float(seconds))
 
 

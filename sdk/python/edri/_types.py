@@ -6,10 +6,11 @@ import dataclasses
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal, TypeVar, Union
 
-from ._losses import warn
-from ._options import checked
+from ._losses import warn_about
+from ._options import builds_value
 from ._plain import is_model
 from ._schema import json_schema
+from ._warnings import keep_mistake, meet, mistake_in
 
 C = TypeVar("C", bound=type)
 
@@ -28,7 +29,7 @@ class EventType:
     kept: bool = False
 
 
-@checked
+@builds_value
 def event(
     name: str,
     *,
@@ -51,7 +52,9 @@ def event(
     implied = "request" if response is not None or not recorded else "tunnel" if kept else "notification"
 
     def mark(cls: C) -> C:
-        setattr(cls, _MARK, EventType(name, kind or implied, response, recorded, kept))
+        marked = EventType(name, kind or implied, response, recorded, kept)
+        keep_mistake(marked, mistake_in(mark))
+        setattr(cls, _MARK, marked)
         return cls
 
     return mark
@@ -66,12 +69,15 @@ def type_of(cls: type) -> EventType:
         raise TypeError(f"{cls!r} is no event type: use edri.Event, a dataclass or a Pydantic model")
     generic = getattr(cls, "__pydantic_generic_metadata__", {}).get("origin")
     if generic and _MARK not in vars(cls):  # subscriptions may select this name, so it must stay
-        warn(
+        warn_about(
+            "generic-event-type",
             cls.__name__,
             f"this class is a separate event type, which the handlers of {type_name(generic)} do not get: "
             f"use {generic.__name__} without brackets, or a subclass with its own @edri.event",
         )
-    return vars(cls).get(_MARK) or EventType(cls.__name__)  # a subclass is another type
+    found: EventType = vars(cls).get(_MARK) or EventType(cls.__name__)  # a subclass is another type
+    meet(found)
+    return found
 
 
 def type_name(named: str | type) -> str:
@@ -88,7 +94,7 @@ def warn_of_renamed_pointers(cls: Any, pointers: Iterable[str]) -> None:
     for name, field in cls.model_fields.items() if is_model(cls) else ():
         alias = field.serialization_alias or name
         if alias != name and any(f"{pointer}/".startswith(f"/{name}/") for pointer in pointers):
-            warn(cls.__name__, f"its events have no field /{name}: match the alias /{alias}")
+            warn_about("aliased-field", cls.__name__, f"its events have no field /{name}: match the alias /{alias}")
 
 
 def definition(cls: type) -> dict[str, Any]:

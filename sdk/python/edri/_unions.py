@@ -9,9 +9,11 @@ from decimal import Decimal
 from typing import Any
 
 from ._corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals
+from ._defaults import Declaration, Following, current
 from ._hints import MAPPINGS, fields, has_fields, name_of, split
 from ._mismatch import Ambiguous, Mismatch
 from ._plain import is_model, to_plain
+from ._unset import keeping_unset
 
 Convert = Callable[[Any], Any]
 
@@ -104,9 +106,15 @@ def _nearest(value: Any, first: _Member, result: Any, others: list[_Member]) -> 
     distances = {m: _Distance(is_fallback=m.takes_any_key and not first.takes_any_key) for m in results}
     for member, distance in distances.items():
         with suppress(TypeError, ValueError):  # its constructor has made a field that JSON cannot hold
-            distance.add(value, to_plain(results[member], True))
+            distance.add(value, _written_in_full(results[member]))
     least = min(distances.values())
     return [member for member, distance in distances.items() if distance == least]
+
+
+def _written_in_full(result: Any) -> Any:
+    """A sender's trial must choose the same member as its reader. Nobody gets this JSON, so it needs no warning."""
+    with Following(Declaration(silence={"unset-fields", *current().silence})):
+        return keeping_unset(False, to_plain, result, True)
 
 
 def _have_same_content(members: list[_Member], value: Any) -> bool:

@@ -18,6 +18,7 @@ from ._options import checked
 from ._seconds import Seconds, in_seconds
 from ._typed import from_plain
 from ._types import type_name, type_of
+from ._warnings import keep_mistake, mistake_in
 
 T = TypeVar("T")
 if TYPE_CHECKING:
@@ -53,7 +54,10 @@ class Event:
     @classmethod
     def of(cls, data: AnyEvent, *, id: str = "", source: str = "", **attributes: Attribute) -> Event:
         """Returns the event of a dataclass or a Pydantic model, with an id, a source or attributes."""
-        return cls(type_of(type(data)).name, data, id, source, attributes)
+        found = type_of(type(data))
+        event = cls(found.name, data, id, source, attributes)
+        keep_mistake(event, mistake_in(found))
+        return event
 
 
 class _Dataclass(Protocol):

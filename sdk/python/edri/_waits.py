@@ -10,8 +10,8 @@ from typing import Any, TypeVar
 
 from ._futures import Future, TaskLoop, WaitTimeout
 from ._places import is_in_runtime
-from ._rules import warn_once
 from ._seconds import Seconds, in_seconds
+from ._warnings import warn_here
 
 T = TypeVar("T")
 
@@ -43,7 +43,10 @@ class Watch(Future[T]):
         if not self._awaited and not super().done() and self._loop.is_playing():
             caller = sys._getframe(1)
             if not is_in_runtime(caller) or caller.f_code.co_name == "condition_holds":
-                warn_once("done() ignores a signal or condition that no code awaits: use flow.pending or asyncio.create_task")
+                warn_here(
+                    "missing-await",
+                    "done() ignores a signal or condition that no code awaits: use flow.pending or asyncio.create_task",
+                )
         return super().done()
 
     def add_done_callback(self, fn: Callable[[Any], object], /, *, context: Any = None) -> None:
@@ -104,9 +107,15 @@ class Watch(Future[T]):
         if self._callbacks or not self._timer:
             return
         if self._has_signal():
-            warn_once(f"flow.receive times out although signal {self._signal} has arrived, because no code awaits it: {_REMEDY}")
+            warn_here(
+                "missing-await",
+                f"flow.receive times out although signal {self._signal} has arrived, because no code awaits it: {_REMEDY}",
+            )
         elif not self._signal and not self._awaited:
-            warn_once(f"flow.until times out even if its condition holds, because no code awaits it: {_REMEDY}")
+            warn_here(
+                "missing-await",
+                f"flow.until times out even if its condition holds, because no code awaits it: {_REMEDY}",
+            )
 
     def _has_signal(self) -> bool:
         """Unlike flow.pending, it tells the host nothing."""
@@ -120,4 +129,7 @@ def begin_race(futures: Sequence[asyncio.Future[Any]]) -> None:
         if isinstance(future, Watch):
             future._awaited = True
             if index < winner and future._has_signal() and getattr(futures[winner], "_limit_ms", math.inf) != math.inf:
-                warn_once(f"flow.first picks an expired timer, and leaves signal {future._signal} unread: check flow.pending")
+                warn_here(
+                    "signal-left-unread",
+                    f"flow.first picks an expired timer, and leaves signal {future._signal} unread: check flow.pending",
+                )

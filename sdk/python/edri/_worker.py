@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from queue import Empty, SimpleQueue
 
+from ._defaults import UNDECLARED, Declaration
 from ._link import Link, start_thread
 from ._parts import Part, Wire
 from ._servers import Server
@@ -23,12 +24,17 @@ _GOODBYE_SECONDS = 5
 
 class Worker:
     def __init__(
-        self, servers: Sequence[Server], parts: Sequence[Part], loop: asyncio.AbstractEventLoop, hello: Message
+        self,
+        servers: Sequence[Server],
+        parts: Sequence[Part],
+        loop: asyncio.AbstractEventLoop,
+        hello: Message,
+        declaration: Declaration = UNDECLARED,
     ) -> None:
         self._parts = parts
         self._grace = hello["graceMs"] / 1000
         self._orders: SimpleQueue[str | BaseException] = SimpleQueue()  # a signal handler may put into it
-        self._wire = Wire(loop, self._orders.put)
+        self._wire = Wire(loop, self._orders.put, declaration)
         self._link = Link(servers, parts, self._wire, hello)
         self.connected = self._link.connected
         self._reader: threading.Thread | None = None

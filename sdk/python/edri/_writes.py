@@ -23,6 +23,7 @@ from ._ops import (
     start_input,
 )
 from ._values import Message, as_event, decode_time, encode_data
+from ._warnings import meet
 
 
 def worker_effects(ops: Iterable[Op]) -> Message:
@@ -30,6 +31,7 @@ def worker_effects(ops: Iterable[Op]) -> Message:
     effects: Message = {}
     effect: Message
     for op in ops:
+        meet(op)
         if isinstance(op, (Append, AppendLater)):
             event = as_event(op.event)
             named = {"type": event.type, "id": event.id, "source": event.source}

@@ -35,6 +35,7 @@ from ._seconds import Seconds
 from ._start_op import Conflict, Reuse, check_pass_signal
 from ._types import type_name, warn_of_renamed_pointers
 from ._unfinished import OWED, compensation_name, mark_losers
+from ._unset import inside_run
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 from ._waits import Watch, begin_race
 
@@ -312,7 +313,8 @@ def child(
     name, result = (workflow, Any) if isinstance(workflow, str) else (workflow.name, workflow.result_type)
     options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
-    command = {"op": "child", "name": name, "value": encode_input(workflow, input), **options, **_value("memo", memo)}
+    value = inside_run(encode_input, workflow, input)
+    command = {"op": "child", "name": name, "value": value, **options, **_value("memo", memo)}
     origin = Origin("child " + name)
     return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), True, origin)
 
@@ -343,7 +345,8 @@ def spawn(
             _copy("spawn").crash_here("the worker's host is too old for pass_signal: upgrade the nodes and hosts")
         options["passSignal"] = True
     name = workflow if isinstance(workflow, str) else workflow.name
-    command = {"op": "spawn", "name": name, "value": encode_input(workflow, input), **_value("memo", memo)}
+    value = inside_run(encode_input, workflow, input)
+    command = {"op": "spawn", "name": name, "value": value, **_value("memo", memo)}
     return Sending(_copy("spawn"), {**command, **options}, lambda run: Run(run["id"], int(run["number"])))
 
 

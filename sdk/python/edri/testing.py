@@ -24,6 +24,7 @@ from ._options import checked
 from ._seconds import Seconds, in_seconds
 from ._servers import Server
 from ._values import Message, Run, decode_time
+from ._warnings import declaration_of, keep_mistake
 
 __all__ = ["Cluster", "execute"]
 
@@ -40,6 +41,7 @@ class Cluster:
 
     steps:   functions that run instead of some steps.
     timeout: how much real time each call may take.
+    defaults: the defaults for an App that declares none. Otherwise the cluster and its client follow the App.
     """
 
     client: Client
@@ -47,15 +49,27 @@ class Cluster:
     url: str
 
     def __init__(
-        self, app: App, *, steps: Mapping[Step[..., Any], Callable[..., Any]] | None = None, timeout: Seconds = 60
+        self,
+        app: App,
+        *,
+        steps: Mapping[Step[..., Any], Callable[..., Any]] | None = None,
+        timeout: Seconds = 60,
+        defaults: str | None = None,
     ) -> None:
+        declared = app._declaration
+        keep_mistake(self, None if declared.has("0.7") else declared.tolerated)  # as in a decorator's options
+        if defaults and declared.version and defaults != declared.version:
+            raise ValueError(f"defaults is {defaults!r}, but the App declares {declared.version!r}: leave one of them out")
+        self._declaration = declaration_of(self, declared.version if defaults is None else defaults, list(declared.silence))
         self._app, self._steps, self._timeout = app, steps or {}, in_seconds(timeout)
 
     def __enter__(self) -> Cluster:  # noqa: PYI034
         with ExitStack() as stack:
             self.url = stack.enter_context(closing(_Process())).url
             self._server = Server(self.url, None, None)
-            self.client = stack.enter_context(Client(self.url, timeout=self._timeout))
+            declared = self._declaration
+            client = Client(self.url, timeout=self._timeout, defaults=declared.version, silence=list(declared.silence))
+            self.client = stack.enter_context(client)
             self._start_app(stack)
             self._stack = stack.pop_all()
         return self
@@ -85,6 +99,7 @@ class Cluster:
         before = dict(vars(app))
         stack.callback(_restore, app, before)
         app._servers = app._hosts = [self._server]
+        app._declaration = self._declaration
         vars(app).pop("client", None)
         app._steps = {**app._steps, **{step.name: step._replaced(function) for step, function in self._steps.items()}}
         for step in app._steps.values():
@@ -127,13 +142,15 @@ def execute(
     input: In | None = None,
     *,
     steps: Mapping[Step[..., Any], Callable[..., Any]] | None = None,
+    defaults: str | None = None,
 ) -> Out:
     """Runs a workflow in a Cluster of its own, and returns its result.
 
     input: The workflow's argument.
     steps: Functions that run instead of some steps (mocks).
+    defaults: The defaults for an App that declares none.
     """
-    with Cluster(app, steps=steps) as cluster:
+    with Cluster(app, steps=steps, defaults=defaults) as cluster:
         return cluster.result(cluster.client.start(workflow, cast(In, input)))
 
 

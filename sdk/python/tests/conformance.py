@@ -14,7 +14,7 @@ import conformance_values
 import edri
 from edri import Failure, RetryPolicy, flow
 
-app = edri.App(inherit=["tenant"])
+app = edri.App(inherit=["tenant"], defaults=os.environ.get("EDRI_CONFORM_DEFAULTS") or None)
 PLAIN = "--plain" in sys.argv
 MINUTE, HOUR = 60, 3600
 

@@ -6,7 +6,7 @@ warnings:
     remedy: Begin the read after the gap, or keep the events for longer.
 
   - code: doubtful-where
-    in: [go, typescript, cli]
+    in: [go, python, typescript, cli]
     meaning: A `where` condition may select other events than you mean.
     remedy: Check the field and the value that the message names.
 

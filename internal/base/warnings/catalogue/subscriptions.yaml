@@ -6,7 +6,7 @@ warnings:
     remedy: Check the part of its definition that the message names.
 
   - code: subscription-changed
-    in: [go, python]
+    in: [go]
     meaning: The program's definition has replaced a stored setting of its subscription.
     remedy: Put the setting into the program's definition if you want to keep it.
 

@@ -11,35 +11,15 @@ warnings:
     meaning: Only a call of `ctx.run` names this queue, so the worker could not set its limits when it started.
     remedy: List the queue in the option `queues` of `work`.
 
-  - code: missing-await
-    in: [typescript]
-    meaning: A run ends with a wait that its code has never awaited.
-    remedy: Add the `await`, or remove the call.
-
   - code: outer-context
     in: [typescript]
     meaning: The function of `withTimeout` uses the outer context, so the timeout does not stop its work.
     remedy: Use the context that the function receives.
 
-  - code: side-effect-in-workflow
-    in: [typescript]
-    meaning: Workflow code has a side effect, such as an HTTP request, which each replay repeats.
-    remedy: Move the call into a step.
-
-  - code: timestamp-as-duration
-    in: [typescript]
-    meaning: "`sleep` got a number that looks like a timestamp, so the run sleeps for decades."
-    remedy: Pass a `Date`.
-
   - code: ignored-input
     in: [typescript]
     meaning: "`compensate` got a function and an input, but passes an input only to a step."
     remedy: Pass a step, or use the input inside the function.
-
-  - code: validator-returns-false
-    in: [typescript]
-    meaning: The validator of an update returns false, which accepts the update.
-    remedy: Throw an error to reject the update.
 
   - code: schema-mismatch
     in: [typescript]

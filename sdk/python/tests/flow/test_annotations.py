@@ -74,7 +74,7 @@ def append(data):
 class Base(unittest.TestCase):
     @contextmanager
     def warns(self, text):
-        with patch("edri._losses._warned", set()) as warned, patch("logging.Logger.warning"):
+        with patch("edri._warnings._warned", set()) as warned, patch("logging.Logger.warning"):
             yield
         self.assertEqual([text in change for _, change in warned], [True] if text else [])
 

@@ -8,7 +8,7 @@ import unittest
 from contextlib import closing
 
 import edri
-from edri import _rules, flow
+from edri import _warnings, flow
 from playing import Player, brief
 
 app = edri.App()
@@ -30,7 +30,7 @@ async def approval():
 
 class Awaiting(unittest.TestCase):
     def start(self, code, **fields):
-        _rules._warned.clear()
+        _warnings._warned.clear()
         player = Player(code)
         self.addCleanup(player.close)
         self.commands = player.turn(start=player.begin(rules=5), **fields)
@@ -62,7 +62,7 @@ class Awaiting(unittest.TestCase):
             return await approved
 
         self.assertEqual(self.outcome(code, OK), "return 7")
-        self.assertEqual(_rules._warned, set())
+        self.assertEqual(_warnings._warned, set())
 
     def test_an_expired_wait_leaves_its_signal_to_others_and_takes_no_late_signal(self):
         async def code():
@@ -133,7 +133,7 @@ class Awaiting(unittest.TestCase):
 
         for code in plain, sleeps:
             self.outcome(code, OK)
-            self.assertEqual(_rules._warned, set())
+            self.assertEqual(_warnings._warned, set())
 
     def test_a_client_belongs_in_a_step(self):
         client = edri.AsyncClient(["http://127.0.0.1:1"])

@@ -91,7 +91,7 @@ class Values(unittest.TestCase):
             ({"text": "", "by": "ann"}, Note, {"text": ""}, "/by: would be lost"),
             (Decimal("0.1"), float, 0.1, "Decimal would arrive as float"),
         ]:
-            with patch("edri._losses._warned", set()), self.assertLogs("edri") as logs:
+            with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
                 self.assertEqual([arrives(value, hint), arrives(value, hint)], [want, want])
             self.assertEqual([change in line for line in logs.output], [True])
             with patch.dict("os.environ", EDRI_STRICT_VALUES="1"), self.assertRaisesRegex(ValueError, change):

@@ -1,0 +1,22 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
+)
+
+func TestPythonFollowsItsDefaults(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	env := append(pythonEnv(t), "EDRI_URL="+start(t, 1).URLs()[0])
+	runFlowTests(t, "python3", env, "test_defaults_client", "test_defaults_worker", "test_defaults_level", "test_warnings", "test_conversions")
+}
+
+func TestThePythonClientWorksOnPyPy(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	skipUnless(t, "PyPy 3.9 or later", "pypy3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
+	env := append(pythonEnv(t), "EDRI_URL="+start(t, 1).URLs()[0])
+	runFlowTests(t, "pypy3", env, "test_defaults_client", "test_conversions")
+}

@@ -1,0 +1,68 @@
+"""With the defaults of 0.7, the unset fields of a Pydantic model stay unset inside a run."""
+
+import unittest
+from dataclasses import dataclass
+from typing import Optional, Union
+
+import edri
+from edri import flow
+from edri.testing import Cluster
+from pydantic import BaseModel, Field
+
+
+class Rename(BaseModel):
+    name: str
+
+
+class Patch(BaseModel):
+    name: Optional[str] = None  # noqa: FA100 (Pydantic evaluates it)
+    plan: Optional[str] = Field(None, alias="planId")  # noqa: FA100
+
+
+class Patches(BaseModel):
+    by_user: dict[str, list[Patch]]
+    tags: set[str] = {"b", "a"}
+
+
+@dataclass
+class Batch:
+    patches: Patches
+
+
+def names(patch):
+    return sorted(patch.model_fields_set)
+
+
+def run_with(version):
+    app = edri.App(defaults=version)
+
+    @app.step()
+    def echo(batch: Batch) -> Batch:
+        edri.attempt().commit(edri.Put("stored", Patch(name="a")))
+        return batch
+
+    @app.step()
+    def choose(change: Union[Patch, Rename]) -> str:  # noqa: FA100
+        return type(change).__name__
+
+    @app.workflow()
+    async def child(patch: Patch) -> Patch:
+        if patch.name == "first":
+            raise flow.ContinueAsNew(patch.model_copy(update={"name": "second"}))
+        return patch
+
+    @app.workflow()
+    async def parent():
+        batch = await echo(Batch(Patches(by_user={"u": [Patch(name="a"), Patch(planId=None)]})))
+        patches = [*batch.patches.by_user["u"], await flow.child(child, Patch(name="first"))]
+        return [[names(patch) for patch in patches], names(batch.patches), await choose(Rename(name="a"))]
+
+    with Cluster(app) as cluster:
+        return [*cluster.result(cluster.client.start(parent)), cluster.client.get("stored").value]
+
+
+class Unset(unittest.TestCase):
+    def test_models_keep_their_unset_fields_inside_a_run(self):
+        unchanged = [["by_user", "tags"], "Rename", {"name": "a", "planId": None}]
+        self.assertEqual(run_with("0.7"), [[["name"], ["plan"], ["name"]], *unchanged])
+        self.assertEqual(run_with(None), [[["name", "plan"]] * 3, *unchanged])

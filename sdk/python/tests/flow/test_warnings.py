@@ -1,0 +1,90 @@
+"""Warnings have codes, which a program can silence."""
+
+import re
+from contextlib import contextmanager
+from pathlib import Path
+from unittest.mock import patch
+
+import edri
+from edri import flow
+from edri._link import _log
+from versions import LOSSY, Case, Declined, until, working
+
+
+class Warnings(Case):
+    @contextmanager
+    def warns(self, *codes):
+        with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
+            flow.logger.info("assertLogs needs a line")
+            yield
+        self.assertEqual(sorted(re.findall(r"(?m) \[([a-z-]+)\]$", "\n".join(logs.output))), sorted(codes))
+
+    def test_each_code_of_the_catalogue_is_used(self):
+        files = [file for file in Path(edri.__file__).parent.glob("*.py") if file.stem != "_warning_codes"]
+        source = "".join(file.read_text() for file in files)
+        catalogue = (Path(__file__).resolve().parents[4] / "internal/base/warnings/catalogue").glob("*.yaml")
+        codes = [code for file in catalogue for code in re.findall(r"code: (.*)\n +in: .*python", file.read_text())]
+        self.assertIn("lossy-value", codes)
+        self.assertEqual([code for code in codes if f'"{code}"' not in source], [])
+
+    def test_a_client_silences_only_its_own_warnings_and_no_error(self):
+        def use(client):
+            client.put(self.name + "*", LOSSY)
+            next(client.watch(self.name + "*", start=1))
+            client.read(reverse=True, start=1)
+
+        silence = ["lossy-value", "literal-star", "no-such-code"]
+        with self.warns("reverse-start", "reverse-start", "lossy-value", "literal-star"), edri.Client(silence=silence) as quiet:
+            use(quiet)
+            use(self.old)
+        with self.refused("lossy-value"), edri.Client(defaults="0.7", silence=silence) as declared:
+            use(declared)
+
+    def test_an_app_silences_the_warnings_of_its_workflows_steps_and_handlers(self):
+        def work(silence):
+            app = edri.App(silence=silence)
+            step = app.step("lose")(lambda: {1})
+
+            @app.workflow(self.name)
+            async def code():
+                flow.sleep(100)
+                await step()
+
+            @app.handler(self.name, stream=self.name)
+            def handle(_):
+                yield edri.Put(self.name, 1)
+                return "ignored"
+
+            self.old.append(self.name, edri.Event("t"))
+            with working(app):
+                self.old.wait(self.old.start(code), timeout=60)
+                self.old.wait_handled(self.name)
+
+        codes = "lossy-value", "missing-await", "ignored-effects"
+        with self.warns(*codes):
+            work(())
+        with self.warns():
+            work(codes)
+
+    def test_an_app_silences_the_warnings_of_its_host(self):
+        entry = {"level": "warn", "message": "step does not stop", "fields": {"code": "step-does-not-stop"}}
+        with self.warns("step-does-not-stop"):
+            for silence in [], ["step-does-not-stop"]:
+                _log(entry, edri.App(silence=silence)._declaration)
+
+    def test_a_declared_outcome_is_no_warning(self):
+        app = edri.App()
+        step = app.step("divide", retry=edri.RetryPolicy(non_retryable=[ZeroDivisionError]))(lambda: 1 / 0)
+        code = app.workflow(self.name)(lambda: step().get())
+
+        @app.handler(self.name, types=self.name)
+        def handle(data: Declined):
+            raise edri.Reject(data.reason)
+
+        with self.assertLogs("edri") as logs, working(app) as worker:
+            until(worker.connected.is_set)
+            self.assertRaises(edri.RunFailed, self.old.wait, self.old.start(code), timeout=60)
+            for data in Declined("no funds"), "does not fit":
+                self.old.append(self.name, edri.Event(self.name, data))
+                self.old.wait_handled(self.name)
+        self.assertEqual([record.levelname for record in logs.records if record.exc_info], ["INFO", "INFO", "WARNING"])

@@ -1,0 +1,76 @@
+"""Tests of both versions of the defaults, on the cluster that EDRI_URL names."""
+
+import asyncio
+import logging
+import threading
+import time
+import unittest
+import uuid
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+import edri
+from edri._io import finish
+
+logging.getLogger("edri").addHandler(logging.NullHandler())
+
+
+@dataclass
+class Declined:
+    reason: str
+
+
+@dataclass
+class Fraud(Declined):
+    score: int
+
+
+@dataclass
+class Verdict:
+    outcome: Declined
+
+
+LOSSY = Verdict(Fraud("stolen", 99))
+
+
+def until(find):
+    deadline = time.monotonic() + 60
+    while not (found := find()):
+        assert time.monotonic() < deadline, "the condition has not come true"
+        time.sleep(0.02)
+    return found
+
+
+@contextmanager
+def working(app):
+    loop = asyncio.new_event_loop()
+    worker = app._new_worker(loop)
+    thread = threading.Thread(target=app._run, args=(worker, loop))
+    thread.start()
+    try:
+        yield worker
+    finally:
+        app.stop()
+        thread.join()
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.name = "t" + uuid.uuid4().hex
+        self.old = edri.Client()
+        self.new = edri.Client(defaults="0.7")
+        self.addCleanup(self.old.close)
+        self.addCleanup(self.new.close)
+
+    def refused(self, code):
+        return self.assertRaisesRegex(ValueError, rf"\[{code}\]")
+
+    def stored(self, procedure, **request):
+        return finish(self.old._transport.call(procedure, {**request, "consistency": "CONSISTENCY_LINEARIZABLE"}))
+
+    def open_run(self):
+        """Opens a run with this test's name as its id. Returns its workflow and another workflow."""
+        first, second = (edri.App().workflow(self.name + suffix)(lambda: None) for suffix in "ab")
+        self.old.start(first, id=self.name)
+        self.old.start(second)
+        return first, second
