@@ -6,7 +6,7 @@ import boto3
 import edri
 import httpx
 
-app = edri.App()
+app = edri.App(defaults="0.7")
 s3 = boto3.client("s3")
 
 
