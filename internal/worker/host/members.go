@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -57,7 +58,8 @@ func (c *conn) join() (err error) {
 // runMembers has the members run, and waits until they have joined: a program that is told hello may send
 // itself a request. Attempts from another host cannot wait for that.
 func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
-	ctx = hosted.WithInstance(ctx, c.hello.Instance)
+	declared, _ := defaults.Parse(c.hello.Defaults) // checked with the hello
+	ctx = hosted.WithInstance(defaults.With(ctx, declared), c.hello.Instance)
 	joins := make(chan struct{}, len(c.hello.Subscriptions))
 	for i, s := range c.hello.Subscriptions {
 		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))
