@@ -18,5 +18,5 @@ func TestThePythonClientWorksOnPyPy(t *testing.T) {
 	t.Parallel()
 	skipUnless(t, "PyPy 3.9 or later", "pypy3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
 	env := append(pythonEnv(t), "EDRI_URL="+start(t, 1).URLs()[0])
-	runFlowTests(t, "pypy3", env, "test_defaults_client", "test_conversions")
+	runFlowTests(t, "pypy3", env, "test_defaults_client", "test_conversions", "test_pypy")
 }

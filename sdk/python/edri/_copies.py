@@ -16,6 +16,7 @@ from ._copy import Copy
 from ._defaults import Following
 from ._define import Step, Workflow
 from ._errors import Error
+from ._generators import COUNTS_REFERENCES
 from ._guard import guard_thread, unguard_thread
 from ._interrupt import interrupt
 from ._link import start_thread
@@ -48,6 +49,8 @@ class Copies(Part):
         steps: Mapping[str, Step[..., Any]],
         stuck_after: float,
     ) -> None:
+        if not COUNTS_REFERENCES:
+            raise RuntimeError(f"workflows do not run on {sys.implementation.name}: run this App with CPython")
         self._workflows, self._steps, self._stuck_after = workflows, steps, stuck_after
         self._copies: dict[int, Copy] = {}  # of this connection; the link's thread owns the dict
         self._jobs: SimpleQueue[_Job | None] = SimpleQueue()

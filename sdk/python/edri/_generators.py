@@ -21,7 +21,7 @@ from ._cleanup import has_handlers, loops_over_call
 CLOSES = "edri.generators"
 """The change by which a run closes them. Without it, they end with their copy, and cannot begin any work."""
 
-_COUNTS_REFERENCES = hasattr(sys, "getrefcount")  # PyPy does not
+COUNTS_REFERENCES = hasattr(sys, "getrefcount")  # PyPy does not
 
 
 class _Kept(NamedTuple):
@@ -31,12 +31,10 @@ class _Kept(NamedTuple):
 
 
 def _references(kept: _Kept) -> int:
-    if not _COUNTS_REFERENCES:
-        raise RuntimeError("a workflow that loops over an async generator needs CPython")
     return sys.getrefcount(kept.generator)
 
 
-_ONLY_KEPT = _references(_Kept(0, object(), None)) if _COUNTS_REFERENCES else 0
+_ONLY_KEPT = _references(_Kept(0, object(), None)) if COUNTS_REFERENCES else 0
 
 
 class Generators:

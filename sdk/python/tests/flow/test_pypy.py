@@ -1,0 +1,15 @@
+"""On PyPy, an App runs handlers, and refuses workflows before it takes a run."""
+
+import edri
+from versions import Case, until, working
+
+
+class PyPy(Case):
+    def test_an_app_runs_only_handlers(self):
+        app = edri.App(defaults="0.7")
+        app.handler(self.name, stream=self.name)(lambda data: edri.Put(self.name, data))
+        self.new.append(self.name, edri.Event("t", 7))
+        with working(app):
+            self.assertEqual(until(lambda: self.new.get(self.name)).value, 7)
+        app.workflow(self.name)(lambda: None)
+        self.assertRaisesRegex(RuntimeError, "with CPython", app.run)
