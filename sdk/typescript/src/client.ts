@@ -1,10 +1,9 @@
-import { env } from "node:process";
 import type { Arrived } from "./arrived.js";
 import { Batcher } from "./batcher.js";
 import { readKeys } from "./buckets.js";
 import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
+import { connectionOf } from "./connection.js";
 import { Consumer } from "./consumer.js";
-import { tokenFile } from "./credentials.js";
 import * as definitions from "./definitions.js";
 import { guardDuplicates } from "./duplicates.js";
 import { hasCode } from "./errors.js";
@@ -20,10 +19,9 @@ import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } 
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
 import { call } from "./requests.js";
-import { checked, lenientShape, only, withoutUndefined } from "./rules.js";
+import { checked, lenientShape, withoutUndefined } from "./rules.js";
 import * as runs from "./runs.js";
 import { setSchedule, triggerSchedule } from "./schedules.js";
-import { Server } from "./server.js";
 import { Sessions } from "./sessions.js";
 import { checkMethods, iterators, ofClient } from "./signatures.js";
 import { subscribe, waitHandled, warnOfMembers } from "./subscribe.js";
@@ -85,31 +83,13 @@ export class Client {
     options = checked(lenientShape(rules.client), options, "options of Client", ofOptions);
     remember(ofOptions, this);
     this.#judge = { ...judge, warn: options.warn ?? console.warn };
-    const servers = options.servers?.length ? options.servers : env.EDRI_URL || "127.0.0.1:7420";
-    const tls = options.tls || env.EDRI_TLS || undefined;
-    const file = env.EDRI_TOKEN_FILE;
-    // Under `edri workflow check`, a program must not reach its real cluster.
-    const checkUrl = env.EDRI_WORKFLOW_CHECK_URL;
-    const anonymous = checkUrl || options.token === null;
-    const token = anonymous ? undefined : options.token || env.EDRI_TOKEN || (file && tokenFile(file));
-    const connect = (urls: string | readonly string[]) => {
-      if (checkUrl) return [new Server(checkUrl, undefined, undefined)];
-      return (typeof urls === "string" ? urls.split(",") : urls).map((url) => new Server(url.trim(), tls, token));
-    };
-    const nodes = connect(servers);
+    const { nodes, hosts, resolved } = connectionOf(options);
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, this.#judge);
     this.#sessions = new Sessions(this.#transport);
     this.#batcher = new Batcher(this.#transport, (ops, each, tries) => this.#sessions.commit(ops, each, tries));
     this.#repairs = new Repairs(this.#transport, this.#sessions);
-    const hosts = options.hosts?.length ? options.hosts : env.EDRI_HOST_URL;
-    const connection = { ...only(rules.client, options), servers, tls, token: token || null, defaults: undefined };
-    register(this, {
-      hosts: hosts ? connect(hosts) : nodes,
-      judge: this.#judge,
-      transport: this.#transport,
-      sessions: this.#sessions,
-      withDefaults: (defaults) => this.#withDefaults(connection, defaults),
-    });
+    const withDefaults = (defaults?: string) => this.#withDefaults(resolved, defaults);
+    register(this, { hosts, judge: this.#judge, transport: this.#transport, sessions: this.#sessions, withDefaults });
     this.#source = options.source ?? "/typescript";
   }
 

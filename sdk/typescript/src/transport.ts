@@ -4,13 +4,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Chooser, leastPatienceMs } from "./distance.js";
 import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
-import { refuseClient } from "./guards.js";
 import { toJSON } from "./json.js";
 import type { Judge } from "./judge.js";
 import { LevelCheck } from "./level.js";
 import { watchNode } from "./node-monitor.js";
 import { describeOutage } from "./outage.js";
 import { join, type Server } from "./server.js";
+import { Tries } from "./tries.js";
 import type { Message } from "./wire.js";
 
 // How long a node may take to answer before the next one is asked.
@@ -18,34 +18,8 @@ const patienceMs = 5000;
 // No node reads a larger request, and its refusal could be lost while the client still writes.
 const maxRequestBytes = (8 << 20) + (64 << 10);
 
+export { Tries };
 export const retryable = ["unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"];
-
-/** The attempts of one call. */
-export class Tries {
-  /** An attempt may have been executed, although no result came. */
-  inDoubt = false;
-  /** The epoch of the last answer. */
-  epoch = "";
-  failures = 0;
-  /** Attempts whose token was refused. */
-  refusals = 0;
-  /** Why each node failed last. One may refuse connections, while another says that there is no leader. */
-  readonly reasons = new Map<string, string>();
-  readonly #deadline: number;
-
-  /** After stop, no further attempt begins. */
-  constructor(
-    timeoutMs: number,
-    readonly stop?: AbortSignal,
-  ) {
-    refuseClient();
-    this.#deadline = performance.now() + timeoutMs;
-  }
-
-  get leftMs(): number {
-    return Math.max(0, this.#deadline - performance.now());
-  }
-}
 
 interface CallOptions {
   tries?: Tries;
@@ -73,7 +47,7 @@ export class Transport {
     readonly judge: Judge,
   ) {
     this.#chooser = new Chooser(servers);
-    this.#level = new LevelCheck(judge);
+    this.#level = new LevelCheck(judge, () => this.failOver());
     this.warn = judge.warn;
     this.epochs = new Epochs(judge.warn);
   }
@@ -115,13 +89,7 @@ export class Transport {
 
   async *#afterLevelCheck(pieces: AsyncGenerator<string>, { tries, signal }: AttemptOptions): AsyncGenerator<string> {
     const options = { tries, signal, headers: { "Content-Type": "application/json" } };
-    const readStatus = async () => JSON.parse(await join(this.#exchange("/edri.v1.Cluster/Status", "{}", options)));
-    try {
-      await this.#level.run(readStatus, () => this.failOver());
-    } catch (error) {
-      tries.inDoubt = false; // the call itself was not sent
-      throw error instanceof SyntaxError ? new EdriError("unavailable", "the status is not JSON") : error;
-    }
+    await this.#level.run(tries, () => join(this.#exchange("/edri.v1.Cluster/Status", "{}", options)));
     yield* pieces;
   }
 
