@@ -236,12 +236,12 @@ export function checked<T>(given: Rule, value: T, name: string, judge: Judge = t
   return given(value, name, onConsole(judge)) as T;
 }
 
-/** Converts a value that may come from another program. If it cannot, it only warns. */
+/** Converts a field of a Problem, which may come from another program. If it cannot, it only warns. */
 export function tolerated<T>(given: Rule, value: T, name: string): T {
   return value === undefined || value === null ? value : (given(value, name, warning) as T);
 }
 
-const warning: Judge = { ...throwing, refuse: (message) => warnOnce(throwing, "changed-value", message) };
+const warning: Judge = { ...throwing, refuse: (message) => warnOnce(throwing, "malformed-problem", message) };
 
 const object = suchThat("a plain object", isObject);
 

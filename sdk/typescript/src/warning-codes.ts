@@ -22,6 +22,7 @@ export type WarningCode =
   | "ignored-input"
   | "literal-star"
   | "lossy-value"
+  | "malformed-problem"
   | "missing-await"
   | "outer-context"
   | "query-of-old-run"

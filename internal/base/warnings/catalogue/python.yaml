@@ -35,11 +35,6 @@ warnings:
     meaning: A step's declared exception cannot reach the workflow as its own class.
     remedy: Catch it in the step, and raise your own class with a unique name.
 
-  - code: malformed-problem
-    in: [python]
-    meaning: A field of a `Problem` has a type that the SDK cannot convert.
-    remedy: Pass the status as an `int`, and the texts as `str`.
-
   - code: unbound-method
     in: [python]
     meaning: A decorator stands on a method, and edri has no instance to call it on.

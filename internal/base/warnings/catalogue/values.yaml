@@ -27,3 +27,8 @@ warnings:
     in: [python, typescript]
     meaning: An error reaches the workflow without one of its fields.
     remedy: Give the field a type that JSON can hold.
+
+  - code: malformed-problem
+    in: [python, typescript]
+    meaning: A field of a `Problem` has a type that the SDK cannot convert.
+    remedy: Pass the status as an integer, and the other fields as strings.
