@@ -32,7 +32,7 @@ import (
 // the functions that apply's packages reach.
 var mixed = []string{
 	"store", "log", "managers", "workflows", "internal/base/oslimit", "internal/base/poison", "internal/base/secrets",
-	"internal/forward", "internal/frames", "internal/format/spans", "internal/base/lossless", "internal/base/warnings",
+	"internal/forward", "internal/frames", "internal/format/spans", "internal/base/lossless", "internal/base/warnings", "internal/base/defaults",
 }
 
 // harmless are functions and variables that vary, each with the reason why apply decides the same.
