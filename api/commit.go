@@ -60,25 +60,40 @@ func (s *service) execute(ctx context.Context, commit []byte) ([]byte, error) {
 }
 
 func (s *service) submit(ctx context.Context, commit []byte) ([]byte, error) {
-	type answer struct {
-		result []byte
-		err    *event.Error
+	answers, err := s.submitAll(ctx, [][]byte{commit})
+	if err != nil {
+		return nil, err
 	}
-	answers := make(chan answer, 1)
-	s.cfg.Node.SubmitAs(callerOf(ctx).submits(), [][]byte{commit}, func(_ int, result []byte, err *event.Error) {
-		answers <- answer{result, err}
+	if answers[0].err != nil {
+		return nil, answers[0].err
+	}
+	return answers[0].result, resultError(answers[0].result)
+}
+
+// commitAnswer is a commit's encoded result, or the reason why the node has none.
+type commitAnswer struct {
+	result []byte
+	err    *event.Error
+}
+
+// submitAll submits commits in order, and waits for the answer to each.
+func (s *service) submitAll(ctx context.Context, commits [][]byte) ([]commitAnswer, error) {
+	answers := make([]commitAnswer, len(commits))
+	answered := make(chan struct{}, len(commits))
+	s.cfg.Node.SubmitAs(callerOf(ctx).submits(), commits, func(i int, result []byte, err *event.Error) {
+		answers[i] = commitAnswer{result, err}
+		answered <- struct{}{}
 	})
-	s.metrics.commits.Inc()
-	select {
-	case a := <-answers:
-		if a.err != nil {
-			return nil, a.err
+	s.metrics.commits.Add(float64(len(commits)))
+	for range commits {
+		select {
+		case <-answered:
+		case <-ctx.Done():
+			return nil, event.Errorf(event.CodeOutcomeUnknown,
+				"the request ended before the result came; the commit may take effect")
 		}
-		return a.result, resultError(a.result)
-	case <-ctx.Done():
-		return nil, event.Errorf(event.CodeOutcomeUnknown,
-			"the request ended before the result came; the commit may take effect")
 	}
+	return answers, nil
 }
 
 // committed returns the error of a wait for the outcome of a commit that took effect.

@@ -84,6 +84,21 @@ func (f *flow) count(requests, bytes int) {
 	}
 }
 
+// take counts up to n requests beyond the first, until a limit is reached. It returns how many it has counted.
+func (f *flow) take(n int) int {
+	if f == nil {
+		return n
+	}
+	for taken := range n {
+		for _, m := range f.meters {
+			if m.Take(time.Now()) > 0 {
+				return taken
+			}
+		}
+	}
+	return n
+}
+
 // await returns when no limit is reached, or nothing is to be held back.
 func (f *flow) await(ctx context.Context) {
 	if f == nil {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"sync"
@@ -60,6 +61,28 @@ func TestARoleAtItsLimitIsOverloaded(t *testing.T) {
 	}
 	if _, err := g.as("slow").Status(g.ctx); err != nil {
 		t.Errorf("the status, by which clients find the leader: %v", err)
+	}
+}
+
+func TestEachCommitOfARequestCountsForTheLimit(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	g.limited("slow", client.RoleLimit{Requests: 5})
+	g.bind("quick", "writer")
+	commits := make([]string, 200)
+	for i := range commits {
+		commits[i] = fmt.Sprintf(`{"session":99,"sequence":%d}`, i+1)
+	}
+	results := func(as string) int {
+		_, answer := g.ask(as, "Commits/CommitMany", `{"commits":[`+strings.Join(commits, ",")+`]}`)
+		return strings.Count(answer, `"sequence"`)
+	}
+	if got := results("slow"); got < 2 || got > 100 {
+		t.Errorf("with a limit: got %d results, want about 5", got)
+	}
+	if got := results("quick"); got != len(commits) {
+		t.Errorf("without a limit: got %d results, want %d", got, len(commits))
 	}
 }
 

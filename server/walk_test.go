@@ -62,6 +62,7 @@ var allowed = []struct{ role, follows, may string }{
 		Op: compare_key check_stream`},
 	{role: access.Writer, follows: access.Reader, may: `
 		Events: Commit CommitStream DeleteProducer
+		Commits: CommitMany
 		Requests: Send Call CallStream
 		Files: Offer
 		Keys: Put Delete Transact
@@ -131,6 +132,7 @@ const overLinks = `
 	Tunnels: Open Connect Write Get
 	Op: open_tunnel write_tunnel
 	Events: Commit CommitStream
+	Commits: CommitMany
 	Requests: Send Call CallStream
 	Files: Offer
 	Schedules: AppendLater CancelLater
