@@ -36,6 +36,7 @@ import (
 //	no-where    the proxy refuses a read, as a node that does not know where
 //	lose        the request is executed, and its answer is lost
 //	502         the request is executed, and the proxy answers in the node's place
+//	unsure      the commits are executed, and the node says that it has lost sight of all but the first
 //	deny        the request arrives with a wrong token
 //	expire      the commit's session has ended
 //	cut-event   a read breaks after its first event
@@ -153,6 +154,8 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 		panic(http.ErrAbortHandler)
 	case "502":
 		return io.ErrUnexpectedEOF
+	case "unsure":
+		return hideResults(w, response.Body)
 	case "cut-event":
 		cutAfter(w, response.Body, `"specversion"`)
 	case "cut-cursor":
@@ -166,6 +169,18 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 	return err
 }
 
+// hideResults copies an answer of CommitMany, with outcome_unknown in place of each result after the first.
+func hideResults(w io.Writer, body io.Reader) error {
+	var frame map[string][]json.RawMessage
+	if err := json.NewDecoder(body).Decode(&frame); err != nil {
+		return err
+	}
+	for i := 1; i < len(frame["results"]); i++ {
+		frame["results"][i] = json.RawMessage(`{"open":true,"error":{"code":"outcome_unknown"}}`)
+	}
+	return json.NewEncoder(w).Encode(frame)
+}
+
 // sdkFlusher passes an endless answer on as it comes.
 type sdkFlusher struct{ w http.ResponseWriter }
 
@@ -176,6 +191,12 @@ func (f sdkFlusher) Write(p []byte) (int, error) {
 
 // endSession closes the session of a commit, whether the commit has used its sequence or not.
 func (p *sdkProxy) endSession(r *http.Request, body []byte) error {
+	var many struct{ Commits []json.RawMessage }
+	if json.Unmarshal(body, &many) == nil && len(many.Commits) > 0 {
+		r = r.Clone(r.Context())
+		r.URL.Path = "/edri.v1.Events/Commit"
+		body = many.Commits[0]
+	}
 	var commit struct {
 		Session  string          `json:"session"`
 		Sequence int             `json:"sequence"`

@@ -111,10 +111,10 @@ class AsyncClient(Calls):
         return await self._batcher.own().write([op])
 
     async def _write_all(self, ops: list[bytes]) -> Message:
-        return await self._batcher.own().current_round().commit(ops, self._sessions.commit)
+        return await self._batcher.own().write(ops, plain=False)
 
     def _new_batcher(self) -> Batcher:
-        return Batcher(self._commit_each)
+        return Batcher(self._commit_each, self._sessions)
 
     async def _commit_each(self, writes: list[list[bytes]]) -> list[Message | Error]:
         done = await self._sessions.commit([op for [op] in writes], each=len(writes) > 1)

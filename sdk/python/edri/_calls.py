@@ -8,6 +8,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from . import _traces
+from ._commit_many import SharingSessions
 from ._digest import digest
 from ._errors import Error, Problem
 from ._json import to_json
@@ -15,7 +16,6 @@ from ._ops import Append, Appended, AppendLater, CancelLater, Check, CheckStream
 from ._options import checked, or_any
 from ._reader import read_batches, read_events
 from ._seconds import Seconds, in_seconds
-from ._sessions import Sessions
 from ._transport import Transport, Tries, encode
 from ._types import Types, definition, type_name, type_names
 from ._values import (
@@ -39,7 +39,7 @@ class Base:
     def __init__(self, transport: Transport, source: str) -> None:
         self._transport = transport
         self._declaration = transport.declaration
-        self._sessions = Sessions(transport)
+        self._sessions = SharingSessions(transport)
         self._source = source
 
     async def close(self) -> None:

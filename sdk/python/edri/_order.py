@@ -1,76 +1,73 @@
-"""Keeps the order of writes that begin in one round of the event loop, as with asyncio.gather.
+"""Finds the order of writes that begin in one round of the event loop, as with asyncio.gather.
 
-The batcher orders its own writes. A transaction or a write with an idempotency key needs a separate commit. Such a
-commit waits only for the round's earlier writes to the same stream, key or run. All other commits run in parallel.
+A write follows the round's earlier writes to the same target: a stream, a key or a run.
 """
 
 from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Awaitable, Callable
-from typing import Any
 
 from ._errors import Error, OutcomeUnknown
 from ._values import Message
 
 
+class Write:
+    """A transaction needs a commit of its own, as does a write with an idempotency key. Other writes are plain."""
+
+    def __init__(self, ops: list[bytes], plain: bool) -> None:
+        self.ops = ops
+        self.plain = plain
+        loop = asyncio.get_running_loop()
+        self.outcome: asyncio.Future[Message] = loop.create_future()
+        self.ended: asyncio.Future[bool] = loop.create_future()
+        """True if an outage has ended the write. Unlike outcome, it outlasts the caller's cancel."""
+        self.after: list[Write] = []
+        """The previous write to each target."""
+        self.follows_transaction = False
+        self.lane = 0
+
+    def end(self, outcome: Message | Exception) -> None:
+        self.after = []
+        self.ended.set_result(is_outage(outcome))
+        if self.outcome.done():
+            return
+        if isinstance(outcome, Exception):
+            self.outcome.set_exception(outcome)
+        else:
+            self.outcome.set_result(outcome)
+
+
 class Round:
-    """The writes that have begun in one round. A target is a stream, a key or a run."""
+    """The writes that have begun in one round."""
 
     def __init__(self) -> None:
-        # The last separate commit of each target. Its result is true if an outage has ended the commit.
-        self._commits: dict[str, asyncio.Future[bool]] = {}
-        # The batched writes of each target since that commit.
-        self._writes: dict[str, list[asyncio.Future[Message]]] = {}
-        # Most rounds have no separate commit, so batched writes are decoded only on demand.
-        self._undecoded: list[tuple[list[bytes], asyncio.Future[Message]]] = []
+        self._last: dict[str, Write] = {}
+        # Most rounds have no transaction, so plain writes are decoded only on demand.
+        self._undecoded: list[Write] = []
 
-    def add_batched(self, ops: list[bytes], outcome: asyncio.Future[Message]) -> list[asyncio.Future[bool]]:
-        """Records a batched write, and returns the commits for which it must wait."""
-        self._undecoded.append((ops, outcome))
-        return self._last_commits(_targets(ops)) if self._commits else []
+    def add(self, write: Write) -> None:
+        """Records a write, and sets the writes that it follows."""
+        self._undecoded.append(write)
+        if self._last or not write.plain:
+            for undecoded in self._undecoded:
+                self._link(undecoded)
+            self._undecoded.clear()
 
-    async def commit(self, ops: list[bytes], send: Callable[[list[bytes]], Awaitable[Message]]) -> Message:
-        """Sends a separate commit after the earlier writes to its targets."""
-        for batched, outcome in self._undecoded:
-            for target in _targets(batched):
-                self._writes.setdefault(target, []).append(outcome)
-        self._undecoded.clear()
-
-        targets = _targets(ops)
-        commits = self._last_commits(targets)
-        earlier: list[asyncio.Future[Any]] = [*commits]
-        ended: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        for target in targets:
-            earlier += self._writes.pop(target, [])
-            self._commits[target] = ended
-
-        outage = False
-        try:
-            if earlier:
-                await asyncio.wait(earlier)
-            if error := outage_of(commits):
-                raise error
-            return await send(ops)
-        except (Error, OutcomeUnknown) as failure:
-            outage = not isinstance(failure, Error) or failure.code == "unavailable"
-            raise
-        finally:
-            if all(write.done() for write in earlier):
-                ended.set_result(outage)
-            else:  # this commit was canceled, but later writes must still wait for the earlier writes
-                asyncio.gather(*earlier, return_exceptions=True).add_done_callback(lambda _: ended.set_result(False))
-
-    def _last_commits(self, targets: set[str]) -> list[asyncio.Future[bool]]:
-        return [self._commits[target] for target in targets if target in self._commits]
+    def _link(self, write: Write) -> None:
+        targets = _targets(write.ops)
+        write.after = [self._last[target] for target in targets if target in self._last]
+        write.follows_transaction = any(not earlier.plain or earlier.follows_transaction for earlier in write.after)
+        self._last.update(dict.fromkeys(targets, write))
 
 
-def outage_of(commits: list[asyncio.Future[bool]]) -> Error | None:
-    """Returns the error for a write that has waited through an outage. Otherwise each write would add its own timeout."""
-    if any(commit.result() for commit in commits):
-        return Error("unavailable", "not sent, because an earlier write to the same stream, key or run got no answer")
-    return None
+def is_outage(outcome: Message | Exception) -> bool:
+    return isinstance(outcome, OutcomeUnknown) or (isinstance(outcome, Error) and outcome.code == "unavailable")
+
+
+def not_sent() -> Error:
+    """The error of a write that has waited through an outage. Otherwise each write would add its own timeout."""
+    return Error("unavailable", "not sent, because an earlier write to the same stream, key or run got no answer")
 
 
 def _targets(ops: list[bytes]) -> set[str]:

@@ -1,7 +1,7 @@
 """Commits that take effect once, however often they are sent.
 
 The cluster executes each sequence of a session once, and answers a repeat with the kept result.
-A session here carries one commit at a time, so concurrent callers use several sessions.
+A session here carries one request at a time, so concurrent callers use several sessions.
 
 An error does not say whether the commit used its sequence: a node may refuse a retry although the
 first attempt took effect. So a fence follows, an empty commit with the same sequence. If the commit
@@ -13,15 +13,15 @@ from __future__ import annotations
 
 import base64
 from contextlib import suppress
-from dataclasses import dataclass
 
 from ._errors import Error, OutcomeUnknown
 from ._process import Pool
-from ._transport import Transport, Tries, with_ops
+from ._session import Session
+from ._transport import Transport, Tries
 from ._values import Message
 
 # For the commits that tasks make at the same time.
-_MAX_SESSIONS = 32
+MAX_SESSIONS = 32
 
 _SESSION_ENDED = {"session_expired", "epoch_changed"}
 
@@ -39,31 +39,22 @@ _RESULTS = {
 }
 
 
-@dataclass
-class _Session:
-    epoch: str  # a cluster that was restored from a backup gives the same ids to other sessions
-    epoch_hex: str
-    id: str
-    done: int = 0  # the last sequence that is known to be used
-
-
 class Sessions:
     """A pool of sessions. One whose sequence is uncertain is dropped, and expires in the cluster."""
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
-        self._idle: Pool[_Session] = Pool()
+        self._idle: Pool[Session] = Pool()
 
     async def commit(self, ops: list[bytes], each: bool = False) -> Message:
         """Returns the edri.v1.CommitResult of one or more operations. each lets them fail one by one."""
-        async with self._transport.io.limit("sessions", _MAX_SESSIONS):
-            return await self._commit(ops, each)
+        async with self._transport.io.limit("sessions", MAX_SESSIONS):
+            return await self._commit(ops, each, Tries(self._transport.timeout))
 
-    async def _commit(self, ops: list[bytes], each: bool) -> Message:
-        tries = Tries(self._transport.timeout)
+    async def _commit(self, ops: list[bytes], each: bool, tries: Tries, sent_in: Session | None = None) -> Message:
         while True:
-            session = await self._take(tries)
-            if refusal := self._transport.epochs.refusal(session.epoch_hex, ops):
+            session = sent_in or await self._take(tries)
+            if not sent_in and (refusal := self._transport.epochs.refusal(session.epoch_hex, ops)):
                 self._idle.own().append(session)
                 raise refusal
             try:
@@ -83,7 +74,7 @@ class Sessions:
             while True:
                 await self._send(self._idle.own().pop(), [b'{"closeSession":{}}'], tries)
 
-    async def _fence(self, session: _Session, error: Error, tries: Tries) -> Message:
+    async def _fence(self, session: Session, error: Error, tries: Tries) -> Message:
         in_doubt = tries.in_doubt  # a lost answer to the fence adds no doubt about the commit
         try:
             result = await self._send(session, [], tries)
@@ -99,26 +90,25 @@ class Sessions:
             raise error
         return result
 
-    async def _take(self, tries: Tries) -> _Session:
+    async def _take(self, tries: Tries) -> Session:
         with suppress(IndexError):
             while True:
                 session = self._idle.own().pop()
                 if session.epoch_hex == self._transport.epochs.current:
                     return session
-        opening = Tries(tries.left())  # an unused session does no harm, so its doubt does not count
+        opening = Tries(tries.left(), tries.stopping)  # an unused session does no harm, so its doubt does not count
         # The epoch comes first: a session must never be paired with a later epoch than its own.
         while not (epoch := (await self._transport.call("Cluster/Status", {}, opening)).get("epoch")):
             self._transport.fail_over(self._transport.current)
             await self._transport.back_off(opening, Error("unavailable", "the node has not joined a cluster"))
         epoch_hex = self._transport.epochs.meet(base64.b64decode(epoch).hex())
         result = await self._transport.call("Events/Commit", {"epoch": epoch, "ops": [{"openSession": {}}]}, opening)
-        return _Session(epoch, epoch_hex, result["results"][0]["sessionOpened"]["session"])
+        return Session(epoch, epoch_hex, result["results"][0]["sessionOpened"]["session"])
 
-    async def _send(self, session: _Session, ops: list[bytes], tries: Tries, each: bool = False) -> Message:
-        turn = {"session": session.id, "sequence": session.done + 1, "ackedThrough": session.done}
-        commit = with_ops({"epoch": session.epoch, **turn, "each": each}, ops)
-        return await self._transport.call("Events/Commit", commit, tries)
+    async def _send(self, session: Session, ops: list[bytes], tries: Tries, each: bool = False) -> Message:
+        return await self._transport.call("Events/Commit", session.encode(ops, each=each), tries)
 
-    def _release(self, session: _Session) -> None:
-        session.done += 1
-        self._idle.own().append(session)
+    def _release(self, session: Session, used: int = 1) -> None:
+        session.done += used
+        if session.done >= session.reserved:
+            self._idle.own().append(session)

@@ -48,7 +48,7 @@ _JSON = {"Content-Type": "application/json"}
 _HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
 
 _RETRYABLE = {"unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"}
-_DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
+DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
 
 # For answers without edri's code, which come from a proxy or from a node that lacks the call.
 _CODE_OF_STATUS = {400: "internal", 401: "unauthenticated", 403: "denied", 404: "internal", 413: "too_large"}
@@ -77,8 +77,8 @@ class Tries:
         self.renewed = False
         """An attempt was repeated because its token or certificate was replaced meanwhile."""
         self._deadline = time.monotonic() + timeout
-        self._stopping = stopping
-        self._failures = 0
+        self.stopping = stopping
+        self.failures = 0
 
     def left(self) -> float:
         return self._deadline - time.monotonic()
@@ -87,15 +87,15 @@ class Tries:
         """Returns the time to wait before the next attempt, or raises if there is none."""
         if error.code not in _RETRYABLE and not isinstance(error, NoToken):
             raise error
-        self._failures += 1
-        pause: float = 0.015 * 2 ** min(self._failures, 6) * random.uniform(0.5, 1)
-        if pause >= self.left() or self._stopping():
+        self.failures += 1
+        pause: float = 0.015 * 2 ** min(self.failures, 6) * random.uniform(0.5, 1)
+        if pause >= self.left() or self.stopping():
             if isinstance(error, NoToken):
                 raise error
             raise Error("unavailable", describe_outage(self.reasons, error.message)) from error
-        if self._failures % 10 == 0:
-            logger.warning("still retrying after %d attempts: %s", self._failures, error)
-        elif self._failures == 1 and isinstance(error, NoToken):
+        if self.failures % 10 == 0:
+            logger.warning("still retrying after %d attempts: %s", self.failures, error)
+        elif self.failures == 1 and isinstance(error, NoToken):
             logger.warning("retrying: %s", error)
         return pause
 
@@ -134,7 +134,7 @@ class Transport:
 
     async def require_level(self, tries: Tries) -> None:
         """Raises LevelTooLow unless the cluster supports the declared defaults."""
-        asking = Tries(tries.left(), tries._stopping)  # a lost answer here casts no doubt on the caller's write
+        asking = Tries(tries.left(), tries.stopping)  # a lost answer here casts no doubt on the caller's write
         deadline = None
         while self.needs_level:
             status = await self.call("Cluster/Status", {}, asking)
@@ -290,7 +290,7 @@ class Attempt:
 
 def _refusal(response: Response, body: bytes, tries: Tries) -> Error:
     code = response.headers.get("edri-error-code")
-    if not code or code in _DOUBTFUL:
+    if not code or code in DOUBTFUL:
         tries.in_doubt = True
     if not code:
         text = body[:200].decode(errors="replace").strip()

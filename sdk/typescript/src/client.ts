@@ -1,5 +1,6 @@
 import type { Arrived } from "./arrived.js";
 import { Batcher } from "./batcher.js";
+import { SharingSessions } from "./commit-many.js";
 import { readKeys } from "./buckets.js";
 import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { connectionOf } from "./connection.js";
@@ -22,7 +23,6 @@ import { call } from "./requests.js";
 import { checked, lenientShape, withoutUndefined } from "./rules.js";
 import * as runs from "./runs.js";
 import { setSchedule, triggerSchedule } from "./schedules.js";
-import { Sessions } from "./sessions.js";
 import { checkMethods, iterators, ofClient } from "./signatures.js";
 import { subscribe, waitHandled, warnOfMembers } from "./subscribe.js";
 import { sending } from "./traces.js";
@@ -65,7 +65,7 @@ import * as wire from "./wire.js";
 export class Client {
   readonly #judge: Judge;
   readonly #transport: Transport;
-  readonly #sessions: Sessions;
+  readonly #sessions: SharingSessions;
   readonly #batcher: Batcher;
   readonly #repairs: Repairs;
   readonly #source: string;
@@ -85,8 +85,12 @@ export class Client {
     this.#judge = { ...judge, warn: options.warn ?? console.warn };
     const { nodes, hosts, resolved } = connectionOf(options);
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, this.#judge);
-    this.#sessions = new Sessions(this.#transport);
-    this.#batcher = new Batcher(this.#transport, (ops, each, tries) => this.#sessions.commit(ops, each, tries));
+    this.#sessions = new SharingSessions(this.#transport);
+    this.#batcher = new Batcher(
+      this.#transport,
+      (ops, each, tries) => this.#sessions.commit(ops, each, tries),
+      (commits) => this.#sessions.commitMany(commits),
+    );
     this.#repairs = new Repairs(this.#transport, this.#sessions);
     const withDefaults = (defaults?: string) => this.#withDefaults(resolved, defaults);
     register(this, { hosts, judge: this.#judge, transport: this.#transport, sessions: this.#sessions, withDefaults });

@@ -16,7 +16,7 @@ const maxTimerMs = 2 ** 31 - 1;
 // An authority in ca.crt need not be a root. Node knows this option from 20.18 and 22.9 on.
 const trust = { allowPartialTrustChain: true };
 
-const doubtful = ["outcome_unknown", "deadline_exceeded", "internal"];
+export const doubtful = ["outcome_unknown", "deadline_exceeded", "internal"];
 
 // For answers without edri's code, which come from a proxy or from a node that lacks the call.
 const codeOfStatus: Record<number, string> = {

@@ -2,6 +2,7 @@
 // They share its proxy, so they run in one process, one after the other.
 import "./calls.js";
 import "./order.js";
+import "./gather.js";
 import "./rotation.js";
 import "./consume.js";
 import "./distance.js";
