@@ -30,7 +30,7 @@ const (
 )
 
 // onlyLogs matches the logs that are kept at any size, because no small log has their operations.
-var onlyLogs = regexp.MustCompile(`^server |ABulkRepairOutlives`)
+var onlyLogs = regexp.MustCompile(`^server |ABulkRepairOutlives|RetentionCountsTheFailures|FindingsOutlastALeader`)
 
 var recordFrom = flag.String("golden.from", "", "write testdata/entries-new.gz from the logs in this folder")
 
