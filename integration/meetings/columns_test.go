@@ -34,11 +34,11 @@ var upgrade = column{"upgrade", func(s *site) {
 	s.goOn("new")
 }}
 
-// lastUpgrade begins at the last release, and upgrade at the release before it.
-var lastUpgrade = column{"last upgrade", upgrade.happen}
+// upgrades begin at the last three releases.
+var upgrades = []column{upgrade, {"later upgrade", upgrade.happen}, {"last upgrade", upgrade.happen}}
 
 // firstLevels has the feature level at which each upgrade begins.
-var firstLevels = map[string]uint32{upgrade.name: 4, lastUpgrade.name: 5}
+var firstLevels = map[string]uint32{upgrade.name: 4, "later upgrade": 5, "last upgrade": 6}
 
 var columns = []column{
 	{"restore", func(s *site) {

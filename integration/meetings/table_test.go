@@ -39,7 +39,7 @@ func TestTable(t *testing.T) {
 		if short && r.name != "deliveries" {
 			continue
 		}
-		for _, c := range append(slices.Clone(columns), upgrade, lastUpgrade) {
+		for _, c := range slices.Concat(columns, upgrades) {
 			t.Run(r.name+"/"+c.name, func(t *testing.T) {
 				if why := r.senseless[c.name]; why != "" {
 					t.Skip("nothing to check: " + why)
