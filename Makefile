@@ -12,6 +12,8 @@ FUZZTIME ?= 20s
 ARGS    ?=
 # The platforms of `make dist`, such as TARGETS=linux/amd64. Default: Linux and macOS, amd64 and arm64.
 TARGETS ?=
+# The releases whose programs `make compat` runs: last or all.
+RELEASES ?= last
 
 BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
@@ -187,9 +189,8 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 	done
 
 .PHONY: compat
-compat: ## Run the programs of each release with today's SDKs and nodes, and upgrade a cluster (needs git's history, Python and npm)
-	@EDRI_COMPAT=1 $(SUITE) -parallel 4 -timeout 30m -run '^TestCompat' ./integration $(ARGS)
-	@echo "compat: two known exceptions, see docs/upgrades.md: a step's timeout is a TimeoutError, and a result's Date is typed as a string"
+compat: ## Run the last release's programs and tests with today's code, and upgrade a cluster (needs git's history, Python and npm)
+	@EDRI_COMPAT=$(RELEASES) $(SUITE) -parallel 4 -timeout 1h -run '^TestCompat' ./integration $(ARGS)
 
 .PHONY: bench
 bench: build ## Measure appends and scans on three local nodes beside the disk's own limit
@@ -231,7 +232,8 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 	  micromamba create --yes --quiet --prefix $(BIN)/.buckets --override-channels --channel conda-forge seaweedfs=4.18 garage=2.2.0
 
 .PHONY: soak
-soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
+soak: ## Run the long campaigns: older releases, faults, damage, simulated clusters, models (hours)
+	$(MAKE) compat RELEASES=all ARGS=
 	if command -v micromamba; then $(MAKE) pandas; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v -run 'NothingIsLost|UnderFaults' ./integration -round-trip 10ms

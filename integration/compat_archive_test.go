@@ -12,7 +12,7 @@ import (
 
 // This release cannot see encrypted objects. It must not restore the last unencrypted write as the latest state.
 func TestCompatRestoreRefusesAnEncryptedArchive(t *testing.T) {
-	needsCompat(t)
+	needsAllReleases(t)
 	const release = "a431d614"
 	ctx, cancel := context.WithTimeout(t.Context(), compileTime)
 	defer cancel()

@@ -30,12 +30,15 @@ var manualsGoCode = map[string][]string{
 func TestCompatGoTests(t *testing.T) {
 	needsCompat(t)
 	var packages []string
-	for _, r := range releases {
+	for _, r := range checkedReleases() {
 		tree := releasedTree(t, r.commit)
 		for _, folder := range goPrograms(t, tree) {
 			packages = append(packages, adoptProgram(t, tree, folder))
 		}
 		for folder, patterns := range manualsGoCode {
+			if r.commit == releases[0].commit && slices.Contains(goSDK, folder) {
+				continue // TestCompatSuites runs these tests
+			}
 			if files := readMatching(t, filepath.Join(tree, folder), patterns...); len(files) > 0 {
 				maps.Copy(files, readMatching(t, filepath.Join("testdata", "compat", folder), "*.go"))
 				packages = append(packages, adopt(t, folder, files))

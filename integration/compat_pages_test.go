@@ -112,6 +112,7 @@ func (page releasedPage) read(t *testing.T, tree string) (commands, excerpts []s
 				excerpts = append(excerpts, b.Lines...)
 			case b.Language == "text":
 				commands[len(commands)-1] += " >printed && diff - printed" + text
+			case b.Language == "go" && file == page.program: // an excerpt
 			case file != "":
 				commands = append(commands, "cat >"+file+text)
 			}
@@ -142,7 +143,11 @@ func fileOf(b guide.Block, otherwise string) string {
 
 func (p oldPrograms) runRecipes(t *testing.T) {
 	r := &recipes{T: t, dir: t.TempDir(), database: outside.Postgres(t), server: start(t, 1).URLs()[0]}
-	r.install(p.path("docs/history.md"))
+	page := "docs/read-models.md"
+	if !p.has(page) {
+		page = "docs/history.md"
+	}
+	r.install(p.path(page))
 	r.sql(newOrder)
 	r.awaitExact(r.start("relay.py"), r.start("model.py"))
 }

@@ -11,10 +11,27 @@ import (
 // needsCompat skips a test of make compat in other runs.
 func needsCompat(t *testing.T) {
 	t.Helper()
-	if os.Getenv("EDRI_COMPAT") != "1" {
+	if os.Getenv("EDRI_COMPAT") == "" {
 		t.Skip("needs make compat")
 	}
 	t.Parallel()
+}
+
+// needsAllReleases skips a test that make compat leaves to make soak.
+func needsAllReleases(t *testing.T) {
+	t.Helper()
+	if os.Getenv("EDRI_COMPAT") != "all" {
+		t.Skip("needs make soak, or make compat RELEASES=all")
+	}
+	t.Parallel()
+}
+
+// checkedReleases returns the releases whose programs run.
+func checkedReleases() []released {
+	if os.Getenv("EDRI_COMPAT") == "all" {
+		return releases
+	}
+	return releases[:1]
 }
 
 func TestCompatRollingUpgrade(t *testing.T) {
@@ -33,7 +50,7 @@ func TestCompatPrograms(t *testing.T) {
 	needsCompat(t)
 	pythonSDK(t)
 	skipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
-	for _, r := range releases {
+	for _, r := range checkedReleases() {
 		t.Run(r.commit, func(t *testing.T) {
 			t.Parallel()
 			p := oldPrograms{tree: releasedTree(t, r.commit)}

@@ -19,6 +19,9 @@ import (
 // binaries is the folder of edri and edri-server, built once for all tests.
 var binaries string
 
+// fastTempDir is the folder for temporary files that the tests of other packages use. make keeps it in memory.
+var fastTempDir = os.TempDir()
+
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {

@@ -20,6 +20,24 @@ type released struct {
 
 // releases has the newest first. A page that only starts examples is left out where a later release has the same examples.
 var releases = []released{
+	{"2b6359f3", 6, []releasedPage{
+		{file: "README.md", program: "shop.py"},
+		{file: "docs/python.md"},
+		{file: "docs/python-workflows.md", after: pipelineCommands(":", "python3 sdk/python/examples/documents.py", `{"by": "desk 1"}`)},
+		{file: "docs/typescript.md"},
+		{file: "docs/typescript-workflows.md",
+			after: pipelineCommands(":", "node sdk/typescript/dist/examples/documents.js", `{"by": "desk 1", "approved": true}`)},
+		{file: "docs/sdk-uploads.md"},
+		{file: "docs/workflows-elsewhere.md"},
+		{file: "docs/output.md"},
+		{file: "docs/go.md", excerpts: true},
+		{file: "docs/tour.md", after: billsOfWorkers()},
+		{file: "docs/event-sourcing.md", before: startNode},
+		{file: "docs/push.md", before: startNode},
+		{file: "docs/queues.md", before: startNode},
+		{file: "docs/tunnels.md", before: startNode},
+		{file: "examples/shop/README.md", after: awaitPacked},
+	}},
 	{"a431d614", 5, []releasedPage{
 		{file: "README.md", program: "shop.py"},
 		{file: "docs/python.md"},
@@ -30,12 +48,6 @@ var releases = []released{
 		{file: "docs/sdk-uploads.md"},
 		{file: "docs/workflows-elsewhere.md"},
 		{file: "docs/go.md", excerpts: true},
-		{file: "docs/tour.md", after: billsOfWorkers()},
-		{file: "docs/event-sourcing.md", before: startNode},
-		{file: "docs/push.md", before: startNode},
-		{file: "docs/queues.md", before: startNode},
-		{file: "docs/tunnels.md", before: startNode},
-		{file: "examples/shop/README.md", after: awaitPacked},
 	}},
 	{"20dfe90b", 4, []releasedPage{
 		{file: "README.md", program: "shop.py"},

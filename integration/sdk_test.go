@@ -168,11 +168,27 @@ func pipelineCommands(build, program, approval string) []string {
 	}
 }
 
-// runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, a copied
-// event, and an sdkProxy.
+// runSDKTests runs a command beside the cluster of startSDKCluster.
 func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	t.Helper()
 	ctx := within(t, 8*time.Minute)
+	c, env := startSDKCluster(t, ctx)
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), env...)
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s", out)
+	logPythonSkips(t, out)
+	must(t, err)
+	if !slices.ContainsFunc(c.Nodes(), func(n *cluster.Node) bool { return !n.Running() }) {
+		t.Error("no test killed the leader")
+	}
+}
+
+// startSDKCluster starts three nodes with TLS, a worker of the workflow divide, a copied event, and an sdkProxy.
+// It also returns the variables by which an SDK's tests find them.
+func startSDKCluster(t *testing.T, ctx context.Context) (*cluster.Cluster, []string) {
+	t.Helper()
 	certs, foreign, own := filepath.Join(t.TempDir(), "certs"), filepath.Join(t.TempDir(), "ca"), t.TempDir()
 	admin, tokenFile := filepath.Join(certs, "admin"), filepath.Join(own, "token")
 	c := startWithTLS(t, ctx, certs)
@@ -194,20 +210,11 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	config, err := c.Nodes()[0].TLS()
 	must(t, err)
 	proxy := httptest.NewServer(&sdkProxy{cluster: c, other: newSDKRestorable(t), nodes: &http.Transport{TLSClientConfig: config}})
-	defer proxy.Close()
+	t.Cleanup(proxy.Close)
 
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "EDRI_URL="+servers, "EDRI_TLS="+own, "EDRI_TOKEN=", "EDRI_TOKEN_FILE="+tokenFile,
-		"EDRI_TEST_PROXY="+proxy.Listener.Addr().String(), "EDRI_TEST_ADMIN="+admin, "EDRI_TEST_FOREIGN="+foreign,
-		"EDRI_TEST_CLI="+filepath.Join(binaries, "edri"))
-	out, err := cmd.CombinedOutput()
-	t.Logf("%s", out)
-	logPythonSkips(t, out)
-	must(t, err)
-	if !slices.ContainsFunc(c.Nodes(), func(n *cluster.Node) bool { return !n.Running() }) {
-		t.Error("no test killed the leader")
-	}
+	return c, []string{"EDRI_URL=" + servers, "EDRI_TLS=" + own, "EDRI_TOKEN=", "EDRI_TOKEN_FILE=" + tokenFile,
+		"EDRI_TEST_PROXY=" + proxy.Listener.Addr().String(), "EDRI_TEST_ADMIN=" + admin, "EDRI_TEST_FOREIGN=" + foreign,
+		"EDRI_TEST_CLI=" + filepath.Join(binaries, "edri")}
 }
 
 // startWithTLS makes certificates in a folder, and starts three nodes with them.

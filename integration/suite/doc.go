@@ -4,7 +4,8 @@
 //	suite [-modules 'DIR…'] [-missing FILE] [-remaining FILE] -- FLAG… ./PACKAGE…
 //
 // The summary groups skipped tests by their message, so that message should name the command that enables the
-// test. A test that leaves out only a part of itself logs a line that begins with "left out: ".
+// test. A test that leaves out only a part of itself logs a line that begins with "left out: ". A line that begins
+// with "result: " is printed even if its test passes.
 //
 // With -short, the file of -remaining gets the names of the tests that did not pass in full. Without -short, only
 // the tests in that file run. So CI runs make test and make test-all, and repeats no test.

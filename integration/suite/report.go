@@ -101,6 +101,9 @@ func (r *report) endTest(name string, e event) {
 		if strings.HasPrefix(lastMessage, "left out: ") {
 			r.skips[lastMessage] = append(r.skips[lastMessage], name)
 		}
+		if result, ok := strings.CutPrefix(lastMessage, "result: "); ok {
+			r.printf("     %s\n", result)
+		}
 	}
 	if e.Action == "skip" {
 		r.skips[lastMessage] = append(r.skips[lastMessage], name)
