@@ -75,7 +75,7 @@ func (c *Client) Archive() Archive { return Archive{c} }
 // Status asks the leader for its report on the archive. If brief is true, the leader does not list the archive's
 // newest files, and the report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
 func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
-	m, err := askIfKnown(ctx, a.c, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
+	m, err := askIfKnown(ctx, a.c.ask, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
 	if err != nil {
 		return ArchiveStatus{}, err
 	}

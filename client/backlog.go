@@ -44,8 +44,8 @@ func (c *Client) SubscriptionBacklog(ctx context.Context, name string, pending i
 	if pending < 0 || pending > maxPendingListed {
 		return info, event.Errorf(event.CodeInvalid, "%d pending events: must be 0 to %d", pending, maxPendingListed)
 	}
-	return c.getSubscription(ctx, &edriv1.GetSubscriptionRequest{
-		Name: name, Consistency: consistency.wire(), Backlog: true, Pending: uint32(pending),
+	return c.getSubscription(ctx, consistency, &edriv1.GetSubscriptionRequest{
+		Name: name, Backlog: true, Pending: uint32(pending),
 	})
 }
 

@@ -102,8 +102,8 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) error {
 
 // BucketInfo returns the state of a bucket, or not_found.
 func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) (info BucketInfo, err error) {
-	request := &edriv1.GetBucketRequest{Name: name, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
-	response, err := invoke(ctx, c.ask, keysGetBucket, request)
+	request := &edriv1.GetBucketRequest{Name: name}
+	response, err := invoke(ctx, c.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition), keysGetBucket, request)
 	if err != nil {
 		return BucketInfo{}, err
 	}
@@ -119,9 +119,9 @@ func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) i
 // BucketsAfter is like Buckets, but starts after the given bucket name. Use it to resume a listing.
 func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
 	return func(yield func(BucketInfo, error) bool) {
-		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
+		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after}
 		for more := true; more; {
-			page, err := invoke(ctx, c.ask, keysListBuckets, request)
+			page, err := invoke(ctx, c.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition), keysListBuckets, request)
 			if err != nil {
 				yield(BucketInfo{}, err)
 				return

@@ -36,6 +36,7 @@ type Client struct {
 	urgent   warnings.Reporter // logs warnings about wrong results, even if Config.Logger is nil
 	advice   warnings.Reporter // logs only to Config.Logger
 	epochs   epochs
+	writes   ownWrites
 	pool     pool
 	reads    keyReads
 	tunnels  tunnelLine

@@ -46,9 +46,9 @@ func (c *Client) DeadLetters(ctx context.Context, subscription string, consisten
 // DeadLettersAfter is like DeadLetters, but starts after the given position. Use it to resume a listing.
 func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, after event.Position, consistency Consistency) iter.Seq2[DeadLetter, error] {
 	return func(yield func(DeadLetter, error) bool) {
-		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after), Consistency: consistency.wire()}
+		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after)}
 		for more := true; more; {
-			page, err := invoke(ctx, c.ask, subscriptionsListDead, request)
+			page, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), subscriptionsListDead, request)
 			if err != nil {
 				yield(DeadLetter{}, err)
 				return

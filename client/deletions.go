@@ -94,7 +94,7 @@ func (c *Client) PreviewErase(ctx context.Context) (DeletionPreview, error) {
 }
 
 func (c *Client) previewDeletion(ctx context.Context, request *edriv1.PreviewDeletionRequest) (DeletionPreview, error) {
-	m, err := askIfKnown(ctx, c, deletionsPreview, request)
+	m, err := askIfKnown(ctx, c.ask, deletionsPreview, request)
 	if err != nil {
 		return DeletionPreview{}, err
 	}
@@ -127,17 +127,17 @@ func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
 // LinkBacklog counts the events that are not yet copied to the other side of a link. Pass a result of Client.Link or
 // Client.Links. After DeleteLink, these events are never copied.
 func (c *Client) LinkBacklog(ctx context.Context, l Link) (Loss, error) {
-	m, err := askIfKnown(ctx, c, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
+	m, err := askIfKnown(ctx, c.askCaughtUp, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
 	if err != nil {
 		return Loss{}, err
 	}
 	return newLoss(m), nil
 }
 
-// askIfKnown makes a read-only RPC with retries, like Client.ask. But it fails at once if the node is too old to know
+// askIfKnown makes a read-only RPC with retries, like invoke. But it fails at once if the node is too old to know
 // the procedure.
-func askIfKnown[Req, Res any](ctx context.Context, c *Client, procedure unary[Req, Res], request *Req) (response *Res, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) (err error) {
+func askIfKnown[Req, Res any](ctx context.Context, ask retryPolicy, procedure unary[Req, Res], request *Req) (response *Res, err error) {
+	err = ask(ctx, func(ctx context.Context, n *server) (err error) {
 		response, err = procedure.call(ctx, n, request)
 		if connect.CodeOf(err) == connect.CodeUnimplemented {
 			return event.Errorf(event.CodeInternal, "the node does not know this call; upgrade it if it runs an older version")

@@ -50,6 +50,12 @@
 //
 // A [Producer] is a lane of its own with a named session that never expires.
 //
+// # What a read sees
+//
+// With the defaults of 0.7 ([Config.Defaults]), reads are linearizable unless they ask for [AllowStale]. A stale read
+// still waits up to a second for the client's own writes. After commits, it asks the node for their position. After
+// any other write, it first tries a linearizable read. See own_writes.go.
+//
 // # How events are delivered
 //
 // [Client.Consume] joins a subscription as a member, over one Deliver stream to the leader. A settlement reports a
@@ -125,5 +131,5 @@
 //
 // Client and Producer may be used from many goroutines, a Reader from one at a
 // time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and monitor.mu are held
-// with no other, except that monitor.mu comes before Client.mu.
+// with no other, except that monitor.mu comes before Client.mu. No lock is taken while ownWrites.mu is held.
 package client

@@ -15,22 +15,19 @@ const (
 	eventsListStreams unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = edriv1connect.EventsListStreamsProcedure
 )
 
-// ReadOptions say how fresh an answer must be. The zero value allows an answer that lacks the latest writes.
+// ReadOptions say how fresh an answer must be.
 type ReadOptions struct {
-	Consistency Consistency // how fresh the answer must be; default Stale
+	Consistency Consistency // how fresh the answer must be
 	// MinPosition makes the server wait until it has applied the position.
 	MinPosition event.Position
 }
 
 // Get returns the event at a position, or not_found.
 func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions) (event.Recorded, error) {
-	request := &edriv1.GetRequest{
-		Position:    uint64(position),
-		Consistency: o.Consistency.wire(),
-		MinPosition: uint64(o.MinPosition),
-	}
+	request := &edriv1.GetRequest{Position: uint64(position)}
 	var recorded event.Recorded
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
+	ask := c.askJournal(o, &request.Consistency, &request.MinPosition)
+	err := ask(ctx, func(ctx context.Context, n *server) error {
 		response, err := eventsGet.call(ctx, n, request)
 		if err != nil {
 			return err
@@ -56,7 +53,7 @@ func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, e
 	return func(yield func(Stream, error) bool) {
 		request := &edriv1.ListStreamsRequest{Prefix: prefix}
 		for {
-			page, err := c.listStreams(ctx, request)
+			page, err := c.listStreams(ctx, request, ReadOptions{})
 			if err != nil {
 				yield(Stream{}, err)
 				return
@@ -77,7 +74,7 @@ func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, e
 // StreamPage returns one page of the streams whose names begin with prefix, and whether more follow. The page starts
 // after the given name. The limit is the page size, at most 10,000; 0 means 1,000.
 func (c *Client) StreamPage(ctx context.Context, prefix, after string, limit uint32) (streams []Stream, more bool, err error) {
-	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{Prefix: prefix, After: after, Limit: limit})
+	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{Prefix: prefix, After: after, Limit: limit}, ReadOptions{})
 	for _, s := range page.GetStreams() {
 		streams = append(streams, newStream(s))
 	}
@@ -90,10 +87,7 @@ func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream
 		return Stream{}, err
 	}
 	// An exact match sorts first among the names with this prefix.
-	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{
-		Prefix: name, Limit: 1,
-		Consistency: o.Consistency.wire(), MinPosition: uint64(o.MinPosition),
-	})
+	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{Prefix: name, Limit: 1}, o)
 	if err != nil {
 		return Stream{}, err
 	}
@@ -103,8 +97,9 @@ func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream
 	return newStream(page.Streams[0]), nil
 }
 
-func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsRequest) (page *edriv1.ListStreamsResponse, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsRequest, o ReadOptions) (page *edriv1.ListStreamsResponse, err error) {
+	ask := c.askJournal(o, &request.Consistency, &request.MinPosition)
+	err = ask(ctx, func(ctx context.Context, n *server) error {
 		response, err := eventsListStreams.call(ctx, n, request)
 		if err == nil {
 			page = response
@@ -141,6 +136,7 @@ func (c *Client) askFrom(ctx context.Context, next func() *server, call func(con
 // await retries a read-only call that may wait indefinitely, such as for the end of a run. A callback (next) chooses
 // the server for each attempt.
 func (c *Client) await(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
+	defer c.wrote(nil) // the program expects to read the results of the work that it has waited for
 	return c.retry(ctx, next, lasting, call)
 }
 

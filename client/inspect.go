@@ -92,7 +92,7 @@ func (c *Client) CountRuns(ctx context.Context) (RunCounts, error) {
 // CountMatchingRuns is CountRuns for the runs that match a filter; see RunPages. The node reads up to
 // 100,000 runs for it. If that is not enough, Complete is false.
 func (c *Client) CountMatchingRuns(ctx context.Context, filter string) (RunCounts, error) {
-	m, err := invoke(ctx, c.ask, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
+	m, err := invoke(ctx, c.askCaughtUp, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
 	counts := RunCounts{Complete: m.GetComplete()}
 	for _, n := range m.GetCounts() {
 		counts.Counts = append(counts.Counts, RunCount{Type: n.Type, Status: runwire.StatusOf(n.Status), Paused: n.Paused, Runs: n.Runs})

@@ -61,23 +61,23 @@ func (k KeyKind) String() string {
 
 // KeyReadOptions say how fresh an answer must be. The zero value is linearizable.
 type KeyReadOptions struct {
-	// If Stale is true, the server answers from its own copy of the data, which may lack the latest writes.
+	// If Stale is true, the server answers from its own copy of the data; see AllowStale.
 	Stale bool
-	// MinPosition makes the server wait until it has applied the position. The read may then miss
-	// later writes.
+	// MinPosition makes the server wait until it has applied the position. Without the defaults of 0.7, the read may
+	// then miss later writes of other clients.
 	MinPosition event.Position
 	// The field At selects the key's value as of this position; 0 means the current value. Only Get supports it.
 	At event.Position
 }
 
-func (o KeyReadOptions) consistency() edriv1.Consistency {
+func (o KeyReadOptions) readOptions() ReadOptions {
 	switch {
 	case o.Stale:
-		return edriv1.Consistency_CONSISTENCY_STALE
+		return ReadOptions{Consistency: AllowStale, MinPosition: o.MinPosition}
 	case o.MinPosition > 0:
-		return edriv1.Consistency_CONSISTENCY_UNSPECIFIED
+		return ReadOptions{MinPosition: o.MinPosition}
 	}
-	return edriv1.Consistency_CONSISTENCY_LINEARIZABLE
+	return ReadOptions{Consistency: Linearizable}
 }
 
 // Bucket reads and changes the keys of one bucket.
@@ -143,10 +143,9 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 	if o == (KeyReadOptions{}) {
 		return b.client.reads.get(ctx, b.name, key)
 	}
-	request := &edriv1.GetKeyRequest{
-		Bucket: b.name, Key: key, At: uint64(o.At), Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
-	}
-	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
+	request := &edriv1.GetKeyRequest{Bucket: b.name, Key: key, At: uint64(o.At)}
+	ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
+	err = ask(ctx, func(ctx context.Context, n *server) error {
 		response, err := keysGet.call(ctx, n, request)
 		if err == nil {
 			e = newKeyEntry(response)
@@ -201,9 +200,9 @@ func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, l
 	}
 	request := &edriv1.ListKeysRequest{
 		Bucket: b.name, Prefix: prefix, After: after, Reverse: reverse, Limit: uint32(max(limit, 0)),
-		Consistency: o.consistency(), MinPosition: uint64(o.MinPosition),
 	}
-	err = b.client.ask(ctx, func(ctx context.Context, n *server) error {
+	ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
+	err = ask(ctx, func(ctx context.Context, n *server) error {
 		m, err := keysList.call(ctx, n, request)
 		if err != nil {
 			return err
@@ -246,10 +245,11 @@ func (b *Bucket) List(ctx context.Context, prefix string, o KeyReadOptions) iter
 // History returns the kept changes of a key, oldest first, with its deletions. The boolean result is true if earlier
 // changes are no longer kept.
 func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (list []KeyEntry, cut bool, err error) {
-	request := &edriv1.KeyHistoryRequest{Bucket: b.name, Key: key, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
+	request := &edriv1.KeyHistoryRequest{Bucket: b.name, Key: key}
 	for more := true; more; {
 		var page *edriv1.KeyHistoryResponse
-		err := b.client.ask(ctx, func(ctx context.Context, n *server) error {
+		ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
+		err := ask(ctx, func(ctx context.Context, n *server) error {
 			response, err := keysHistory.call(ctx, n, request)
 			if err == nil {
 				page = response

@@ -152,6 +152,12 @@ func (w *KeyWatch) connect() bool {
 		w.again(e, false)
 		return false
 	}
+	if w.request.From != 0 { // the client may just have created the bucket
+		if err := w.client.catchUp(w.ctx, w.server, fromJournal, AllowStale); err != nil {
+			w.again(fromRPC(err), answered(err))
+			return false
+		}
+	}
 	stream, err := keysWatch.open(w.ctx, w.server, &w.request)
 	if err != nil {
 		w.again(fromRPC(err), answered(err))

@@ -24,16 +24,16 @@ type DelayedEvent struct {
 // DelayedQuery selects delayed events by their streams. An empty field matches all events.
 type DelayedQuery struct {
 	Stream, StreamPrefix string      // events of this stream, or of all streams with this prefix
-	Consistency          Consistency // how fresh the answer must be; default Stale
+	Consistency          Consistency // how fresh the answer must be
 }
 
 // DelayedEvents lists the events that AppendLater has scheduled and that are not appended yet, in no particular order.
 // It leaves out the streams that the caller may not read. The sequence ends after the first error.
 func (c *Client) DelayedEvents(ctx context.Context, q DelayedQuery) iter.Seq2[DelayedEvent, error] {
 	return func(yield func(DelayedEvent, error) bool) {
-		request := &edriv1.ListLaterRequest{Stream: q.Stream, StreamPrefix: q.StreamPrefix, Consistency: q.Consistency.wire()}
+		request := &edriv1.ListLaterRequest{Stream: q.Stream, StreamPrefix: q.StreamPrefix}
 		for more := true; more; {
-			page, err := askIfKnown(ctx, c, delayedList, request)
+			page, err := askIfKnown(ctx, c.askState(fromNode, q.Consistency, &request.Consistency), delayedList, request)
 			if err != nil {
 				yield(DelayedEvent{}, err)
 				return

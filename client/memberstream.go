@@ -27,6 +27,7 @@ const (
 // memberStream is one stream of the Deliver RPC, on which a member receives events and reports handler results.
 type memberStream struct {
 	member *member
+	server *server
 	abort  context.CancelCauseFunc
 
 	// Only the goroutine that sends on the stream uses these fields. That is the goroutine that called Consume.
@@ -54,7 +55,7 @@ func (m *member) serve() (progress bool, f failure) {
 	copy(m.epoch[:], epoch)
 	ctx, abort := context.WithCancelCause(m.life)
 	wake := func() { wakeup.Send(m.wake) }
-	s := &memberStream{member: m, abort: abort, again: newAlarm(wake), leases: newAlarm(wake)}
+	s := &memberStream{member: m, server: n, abort: abort, again: newAlarm(wake), leases: newAlarm(wake)}
 	defer s.again.stop()
 	defer s.leases.stop()
 	conn := subscriptionsDeliver.open(ctx, n)
@@ -108,6 +109,9 @@ func (s *memberStream) accept(frame []byte) error {
 	}
 	if err := s.parts.Decode(frame); err != nil {
 		return err
+	}
+	if len(s.parts.Results)+len(s.parts.Deliveries) > 0 { // a delivery may overtake the result of the previous one
+		s.member.client.wrote(s.server)
 	}
 	progress, bad := s.member.accept(&s.parts)
 	s.progress = s.progress || progress

@@ -14,6 +14,7 @@ import (
 // once is the retry policy for a call that must not take effect twice. It retries like Client.ask, but only if the
 // last attempt certainly had no effect. Otherwise the error is outcome_unknown.
 func (c *Client) once(ctx context.Context, call func(context.Context, *server) error) error {
+	defer c.wrote(nil)
 	var unknown error
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
 		err := c.markUnsent(ctx, n, call)
@@ -48,6 +49,7 @@ func (c *Client) repeat(ctx context.Context, call func(context.Context, *server)
 
 // repeatAt retries an idempotent write like Client.repeat. A callback (next) chooses the server for each attempt.
 func (c *Client) repeatAt(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
+	defer c.wrote(nil)
 	unknown := false
 	err := c.retry(ctx, next, length, func(ctx context.Context, n *server) error {
 		err := c.markUnsent(ctx, n, call)

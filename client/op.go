@@ -78,8 +78,8 @@ type OpResult struct {
 
 // Result is the result of a commit.
 type Result struct {
-	// Position is a journal position at which the commit has taken effect. Pass it as a read's MinPosition to see the
-	// commit's changes.
+	// Position is a journal position at which the commit has taken effect. Another client can pass it as a read's
+	// MinPosition to see the commit's changes.
 	Position event.Position
 	// Results has one entry per operation, in order.
 	Results []OpResult

@@ -37,6 +37,9 @@ func (p *pool) do(ctx context.Context, c *call) (Result, error) {
 	case <-ctx.Done():
 		p.abandon(ctx, c)
 	}
+	if event.CodeOf(c.err) == event.CodeOutcomeUnknown {
+		p.client.wrote(nil)
+	}
 	return c.result, c.err
 }
 

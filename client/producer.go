@@ -50,6 +50,7 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 	c.mu.Unlock()
 	select {
 	case <-p.lane.opened:
+		c.wrote(nil)
 	case <-p.lane.gone:
 		return nil, p.lane.failure()
 	case <-ctx.Done():

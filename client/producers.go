@@ -28,9 +28,9 @@ type ProducerInfo struct {
 // the first error.
 func (c *Client) Producers(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[ProducerInfo, error] {
 	return func(yield func(ProducerInfo, error) bool) {
-		request := &edriv1.ListProducersRequest{Prefix: prefix, Consistency: consistency.wire()}
+		request := &edriv1.ListProducersRequest{Prefix: prefix}
 		for more := true; more; {
-			page, err := c.listProducers(ctx, request)
+			page, err := c.listProducers(ctx, consistency, request)
 			if err != nil {
 				yield(ProducerInfo{}, err)
 				return
@@ -46,8 +46,8 @@ func (c *Client) Producers(ctx context.Context, prefix string, consistency Consi
 	}
 }
 
-func (c *Client) listProducers(ctx context.Context, request *edriv1.ListProducersRequest) (page *edriv1.ListProducersResponse, err error) {
-	return invoke(ctx, c.ask, eventsListProducers, request)
+func (c *Client) listProducers(ctx context.Context, consistency Consistency, request *edriv1.ListProducersRequest) (page *edriv1.ListProducersResponse, err error) {
+	return invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), eventsListProducers, request)
 }
 
 // DeleteProducer makes the cluster forget a producer's name and progress. Use it for finished
@@ -69,7 +69,7 @@ func (c *Client) DeleteProducer(ctx context.Context, name string) error {
 		return err
 	}, func(ctx context.Context) error {
 		// An exact match sorts first among the names with this prefix.
-		page, err := c.listProducers(ctx, &edriv1.ListProducersRequest{Prefix: name, Limit: 1, Consistency: Linearizable.wire()})
+		page, err := c.listProducers(ctx, Linearizable, &edriv1.ListProducersRequest{Prefix: name, Limit: 1})
 		if err == nil && (len(page.Producers) == 0 || page.Producers[0].Name != name) {
 			return event.Errorf(event.CodeNotFound, "producer %q does not exist", name)
 		}

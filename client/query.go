@@ -10,16 +10,6 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Consistency says how fresh the result of a read must be.
-type Consistency int
-
-const (
-	// Stale reads the node's applied state, which may lack the latest writes.
-	Stale Consistency = iota
-	// Linearizable sees every write that was acknowledged to any client before the read began.
-	Linearizable
-)
-
 // Query selects recorded events. A zero field matches all events.
 type Query struct {
 	Stream       string // events of this stream
@@ -52,8 +42,8 @@ type Query struct {
 	// refuses the read with epoch_changed. Zero accepts any epoch. See Client.Epoch.
 	Epoch event.Epoch
 
-	Consistency Consistency // how fresh the answer must be; default Stale
-	// MinPosition makes the read wait until the node has applied the position, such as the position of your own write.
+	Consistency Consistency // how fresh the answer must be
+	// MinPosition makes the read wait until the node has applied the position, such as that of another client's write.
 	MinPosition event.Position
 
 	// The field Where is a condition that the node checks for each event that the other fields select. It uses no
@@ -105,7 +95,7 @@ func PrefixesOf(prefixes ...string) Prefixes {
 	return Prefixes{strings.Join(prefixes, separator)}
 }
 
-func (q *Query) request() *edriv1.ReadRequest {
+func (q *Query) request(f freshness) *edriv1.ReadRequest {
 	typ, types := q.Type, q.Types.list()
 	if typ == "" && len(types) == 1 {
 		typ, types = types[0], nil // older servers understand Type, but not Types
@@ -117,19 +107,12 @@ func (q *Query) request() *edriv1.ReadRequest {
 		From: uint64(q.From), To: uint64(q.To),
 		Since: max(timeBound(q.Since), 0), Until: timeBound(q.Until),
 		Reverse: q.Reverse, Limit: q.Limit, Cursor: q.Cursor,
-		Consistency: q.Consistency.wire(), MinPosition: uint64(q.MinPosition),
+		Consistency: f.wire(), MinPosition: uint64(f.min),
 	}
 	if !q.Epoch.IsZero() {
 		request.Epoch = q.Epoch[:]
 	}
 	return request
-}
-
-func (c Consistency) wire() edriv1.Consistency {
-	if c == Linearizable {
-		return edriv1.Consistency_CONSISTENCY_LINEARIZABLE
-	}
-	return edriv1.Consistency_CONSISTENCY_STALE
 }
 
 // timeBound converts Since or Until to nanoseconds. A time outside the range of int64 becomes the nearest value.

@@ -212,13 +212,18 @@ func (r *Reader) receive() bool {
 	if r.full {
 		return false
 	}
-	if r.stream == nil && !r.connect() {
-		return r.err == nil
+	next := r.nextResponse
+	if r.stream == nil {
+		r.server = r.client.servers.any()
+		if e := r.client.vet(r.ctx, r.server); e != nil {
+			return r.again(e, false)
+		}
+		next = r.connect
 	}
-	if r.stream.Receive() {
+	received, err := next()
+	if received {
 		return r.accept(r.stream.Msg().Bytes)
 	}
-	err := r.stream.Err()
 	r.disconnect()
 	switch {
 	case err != nil:
@@ -229,30 +234,44 @@ func (r *Reader) receive() bool {
 	return false
 }
 
-func (r *Reader) connect() bool {
-	r.server = r.client.servers.any()
-	if e := r.client.vet(r.ctx, r.server); e != nil {
-		r.again(e, false)
-		return false
+// nextResponse waits for a response on the open stream. At the stream's regular end, it returns false and nil.
+func (r *Reader) nextResponse() (received bool, err error) {
+	received = r.stream.Receive()
+	return received, r.stream.Err()
+}
+
+// connect opens a stream at r.server, and waits for its first response.
+func (r *Reader) connect() (received bool, err error) {
+	o := ReadOptions{Consistency: r.query.Consistency, MinPosition: r.query.MinPosition}
+	if r.tail { // it gets every write in the end
+		return r.open(r.ctx, freshness{linearizable: o.Consistency == Linearizable, min: o.MinPosition})
 	}
+	err = r.client.readAt(r.ctx, r.server, fromJournal, o, func(ctx context.Context, f freshness) (err error) {
+		r.disconnect()
+		received, err = r.open(ctx, f)
+		return err
+	})
+	return received, err
+}
+
+func (r *Reader) open(ctx context.Context, f freshness) (received bool, err error) {
 	procedure := eventsRead
 	if r.tail {
 		procedure = eventsTail
 	}
-	request := connect.NewRequest(r.query.request())
+	request := connect.NewRequest(r.query.request(f))
 	request.Msg.Progress = r.progress != nil
 	if r.query.Where != "" {
 		request.Header().Set(filter.StrictHeader, strconv.FormatBool(r.query.StrictWhere))
 	}
-	readrights.SetHeader(r.ctx, request.Header())
-	stream, err := procedure.openRequest(r.ctx, r.server, request)
+	readrights.SetHeader(ctx, request.Header())
+	stream, err := procedure.openRequest(ctx, r.server, request)
 	if err != nil {
-		r.again(fromRPC(err), answered(err))
-		return false
+		return false, err
 	}
 	r.stream = stream
 	r.client.learnMembers()
-	return true
+	return r.nextResponse()
 }
 
 // accept decodes a ReadResponse as the current batch, and advances the query past it.

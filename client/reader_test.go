@@ -305,7 +305,7 @@ func TestAnotherGoroutineClosesATail(t *testing.T) {
 func TestDistantTimesDoNotOverflow(t *testing.T) {
 	t.Parallel()
 	q := Query{Since: time.Time{}.AddDate(1599, 0, 0), Until: time.Time{}.AddDate(9998, 0, 0)}
-	if r := q.request(); r.Since != 0 || r.Until != math.MaxInt64 {
+	if r := q.request(freshness{}); r.Since != 0 || r.Until != math.MaxInt64 {
 		t.Errorf("got the range %d to %d, want all times", r.Since, r.Until)
 	}
 }

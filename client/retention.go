@@ -52,8 +52,8 @@ func (change RetentionChange) request() *edriv1.SetRetentionRequest {
 
 // Retention returns the cluster's retention limits, and the range of positions that it still keeps.
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
-	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
-	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	request := &edriv1.GetRetentionRequest{}
+	response, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), clusterGetRetention, request)
 	if err != nil {
 		return Retention{}, err
 	}
@@ -95,9 +95,9 @@ func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, e
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return 0, err
 	}
-	request := &edriv1.ListStreamsRequest{Prefix: prefix, Consistency: Linearizable.wire()}
+	request := &edriv1.ListStreamsRequest{Prefix: prefix}
 	for {
-		page, err := c.listStreams(ctx, request)
+		page, err := c.listStreams(ctx, request, ReadOptions{Consistency: Linearizable})
 		if err != nil {
 			return purged, err
 		}

@@ -28,8 +28,8 @@ type RetentionHolder struct {
 // for the whole history, and the first for each retention rule. When that reader no longer needs its events, another
 // reader may take its place.
 func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
-	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire(), Holders: true}
-	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	request := &edriv1.GetRetentionRequest{Holders: true}
+	response, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), clusterGetRetention, request)
 	if err != nil {
 		return nil, err
 	}

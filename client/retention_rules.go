@@ -26,8 +26,8 @@ type RetentionRule struct {
 // RetentionRules returns the rules of retention, in the order of their prefixes. An unset rule
 // stays in the list until Retention.First has passed the events that it removed.
 func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (rules []RetentionRule, err error) {
-	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
-	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
+	request := &edriv1.GetRetentionRequest{}
+	response, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), clusterGetRetention, request)
 	if err != nil {
 		return nil, err
 	}

@@ -182,8 +182,8 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 	if err := event.CheckName("schedule", name); err != nil {
 		return nil, err
 	}
-	request := &edriv1.GetScheduleRequest{Name: name, Consistency: consistency.wire()}
-	return invoke(ctx, c.ask, schedulesGet, request)
+	request := &edriv1.GetScheduleRequest{Name: name}
+	return invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), schedulesGet, request)
 }
 
 // Schedules returns the schedules whose names begin with prefix, sorted by name in byte order. The sequence ends after
@@ -195,9 +195,9 @@ func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consi
 // SchedulesAfter is like Schedules, but starts after the given schedule name. Use it to resume a listing.
 func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
-		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
+		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after}
 		for more := true; more; {
-			page, err := invoke(ctx, c.ask, schedulesList, request)
+			page, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), schedulesList, request)
 			if err != nil {
 				yield(Schedule{}, err)
 				return

@@ -34,9 +34,10 @@ type (
 type server struct {
 	url string
 	// heeded is when the node last said that it belongs to the client's cluster. It is guarded by servers.mu.
-	heeded time.Time
-	epochs *epochs     // tracks the cluster's epoch; nil if the client ignores this node's epoch
-	epoch  event.Epoch // the epoch in the node's last response; guarded by epochs.mu
+	heeded  time.Time
+	epochs  *epochs     // tracks the cluster's epoch; nil if the client ignores this node's epoch
+	epoch   event.Epoch // the epoch in the node's last response; guarded by epochs.mu
+	applied appliedWrites
 
 	http connect.HTTPClient
 	base string // the URL prefix of all RPCs; differs from url for a Unix socket
@@ -241,6 +242,13 @@ func (s *servers) towardsLeader() *server {
 		return s.atLocked(s.leader)
 	}
 	return s.currentLocked()
+}
+
+// isLeader reports whether n has the URL of the last known leader.
+func (s *servers) isLeader(n *server) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return n.url == s.leader
 }
 
 // named records the leader's URL and returns its server. It returns nil if url is empty, or if that server

@@ -58,10 +58,12 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	c.heard = c.sends
 	if r.Error == nil {
 		result, err := newResult(r)
+		l.client.wroteAt(l.server, epochOf(l.epoch), result.Position)
 		l.client.epochs.sawResult(epochOf(l.epoch), c.ops, result.Results)
 		c.finish(result, err)
 		return true, nil
 	}
+	l.client.wrote(nil)
 	e := decodeError(r.Error)
 	if r.Open && e.Code != event.CodeOutcomeUnknown && e.Code != event.CodeDeadlineExceeded {
 		c.void++

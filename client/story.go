@@ -78,7 +78,8 @@ type OpenDelivery struct {
 // Story returns the causes and consequences of the event at a position. The search stops at events that the client
 // may not read. The error code is compacted if retention has deleted the event.
 func (c *Client) Story(ctx context.Context, p event.Position, consistency Consistency) (Story, error) {
-	m, err := invoke(ctx, c.ask, inspectStory, &edriv1.StoryRequest{Position: uint64(p), Consistency: consistency.wire()})
+	request := &edriv1.StoryRequest{Position: uint64(p)}
+	m, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), inspectStory, request)
 	story := Story{Missing: int(m.GetMissing()), More: m.GetMore(), DeletedCause: event.Position(m.GetDeletedCause())}
 	for _, e := range m.GetEvents() {
 		story.Events = append(story.Events, newStoryEvent(e))

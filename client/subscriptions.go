@@ -265,11 +265,12 @@ func (c *Client) Subscription(ctx context.Context, name string, consistency Cons
 	if err := event.CheckName("subscription", name); err != nil {
 		return info, err
 	}
-	return c.getSubscription(ctx, &edriv1.GetSubscriptionRequest{Name: name, Consistency: consistency.wire()})
+	return c.getSubscription(ctx, consistency, &edriv1.GetSubscriptionRequest{Name: name})
 }
 
-func (c *Client) getSubscription(ctx context.Context, request *edriv1.GetSubscriptionRequest) (info SubscriptionInfo, err error) {
-	err = c.ask(ctx, func(ctx context.Context, n *server) error {
+func (c *Client) getSubscription(ctx context.Context, consistency Consistency, request *edriv1.GetSubscriptionRequest) (info SubscriptionInfo, err error) {
+	ask := c.askState(fromLeader, consistency, &request.Consistency)
+	err = ask(ctx, func(ctx context.Context, n *server) error {
 		response, err := subscriptionsGet.call(ctx, n, request)
 		if err == nil {
 			info, err = newSubscriptionInfo(response)
@@ -288,9 +289,9 @@ func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency C
 // SubscriptionsAfter is like Subscriptions, but starts after the given subscription name. Use it to resume a listing.
 func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
 	return func(yield func(SubscriptionInfo, error) bool) {
-		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}
+		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after}
 		for more := true; more; {
-			page, err := invoke(ctx, c.ask, subscriptionsList, request)
+			page, err := invoke(ctx, c.askState(fromLeader, consistency, &request.Consistency), subscriptionsList, request)
 			if err != nil {
 				yield(SubscriptionInfo{}, err)
 				return

@@ -25,7 +25,7 @@ type ListOptions struct {
 	Page int
 	// Cursor is where an earlier list with the same filter ended; see RunPage.
 	Cursor      string
-	Consistency Consistency // default: Stale
+	Consistency Consistency // how fresh the answer must be
 	// OldestFirst lists the first started runs first, whatever the filter.
 	OldestFirst bool
 }
@@ -48,10 +48,10 @@ type RunPage struct {
 func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) iter.Seq2[RunPage, error] {
 	return func(yield func(RunPage, error) bool) {
 		request := &edriv1.ListRunsRequest{
-			Filter: filter, Limit: uint32(max(o.Page, 0)), Cursor: o.Cursor, Consistency: o.Consistency.wire(), OldestFirst: o.OldestFirst,
+			Filter: filter, Limit: uint32(max(o.Page, 0)), Cursor: o.Cursor, OldestFirst: o.OldestFirst,
 		}
 		for {
-			m, err := invoke(ctx, c.ask, workflowsList, request)
+			m, err := invoke(ctx, c.askState(fromNode, o.Consistency, &request.Consistency), workflowsList, request)
 			var page RunPage
 			if err == nil {
 				page, err = newRunPage(m)

@@ -96,8 +96,8 @@ type OpenItem struct {
 
 // Run returns the state of a run.
 func (c *Client) Run(ctx context.Context, run RunID, consistency Consistency) (Run, error) {
-	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number, Consistency: consistency.wire()}
-	m, err := invoke(ctx, c.ask, workflowsGet, request)
+	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number}
+	m, err := invoke(ctx, c.askState(fromLeader, consistency, &request.Consistency), workflowsGet, request)
 	if err != nil {
 		return Run{}, err
 	}

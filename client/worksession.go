@@ -21,6 +21,7 @@ import (
 // a commit. So no frame exceeds the node's size limit.
 type workSession struct {
 	client *Client
+	server *server
 	life   context.Context
 	abort  context.CancelCauseFunc
 	wake   chan struct{}
@@ -52,7 +53,7 @@ func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 	life, abort := context.WithCancelCause(ctx)
 	unlink := context.AfterFunc(c.ctx, func() { abort(nil) })
 	s := &workSession{
-		client: c, life: life, abort: abort, wake: make(chan struct{}, 1),
+		client: c, server: n, life: life, abort: abort, wake: make(chan struct{}, 1),
 		received: make(chan []workflows.Message), ended: make(chan error, 1),
 	}
 	end := func(err error) error {
@@ -120,6 +121,7 @@ func (s *workSession) accept(frame []byte) error {
 	if len(messages) == 0 {
 		return nil
 	}
+	s.client.wrote(s.server) // a step may read the effects of the step before it
 	return s.put(messages)
 }
 

@@ -47,7 +47,7 @@ func (x *exchange) requestLater(rt *route, stream string, e event.Event) error {
 	position := sent.Position
 	x.offerUntilAnswered(position)
 	if x.once != nil { // the request may be an earlier one
-		made, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
+		made, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
 		if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened
 			return event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, err)
 		}
@@ -106,7 +106,7 @@ func (x *exchange) attach(ctx context.Context, position event.Position) (event.R
 
 // isReplaced reports whether a restore has given the position of a request to another event.
 func (x *exchange) isReplaced(position event.Position, id string) bool {
-	e, err := x.client.Get(x.context(), position, client.ReadOptions{MinPosition: position})
+	e, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
 	return err == nil && e.ID != id
 }
 

@@ -59,6 +59,7 @@ func (j *journal) start(ctx context.Context, channels []Channel, now ID) (ID, er
 	at := now
 	for _, c := range channels {
 		q := c.query()
+		q.Consistency = client.AllowStale
 		q.Epoch, q.MinPosition, q.Limit = now.Epoch, now.Position, 1
 		for e, err := range j.client.Read(ctx, q) {
 			if err != nil {
@@ -73,6 +74,7 @@ func (j *journal) start(ctx context.Context, channels []Channel, now ID) (ID, er
 // readChannel returns events of a channel, and the position up to which they are all.
 func (j *journal) readChannel(ctx context.Context, c Channel, after, to ID) ([]event.Recorded, event.Position, error) {
 	q := c.query()
+	q.Consistency = client.AllowStale
 	q.Epoch, q.From, q.To, q.MinPosition = to.Epoch, after.Position+1, to.Position, to.Position
 	q.Limit = maxRead
 	r := j.client.OpenRead(ctx, q)

@@ -169,7 +169,9 @@ func (k PastKey) lastInStream(ctx context.Context, c *client.Client, o client.Ke
 		return client.KeyEntry{}, nil
 	}
 	q := client.Query{Stream: event.KeyStreamPrefix + k.Bucket, MinPosition: o.MinPosition}
-	if !o.Stale && o.MinPosition == 0 {
+	if o.Stale {
+		q.Consistency = client.AllowStale
+	} else if o.MinPosition == 0 {
 		q.Consistency = client.Linearizable
 	}
 	e, err := k.lastEvent(ctx, c, q)

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 )
 
 // App is one run of the command line: its streams and the flags that every
@@ -89,7 +90,7 @@ func (a *App) Action(f func(ctx context.Context, args []string) error) func(*cob
 			return cli.Usagef("--timeout %s: must be more than 0", event.FormatDays(a.Timeout))
 		}
 		flagvalue.CheckSelection(cmd.Flags(), a.Warn)
-		return f(cmd.Context(), args)
+		return f(priorwrites.Assume(cmd.Context()), args)
 	}
 }
 

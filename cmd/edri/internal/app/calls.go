@@ -91,7 +91,7 @@ var ErrTookTooLong = errors.New("no answer within --timeout")
 
 // WaitFirst limits to --timeout how long a read may wait for its first answer. The caller calls
 // stop when that answer arrives; the rest may take any time. Stale reads without a minimum
-// position never wait, and get no limit.
+// position wait at most a second, and get no limit.
 func (a *App) WaitFirst(ctx context.Context, c client.Consistency, min event.Position) (_ context.Context, stop func()) {
 	if c != client.Linearizable && min == 0 {
 		return ctx, func() {}

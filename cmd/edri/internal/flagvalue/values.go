@@ -19,11 +19,26 @@ import (
 func ParseConsistency(s string) (client.Consistency, error) {
 	switch s {
 	case "stale":
-		return client.Stale, nil
+		return client.AllowStale, nil
 	case "linearizable":
 		return client.Linearizable, nil
 	}
 	return 0, cli.Usagef("--consistency %q: must be linearizable or stale", s)
+}
+
+// EventConsistencyUsage describes --consistency for reads of events.
+const EventConsistencyUsage = "auto (sees every acknowledged write, but waits at most 1s for that), linearizable (needs a quorum) or stale (may lag behind)"
+
+// ParseEventConsistency is like ParseConsistency, but also accepts "auto".
+func ParseEventConsistency(s string) (client.Consistency, error) {
+	if s == "auto" {
+		return client.Stale, nil // see package priorwrites
+	}
+	c, err := ParseConsistency(s)
+	if err != nil {
+		return c, cli.Usagef("--consistency %q: must be auto, linearizable or stale", s)
+	}
+	return c, nil
 }
 
 // ParsePosition parses an event position. what is the name of the flag or argument, for the error.

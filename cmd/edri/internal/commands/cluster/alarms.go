@@ -25,7 +25,7 @@ func deadLetters(ctx context.Context, a *app.App, c *client.Client, nodes []expl
 	ctx, cancel := context.WithTimeout(ctx, min(app.AskEachFor, a.Timeout))
 	defer cancel()
 	var dead []client.SubscriptionInfo
-	for s, err := range c.Subscriptions(ctx, "", client.Stale) {
+	for s, err := range c.Subscriptions(ctx, "", client.AllowStale) {
 		if err != nil {
 			a.WarnOperator("dead letters are not counted: " + err.Error())
 		} else if s.Dead > 0 {

@@ -36,7 +36,7 @@ func (f *filterFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.until, "until", "", "committed at or before this time, in the format of --since; a date without a time means 00:00")
 	flags.Uint64Var(&q.Limit, "limit", 0, "maximum number of events; 0 for all")
 	flags.StringVar(&q.Cursor, "cursor", "", "resume at this cursor from an earlier read with the same filter")
-	flags.StringVar(&f.consistency, "consistency", "stale", "linearizable (sees every acknowledged write) or stale (may lag behind)")
+	flags.StringVar(&f.consistency, "consistency", "auto", flagvalue.EventConsistencyUsage)
 	flags.Uint64Var((*uint64)(&q.MinPosition), "min-position", 0, "wait until the node has caught up to this event position, such as one that an append returned")
 }
 
@@ -50,6 +50,6 @@ func (f *filterFlags) parse() (q client.Query, err error) {
 	if q.Until, err = flagvalue.ParseWhen("until", f.until, now); err != nil {
 		return q, err
 	}
-	q.Consistency, err = flagvalue.ParseConsistency(f.consistency)
+	q.Consistency, err = flagvalue.ParseEventConsistency(f.consistency)
 	return q, err
 }

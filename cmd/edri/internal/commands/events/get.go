@@ -26,14 +26,14 @@ func getCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fresh, err := flagvalue.ParseConsistency(consistency)
+			fresh, err := flagvalue.ParseEventConsistency(consistency)
 			if err != nil {
 				return err
 			}
 			return get(ctx, a, position, client.ReadOptions{Consistency: fresh, MinPosition: event.Position(minPosition)})
 		}),
 	}
-	cmd.Flags().StringVar(&consistency, "consistency", "stale", "linearizable (sees every acknowledged write) or stale (may lag behind)")
+	cmd.Flags().StringVar(&consistency, "consistency", "auto", flagvalue.EventConsistencyUsage)
 	cmd.Flags().Uint64Var(&minPosition, "min-position", 0, "wait until the node has caught up to this event position")
 	return cmd
 }

@@ -51,7 +51,7 @@ func (f *keyFreshness) register(flags *pflag.FlagSet) {
 func (f *keyFreshness) parse() (client.KeyReadOptions, error) {
 	c, err := flagvalue.ParseConsistency(f.consistency)
 	o := f.options
-	o.Stale = c == client.Stale
+	o.Stale = c == client.AllowStale
 	return o, err
 }
 
