@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
@@ -30,6 +31,7 @@ type Client struct {
 	ownHTTP  bool // the client created its own HTTP client, because Config had none
 	callers  callers
 	declared defaults.Version // Config.Defaults
+	hasLevel atomic.Bool      // checkLevel has succeeded
 	// checking is true if the program only replays workflow histories and connects to no cluster. See noCluster.
 	checking bool
 	servers  *servers
@@ -128,13 +130,19 @@ func (c *Client) Append(ctx context.Context, stream string, expected event.Expec
 
 // Commit executes the operations, all of them or none. If an operation fails in a commit with
 // several operations, the error is check_failed and lists every violation.
+//
+// With the defaults of 0.7, a duplicate event fails a commit that has other changes than appends, so that a repeated
+// commit does not apply them again. The violation has the code exists, and the position of the first event.
 func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
-	encoded, err := joinOps(ops)
+	encoded, err := joinOps(c.completeOps(ctx, ops, false))
 	if err != nil {
 		return Result{}, err
 	}
 	if c.checking {
 		return Result{Results: make([]OpResult, len(ops))}, nil
+	}
+	if err := c.checkLevel(ctx); err != nil {
+		return Result{}, err
 	}
 	var result Result
 	if spans.On() {

@@ -43,6 +43,9 @@ func (c *Client) Consume(ctx context.Context, subscription string, k managers.Co
 	if err := event.CheckName("subscription", subscription); err != nil {
 		return err
 	}
+	if err := c.checkLevel(ctx); err != nil {
+		return err
+	}
 	k, err := normaliseConsumer(k)
 	if err != nil {
 		return err

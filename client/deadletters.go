@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -85,9 +86,21 @@ func newDeadLetter(m *edriv1.DeadLetter) (DeadLetter, error) {
 // Dismiss deletes dead letters that nobody has to handle any more, and returns how many. An event in the dead-letter
 // stream records the reason. The events that the dead letters held back are delivered.
 //
-// If no positions are given, Dismiss deletes all dead letters, up to 1,000 per call. If the error is outcome_unknown,
-// the call may have taken effect.
+// The defaults of 0.7 refuse a call without positions, which otherwise acts like DismissAll. If the error is
+// outcome_unknown, the call may have taken effect.
 func (c *Client) Dismiss(ctx context.Context, subscription, reason string, positions ...event.Position) (count int, err error) {
+	if len(positions) == 0 && c.defaults(ctx) >= defaults.V07 {
+		return 0, event.Errorf(event.CodeInvalid, "Dismiss got no positions; for all dead letters, call DismissAll")
+	}
+	return c.dismiss(ctx, subscription, reason, positions)
+}
+
+// DismissAll is like Dismiss, for all dead letters of a subscription, up to 1,000 per call.
+func (c *Client) DismissAll(ctx context.Context, subscription, reason string) (count int, err error) {
+	return c.dismiss(ctx, subscription, reason, nil)
+}
+
+func (c *Client) dismiss(ctx context.Context, subscription, reason string, positions []event.Position) (int, error) {
 	request := &edriv1.Dismiss{Subscription: subscription, Reason: reason}
 	for _, p := range positions {
 		request.Positions = append(request.Positions, uint64(p))
@@ -96,12 +109,24 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 	return int(response.GetCount()), err
 }
 
-// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. If no positions are
-// given, it redrives all dead letters, up to 1,000 per call.
+// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. The defaults of 0.7
+// refuse a call without positions, which otherwise acts like RedriveAll.
 //
 // If the error is outcome_unknown, the call may have taken effect. The events are then waiting, handled, or dead
 // letters again.
 func (c *Client) Redrive(ctx context.Context, subscription string, positions ...event.Position) (count int, err error) {
+	if len(positions) == 0 && c.defaults(ctx) >= defaults.V07 {
+		return 0, event.Errorf(event.CodeInvalid, "Redrive got no positions; for all dead letters, call RedriveAll")
+	}
+	return c.redrive(ctx, subscription, positions)
+}
+
+// RedriveAll is like Redrive, for all dead letters of a subscription, up to 1,000 per call.
+func (c *Client) RedriveAll(ctx context.Context, subscription string) (count int, err error) {
+	return c.redrive(ctx, subscription, nil)
+}
+
+func (c *Client) redrive(ctx context.Context, subscription string, positions []event.Position) (int, error) {
 	request := &edriv1.Redrive{Subscription: subscription}
 	for _, p := range positions {
 		request.Positions = append(request.Positions, uint64(p))

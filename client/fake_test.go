@@ -50,6 +50,7 @@ type fakeCluster struct {
 
 	mu        sync.Mutex
 	epoch     []byte
+	level     uint32
 	leader    int // index in nodes, -1: none
 	next      uint64
 	sessions  map[uint64]*fakeSession
@@ -217,7 +218,7 @@ func (n *fakeNode) status(context.Context, *connect.Request[edriv1.StatusRequest
 	case c.asked <- struct{}{}:
 	default:
 	}
-	s := &edriv1.StatusResponse{Members: n.cluster.membersLocked(), Epoch: c.epoch, NodeId: "n" + strconv.Itoa(n.index), Ready: true}
+	s := &edriv1.StatusResponse{Members: n.cluster.membersLocked(), Epoch: c.epoch, NodeId: "n" + strconv.Itoa(n.index), Ready: true, FeatureLevel: c.level}
 	if c.leader >= 0 {
 		s.LeaderId = "n" + strconv.Itoa(c.leader)
 		s.LeaderUrl = c.nodes[c.leader].url

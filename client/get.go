@@ -141,6 +141,13 @@ func (c *Client) await(ctx context.Context, next func() *server, call func(conte
 }
 
 func (c *Client) retry(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
+	if err := c.checkLevel(ctx); err != nil {
+		return err
+	}
+	return c.retryAtAnyLevel(ctx, next, length, call)
+}
+
+func (c *Client) retryAtAnyLevel(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	pause := c.newBackoff(maxReadWait)
 	ctx, end := c.until(ctx)
 	defer end()

@@ -81,6 +81,7 @@ func (m *member) work(w worker) {
 	defer m.handles.Done()
 	for d := range w {
 		s := m.handle(d)
+		s.Effects = m.client.completeEffects(m.base, s.Effects)
 		effects, err := encodeEffects(d, s)
 		isHosted := s.Hosted.Ops() != nil
 		if isHosted {
@@ -114,12 +115,16 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	ctx, cancel := m.limitTime(base, d)
 	defer cancel()
 	if kind, ok := d.Extensions[event.AttrKind]; ok && kind.String() == event.KindTunnel {
-		ctx = frames.WithAttacher(ctx, frames.Attacher[managers.Effects]{Attach: m.attacher(d), Encode: runwire.EncodeEffects})
+		ctx = frames.WithAttacher(ctx, frames.Attacher[managers.Effects]{Attach: m.attacher(d), Encode: m.encodeTunnelEffects})
 	}
 	if spans.On() && !spans.IsHosted(ctx) {
 		return m.handleInSpan(ctx, d)
 	}
 	return m.consumer.Handle(ctx, d.Delivery)
+}
+
+func (m *member) encodeTunnelEffects(e *managers.Effects) ([][]byte, error) {
+	return runwire.EncodeEffects(new(m.client.completeEffects(m.base, *e)))
 }
 
 // encodeEffects returns the operations that are committed with a handler's acknowledgement. They are encoded as the

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -82,7 +83,7 @@ func KeyHas(bucket, key string, value []byte) KeyCondition {
 
 // CompareKeyOp returns the operation that makes its commit fail with revision_conflict if
 // the condition does not hold.
-func CompareKeyOp(c KeyCondition) Op { return keyOp(ops.CompareKey, c.message) }
+func CompareKeyOp(c KeyCondition) Op { return keyOp(ops.CompareKey, c.message).as(opCheck) }
 
 // KeyTxn is a transaction on keys. If all conditions in the field If are true, the cluster executes the operations in
 // the field Then. If not, it executes the operations in the field Otherwise.
@@ -125,7 +126,14 @@ type KeyStepResult struct {
 }
 
 // KeyTxnOp returns the operation for a transaction.
-func KeyTxnOp(t KeyTxn) Op { return keyOp(ops.KeyTransaction, keyTxnMessage(t)) }
+func KeyTxnOp(t KeyTxn) Op {
+	op := keyOp(ops.KeyTransaction, keyTxnMessage(t))
+	changes := func(s KeyStep) bool { return s.message.GetGet() == nil }
+	if slices.ContainsFunc(t.Then, changes) || slices.ContainsFunc(t.Otherwise, changes) {
+		return op
+	}
+	return op.as(opCheck)
+}
 
 func keyTxnMessage(t KeyTxn) *edriv1.KeyTransaction {
 	m := &edriv1.KeyTransaction{}

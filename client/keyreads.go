@@ -56,6 +56,9 @@ func (r *keyReads) get(ctx context.Context, bucket, key string) (KeyEntry, error
 	if err := ctx.Err(); err != nil {
 		return KeyEntry{}, ended(ctx, nil)
 	}
+	if err := r.client.checkLevel(ctx); err != nil {
+		return KeyEntry{}, err
+	}
 	read, _ := keyReadPool.Get().(*keyRead)
 	read.bucket, read.key = bucket, key
 	r.submit(read)

@@ -87,7 +87,7 @@ type Bucket struct {
 }
 
 // Bucket returns a handle for a bucket, which need not exist yet. The first put creates the bucket
-// "default". Create other buckets with CreateBucket.
+// "default". Create other buckets with CreateBucket. For reads of a missing bucket, see ErrNoBucket.
 func (c *Client) Bucket(name string) *Bucket { return &Bucket{client: c, name: name} }
 
 // Put sets a key and returns its revision. It takes effect once, even if the client must resend it.
@@ -141,7 +141,8 @@ func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 // Concurrent reads are sent in batches.
 func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEntry, err error) {
 	if o == (KeyReadOptions{}) {
-		return b.client.reads.get(ctx, b.name, key)
+		e, err = b.client.reads.get(ctx, b.name, key)
+		return e, b.client.keyReadError(ctx, b.name, err)
 	}
 	request := &edriv1.GetKeyRequest{Bucket: b.name, Key: key, At: uint64(o.At)}
 	ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
@@ -153,7 +154,7 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 		}
 		return err
 	})
-	return e, err
+	return e, b.client.keyReadError(ctx, b.name, err)
 }
 
 // saw records the revisions of keys that a server has just returned. After a restore, the client lets a write expect
@@ -214,7 +215,7 @@ func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, l
 		b.saw(n, page.Keys...)
 		return nil
 	})
-	return page, err
+	return page, b.client.keyReadError(ctx, b.name, err)
 }
 
 // List returns the keys that begin with prefix, in the order of their bytes. The sequence ends
@@ -258,7 +259,7 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 			return err
 		})
 		if err != nil {
-			return nil, false, err
+			return nil, false, b.client.keyReadError(ctx, b.name, err)
 		}
 		list = append(list, newKeyEntries(page.Entries)...)
 		cut = page.Cut

@@ -9,7 +9,10 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/managers"
 )
 
 const keysWatch download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = edriv1connect.KeysWatchProcedure
@@ -58,6 +61,11 @@ func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 	probe.disconnect()
 	w.epoch = probe.epoch
 	w.request.Cursor, w.request.MinPosition = probe.request.Cursor, probe.request.MinPosition
+	if b.name != managers.DefaultBucket && b.client.defaults(ctx) >= defaults.V07 { // a node also watches a deleted bucket
+		if _, err := b.client.BucketInfo(ctx, b.name, KeyReadOptions{}); nobucket.Is(err) {
+			w.err = b.client.keyReadError(ctx, b.name, err)
+		}
+	}
 	return w
 }
 
@@ -147,6 +155,10 @@ func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
 }
 
 func (w *KeyWatch) connect() bool {
+	w.err = w.client.checkLevel(w.ctx)
+	if w.err != nil {
+		return false
+	}
 	w.server = w.client.servers.any()
 	if e := w.client.vet(w.ctx, w.server); e != nil {
 		w.again(e, false)
@@ -184,7 +196,7 @@ func (w *KeyWatch) again(e *event.Error, answered bool) {
 			return
 		}
 	}
-	w.err = w.tried.explain(e)
+	w.err = w.client.keyReadError(w.ctx, w.request.Bucket, w.tried.explain(e))
 	if w.ctx.Err() != nil {
 		w.err = ended(w.ctx, w.tried.last)
 	}

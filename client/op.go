@@ -14,6 +14,7 @@ import (
 type Op struct {
 	encoded []byte // encoded as the protobuf field edri.v1.Commit.ops
 	err     error
+	kind    opKind
 }
 
 // AppendOp returns the operation that appends e to a stream. If stream is "", it uses the event's
@@ -27,7 +28,7 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 		return Op{err: err}
 	}
 	encoded, err := runwire.EncodeAppend(stream, expected, &e)
-	return Op{encoded: encoded, err: err}
+	return Op{encoded: encoded, err: err, kind: opAppend}
 }
 
 // CheckStreamOp returns the operation that fails its commit unless a stream is as expected, and appends nothing. The
@@ -38,7 +39,7 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 // program may send it again.
 func CheckStreamOp(stream string, expected event.Expected) Op {
 	encoded, err := runwire.EncodeStreamCheck(managers.StreamCheck{Stream: stream, Expected: expected})
-	return Op{encoded: encoded, err: err}
+	return Op{encoded: encoded, err: err, kind: opCheck}
 }
 
 // Appends returns the stream and the event that were given to AppendOp. The boolean result is false for any other

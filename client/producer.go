@@ -34,6 +34,9 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 	if err := event.CheckName("producer", name); err != nil {
 		return nil, err
 	}
+	if err := c.checkLevel(ctx); err != nil {
+		return nil, err
+	}
 	p := &Producer{name: name, lane: newLane(c, name), room: make(chan struct{}, 1), checking: c.checking, next: 1}
 	if c.checking {
 		return p, nil
@@ -94,8 +97,11 @@ func (p *Producer) CommitSearched(ctx context.Context, searched event.Position, 
 }
 
 func (p *Producer) commit(ctx context.Context, unsearched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
-	encoded, err := joinOps(ops)
+	encoded, err := joinOps(p.lane.client.completeOps(ctx, ops, each))
 	if err != nil {
+		return nil, err
+	}
+	if err := p.lane.client.checkLevel(ctx); err != nil {
 		return nil, err
 	}
 	if err := p.lane.client.epochs.checkRevisions(p.epoch, encoded); err != nil {

@@ -66,13 +66,20 @@ type Query struct {
 }
 
 // Types is a list of event types. It is not a slice, so that Query values can be compared with ==.
-type Types struct{ joined string }
+type Types struct {
+	joined string
+	empty  bool // TypesOf got no type
+}
 
 // separator joins names in Types and Prefixes. No name contains it, because it is not valid UTF-8.
 const separator = "\xff"
 
-// TypesOf returns the given event types as a value for Query.Types.
-func TypesOf(types ...string) Types { return Types{strings.Join(types, separator)} }
+// TypesOf returns the given event types as a value for Query.Types. With the defaults of 0.7, a read refuses an empty
+// list. Otherwise that list selects all types.
+func TypesOf(types ...string) Types {
+	joined := strings.Join(types, separator)
+	return Types{joined: joined, empty: joined == ""}
+}
 
 func (t Types) list() []string { return split(t.joined) }
 
@@ -84,15 +91,18 @@ func split(joined string) []string {
 }
 
 // Prefixes is a list of name prefixes. Like Types, it can be compared with ==.
-type Prefixes struct{ joined string }
+type Prefixes struct {
+	joined string
+	empty  bool // PrefixesOf got no prefix, or an empty one
+}
 
-// PrefixesOf returns the given prefixes as a value for Query.StreamPrefixes. If any prefix is empty, the result
-// selects all streams.
+// PrefixesOf returns the given prefixes as a value for Query.StreamPrefixes. With the defaults of 0.7, a read refuses
+// an empty list or prefix. Otherwise both select all streams.
 func PrefixesOf(prefixes ...string) Prefixes {
-	if slices.Contains(prefixes, "") {
-		return Prefixes{}
+	if len(prefixes) == 0 || slices.Contains(prefixes, "") {
+		return Prefixes{empty: true}
 	}
-	return Prefixes{strings.Join(prefixes, separator)}
+	return Prefixes{joined: strings.Join(prefixes, separator)}
 }
 
 func (q *Query) request(f freshness) *edriv1.ReadRequest {

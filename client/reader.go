@@ -102,6 +102,7 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 		}
 	}
 	r.ctx, r.cancel = c.until(ctx)
+	r.err = c.checkQuery(ctx, &q)
 	return r
 }
 
@@ -209,11 +210,17 @@ func (r *Reader) decode() bool {
 func (r *Reader) receive() bool {
 	r.streamMu.Lock()
 	defer r.streamMu.Unlock()
-	if r.full {
+	if r.full || r.err != nil {
 		return false
 	}
 	next := r.nextResponse
 	if r.stream == nil {
+		if err := r.client.checkLevel(r.ctx); err != nil {
+			if !r.done.Load() {
+				r.err = err
+			}
+			return false
+		}
 		r.server = r.client.servers.any()
 		if e := r.client.vet(r.ctx, r.server); e != nil {
 			return r.again(e, false)

@@ -36,6 +36,7 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 	if err := c.checkSchedule(ctx, name, spec, nil); err != nil {
 		return Schedule{}, err
 	}
+	c.completeSchedule(ctx, m)
 	request := &edriv1.CreateSchedule{Name: name, Spec: m}
 	s, unsure, err := changeSchedule(ctx, c, schedulesCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
@@ -63,6 +64,7 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 		return Schedule{}, err
 	}
 	keepUnknown(m, was.GetSpec())
+	c.completeSchedule(ctx, m)
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
 	s, unsure, err := changeSchedule(ctx, c, schedulesUpdate, request)
 	if unsure && event.CodeOf(err) == event.CodeRevisionConflict {

@@ -108,7 +108,7 @@ type Pulse struct {
 
 // Status returns the status of the first server that answers.
 func (c *Client) Status(ctx context.Context) (status Status, err error) {
-	err = c.askFrom(ctx, c.servers.inOrder, func(ctx context.Context, n *server) error {
+	err = c.retryAtAnyLevel(ctx, c.servers.inOrder, brief, func(ctx context.Context, n *server) error {
 		status, err = c.statusOf(ctx, n)
 		return err
 	})

@@ -82,7 +82,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
 	}
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: startMessage(start)}
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: c.subscriptionStart(ctx, start)}
 	info, unsure, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.Subscription(ctx, s.Name, Linearizable); failed == nil && sameConfig(there.Subscription, s) {
@@ -108,7 +108,7 @@ func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, s
 	if err != nil {
 		return SubscriptionInfo{}, nil, err
 	}
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: startMessage(start), Ensure: true}
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: c.subscriptionStart(ctx, start), Ensure: true}
 	info, _, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	return info, was, err
 }

@@ -15,6 +15,9 @@ import (
 // askBeforeReplacing reads the settings that a call is about to replace. It succeeds even if the settings are missing
 // or may not be read, because the later call reports a wrong name or a missing right.
 func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Context, *server) error) error {
+	if err := c.checkLevel(ctx); err != nil {
+		return err
+	}
 	err := c.ask(ctx, get)
 	switch event.CodeOf(err) {
 	case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:

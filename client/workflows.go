@@ -48,6 +48,9 @@ func StartRunOp(s workflows.Start) Op {
 	if err != nil {
 		return Op{err: err}
 	}
+	if s.Conflict == workflows.ConflictUse && !s.SameWorkflow {
+		return keyOp(ops.StartRun, m).as(opStartOrReuse)
+	}
 	return keyOp(ops.StartRun, m)
 }
 

@@ -39,6 +39,9 @@ type workSession struct {
 
 // Work implements workflows.Cluster.
 func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+	if err := c.checkLevel(ctx); err != nil {
+		return nil, err
+	}
 	n, epoch, failed := c.locate(ctx)
 	if failed == nil {
 		failed = checkEpoch(w.Epoch, epoch)

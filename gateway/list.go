@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 const (
@@ -44,7 +45,7 @@ func (x *exchange) keysAt(bucket, prefix string, decode decoder) list[Entry] {
 			cursor = prefix + strings.TrimPrefix(cursor, emptyKey)
 		}
 		page, err := read(x.context(), prefix, cursor, limit, client.KeyReadOptions{})
-		if err != nil && event.CodeOf(err) != event.CodeNotFound {
+		if err != nil && event.CodeOf(err) != event.CodeNotFound && !nobucket.Is(err) {
 			return nil, false, err
 		}
 		items := make([]Entry, len(page.Keys))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // read is something that a page shows.
@@ -125,7 +126,7 @@ func (x *exchange) read(of *route, r read, at string, given fields) (v any, err 
 		v = decode(answer.DataContentType, answer.Data)
 	}
 	switch {
-	case event.CodeOf(err) != event.CodeNotFound:
+	case event.CodeOf(err) != event.CodeNotFound && !nobucket.Is(err):
 		return v, err
 	case r.optional && of.page == nil:
 		return nil, nil

@@ -38,13 +38,17 @@ type EpochReader interface {
 	Epoch(ctx context.Context) (event.Epoch, error)
 }
 
-// Start says where a new subscription begins. The zero Start begins with the events that are
-// appended after it was made.
+// Start says where a new subscription begins. It never moves an existing one. The zero Start means First with
+// the defaults of 0.7. It means Now without them, and for seeks and links.
 type Start struct {
 	First    bool           // with the oldest event that is kept
 	Position event.Position // with the event at this position, or the next; 0: not set
 	Time     time.Time      // with the first event committed at or after this time; not in the future
+	Now      bool           // with the events that are appended from now on
 }
+
+// IsZero reports whether no field is set.
+func (s Start) IsZero() bool { return !s.First && s.Position == 0 && s.Time.IsZero() && !s.Now }
 
 // Consumer has the handler and the settings of a member.
 type Consumer struct {

@@ -12,8 +12,12 @@ import (
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
+
+// levelPause is the time between a manager's attempts while the cluster's feature level is too low.
+const levelPause = 5 * time.Second
 
 // run is a manager while it runs on a cluster.
 type run struct {
@@ -30,7 +34,8 @@ type run struct {
 //
 // Run returns nil when ctx has ended, and ErrSuperseded if a newer version of the manager exists.
 // It returns other errors only if a retry cannot help. If c is an EpochReader and the cluster is
-// restored or replaced, Run creates the subscription again.
+// restored or replaced, Run creates the subscription again. If the cluster's feature level is too
+// low for the declared defaults, Run waits and logs why.
 //
 // Under `edri workflow check`, Run only waits until ctx ends.
 func (m *Manager) Run(ctx context.Context, c Cluster) error {
@@ -38,7 +43,15 @@ func (m *Manager) Run(ctx context.Context, c Cluster) error {
 		<-ctx.Done()
 		return nil
 	}
-	if err := m.runOn(ctx, c); err != nil {
+	err := m.runOn(ctx, c)
+	for errors.As(err, new(*defaults.LevelError)) {
+		m.cfg.Logger.Warn("manager waits until the cluster is upgraded", "manager", m.name, "error", err)
+		if timing.Sleep(ctx, levelPause) != nil {
+			return nil
+		}
+		err = m.runOn(ctx, c)
+	}
+	if err != nil {
 		return fmt.Errorf("manager %s: %w", m.name, err)
 	}
 	return nil
@@ -87,7 +100,9 @@ func (m *Manager) subscribe(ctx context.Context, c Cluster, s event.Subscription
 			return epoch, err
 		}
 	}
-	return epoch, c.Subscribe(ctx, s, m.cfg.Start)
+	start := m.cfg.Start
+	start.First = start.First || start.IsZero() && defaults.Of(ctx) >= defaults.V07
+	return epoch, c.Subscribe(ctx, s, start)
 }
 
 // ended returns the result of Run after an error of the cluster.

@@ -64,9 +64,11 @@ func (h *Hub) tail() error {
 	defer stop(nil)
 	from := h.begin(end)
 	number, sources := h.startTail(stop)
-	r := h.cfg.Client.OpenTail(ctx, client.Query{
-		Epoch: from.Epoch, From: from.Position + 1, StreamPrefixes: client.PrefixesOf(sources...),
-	})
+	q := client.Query{Epoch: from.Epoch, From: from.Position + 1}
+	if len(sources) > 0 && !slices.Contains(sources, "") {
+		q.StreamPrefixes = client.PrefixesOf(sources...)
+	}
+	r := h.cfg.Client.OpenTail(ctx, q)
 	defer r.Close()
 	r.OnProgress(func(at event.Position) { h.take(number, at, nil) })
 	for r.Next() {

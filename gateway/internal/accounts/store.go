@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // Prefixes of the keys. Only Users has no secrets.
@@ -196,7 +197,7 @@ func (s Store) get(ctx context.Context, keys ...string) ([]*client.KeyEntry, err
 	var reads sync.WaitGroup
 	for i, key := range keys {
 		reads.Go(func() {
-			if entry, err := s.Client.Bucket(s.Bucket).Get(ctx, key, client.KeyReadOptions{}); event.CodeOf(err) != event.CodeNotFound {
+			if entry, err := s.Client.Bucket(s.Bucket).Get(ctx, key, client.KeyReadOptions{}); event.CodeOf(err) != event.CodeNotFound && !nobucket.Is(err) {
 				found[i], errs[i] = &entry, err
 			}
 		})

@@ -1,6 +1,7 @@
 package events
 
 import (
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -42,7 +43,9 @@ func (f *filterFlags) register(flags *pflag.FlagSet) {
 
 func (f *filterFlags) parse() (q client.Query, err error) {
 	q = f.query
-	q.Types = client.TypesOf(f.types...)
+	if strings.Join(f.types, ",") != "" {
+		q.Types = client.TypesOf(f.types...)
+	}
 	now := time.Now()
 	if q.Since, err = flagvalue.ParseWhen("since", f.since, now); err != nil {
 		return q, err

@@ -1,0 +1,35 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/nobucket"
+)
+
+// ErrNoBucket is wrapped by the error of a read of keys whose bucket does not exist, with the defaults of 0.7. That
+// error has the code invalid, so that a test for not_found matches only a missing key.
+var ErrNoBucket = errors.New("the bucket does not exist; create it, or correct its name")
+
+// keyReadError returns the error that a program gets from a read of a bucket's keys.
+func (c *Client) keyReadError(ctx context.Context, bucket string, err error) error {
+	if !nobucket.Is(err) || c.defaults(ctx) < defaults.V07 {
+		return err
+	}
+	e := event.Errorf(event.CodeInvalid, "read bucket %q", bucket)
+	e.Stream = event.AsError(err).Stream
+	return withCause(e, ErrNoBucket)
+}
+
+// checkQuery refuses an empty list that would select all events, with the defaults of 0.7.
+func (c *Client) checkQuery(ctx context.Context, q *Query) error {
+	switch {
+	case !q.Types.empty && !q.StreamPrefixes.empty || c.defaults(ctx) < defaults.V07:
+		return nil
+	case q.Types.empty:
+		return event.Errorf(event.CodeInvalid, "Query.Types: TypesOf got no type; to read all types, leave the field unset")
+	}
+	return event.Errorf(event.CodeInvalid, "Query.StreamPrefixes: PrefixesOf got no prefix, or an empty one; to read all streams, leave the field unset")
+}

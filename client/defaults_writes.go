@@ -1,0 +1,91 @@
+package client
+
+import (
+	"context"
+	"slices"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/internal/base/defaults"
+	fields "github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/managers"
+)
+
+// opKind says how the defaults of 0.7 treat an operation. An Op is encoded before its client is known.
+type opKind uint8
+
+const (
+	opChange       opKind = iota // any other operation, and every effect of a handler
+	opAppend                     // appends an event now
+	opCheck                      // a condition or an idempotency key, which is no change
+	opStartOrReuse               // a start with ConflictUse, and without SameWorkflow
+)
+
+// The numbers of the fields Append.fail_if_duplicate and StartRun.same_workflow.
+const (
+	failIfDuplicateField = 5
+	sameWorkflowField    = 17
+)
+
+func (o Op) as(kind opKind) Op {
+	o.kind = kind
+	return o
+}
+
+// withFlag returns a copy of the operation in which a boolean field is set.
+func (o Op) withFlag(number uint32) Op {
+	if o.err != nil {
+		return o
+	}
+	commit := fields.Walk(o.encoded)
+	commit.Next()
+	op := fields.Walk(commit.Bytes)
+	op.Next()
+	return Op{encoded: wire.AppendOp(nil, int32(op.Number), fields.AppendBool(slices.Clip(op.Bytes), number, true), nil)}
+}
+
+// completeOps returns a commit's operations with the options that the defaults set. With each, the operations are
+// independent, so a duplicate says nothing about the others.
+func (c *Client) completeOps(ctx context.Context, ops []Op, each bool) []Op {
+	changes := slices.ContainsFunc(ops, func(o Op) bool { return o.kind == opChange || o.kind == opStartOrReuse })
+	if !changes || c.defaults(ctx) < defaults.V07 {
+		return ops
+	}
+	ops = slices.Clone(ops)
+	for i, o := range ops {
+		switch {
+		case o.kind == opAppend && !each:
+			ops[i] = o.withFlag(failIfDuplicateField)
+		case o.kind == opStartOrReuse:
+			ops[i] = o.withFlag(sameWorkflowField)
+		}
+	}
+	return ops
+}
+
+// completeEffects is like completeOps, for a handler's effects. There, a start with a signal uses an open run.
+func (c *Client) completeEffects(ctx context.Context, e managers.Effects) managers.Effects {
+	if len(e.Runs) == 0 || c.defaults(ctx) < defaults.V07 {
+		return e
+	}
+	e.Runs = slices.Clone(e.Runs)
+	for i, run := range e.Runs {
+		if run.Workflow != "" && run.Signal != "" {
+			e.Runs[i].SameWorkflow = true
+		}
+	}
+	return e
+}
+
+// completeSchedule is like completeOps, for a schedule's action.
+func (c *Client) completeSchedule(ctx context.Context, spec *edriv1.ScheduleSpec) {
+	if start := spec.GetAction().GetStart(); start.GetConflict() == edriv1.StartRun_USE && c.defaults(ctx) >= defaults.V07 {
+		start.SameWorkflow = true
+	}
+}
+
+// subscriptionStart returns where a new subscription begins. The cluster ignores it for an existing subscription.
+func (c *Client) subscriptionStart(ctx context.Context, start managers.Start) *edriv1.Start {
+	start.First = start.First || start.IsZero() && c.defaults(ctx) >= defaults.V07
+	return startMessage(start)
+}

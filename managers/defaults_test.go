@@ -1,0 +1,89 @@
+package managers_test
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/managers/managerstest"
+)
+
+// declaring is a cluster whose client has a declaration. Its first calls find the feature level too low.
+type declaring struct {
+	*managerstest.Cluster
+	version  string
+	refusals int
+}
+
+func (c *declaring) Defaults() string { return c.version }
+
+func (c *declaring) Subscribe(ctx context.Context, s event.Subscription, start managers.Start) error {
+	if c.refusals > 0 {
+		c.refusals--
+		return &defaults.LevelError{Declared: defaults.V07, Needed: 7, Has: 6}
+	}
+	return c.Cluster.Subscribe(ctx, s, start)
+}
+
+// handlesEarlierEvent runs a manager for a minute, on a cluster that already has an event.
+func handlesEarlierEvent(t *testing.T, cfg managers.Config, c declaring) (handled bool, err error) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		c.Cluster = managerstest.NewCluster()
+		if _, err := c.Append(ctx, "", event.Event{ID: "1", Source: "/shop", Type: "placed"}); err != nil {
+			t.Fatal(err)
+		}
+		var m *managers.Manager
+		m, err = managers.New("m", cfg)
+		if err != nil {
+			return
+		}
+		managers.Handle(m, "placed", func(context.Context, struct{}) (managers.Effects, error) {
+			handled = true
+			return managers.Effects{}, nil
+		})
+		err = m.Run(ctx, &c)
+	})
+	return handled, err
+}
+
+func TestDefaultsOfAManagerAndItsClient(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		manager, client string
+		now, handled    bool
+		code            event.Code
+	}{
+		{},
+		{manager: "0.6"},
+		{manager: "0.7", handled: true},
+		{client: "0.7", handled: true},
+		{manager: "0.7", client: "0.7", now: true},
+		{manager: "0.6", client: "0.7", code: event.CodeInvalid},
+		{manager: "0.99", code: event.CodeInvalid},
+	} {
+		handled, err := handlesEarlierEvent(t, managers.Config{Defaults: c.manager, Start: managers.Start{Now: c.now}}, declaring{version: c.client})
+		if handled != c.handled || event.CodeOf(err) != c.code {
+			t.Errorf("got %v and %v, want %+v", handled, err, c)
+		}
+	}
+}
+
+func TestAManagerWaitsForTheLevelOfItsDefaults(t *testing.T) {
+	t.Parallel()
+	for refusals, want := range map[int]bool{3: true, 1000: false} {
+		var log strings.Builder
+		cfg := managers.Config{Defaults: "0.7", Logger: slog.New(slog.NewTextHandler(&log, nil))}
+		handled, err := handlesEarlierEvent(t, cfg, declaring{refusals: refusals})
+		if handled != want || err != nil || !strings.Contains(log.String(), "the cluster has level 6") {
+			t.Errorf("after %d refusals: got %v and %v, want %v; log: %s", refusals, handled, err, want, &log)
+		}
+	}
+}
