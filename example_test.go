@@ -10,7 +10,7 @@ import (
 )
 
 func Example() {
-	c, err := client.New(client.Config{})
+	c, err := client.New(client.Config{Defaults: "0.7"})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return

@@ -38,7 +38,7 @@ func packOrder(_ context.Context, o Order) (managers.Effects, error) {
 }
 
 func handleOrders(ctx context.Context, c *client.Client) error {
-	m, err := managers.New("shop", managers.Config{Start: managers.Start{First: true}})
+	m, err := managers.New("shop", managers.Config{Defaults: "0.7"})
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,7 @@
 // Package client is the Go SDK of edri: append events, commit several operations
 // as one, read the history, follow it, have events delivered, make requests.
 //
-//	c, err := client.New(client.Config{})
+//	c, err := client.New(client.Config{Defaults: "0.7"})
 //	if err != nil { ... }
 //	defer c.Close()
 //	done, err := c.Append(ctx, "orders/42", event.ExpectAny, event.Event{

@@ -55,7 +55,7 @@ func ask(ctx context.Context, c *client.Client, question string, out io.Writer) 
 
 func TestGoCodeOfTheTunnelsPageRuns(t *testing.T) {
 	t.Parallel()
-	c, err := client.New(client.Config{Servers: start(t, 1).URLs()})
+	c, err := client.New(client.Config{Defaults: "0.7", Servers: start(t, 1).URLs()})
 	must(t, err)
 	defer c.Close()
 	ctx, stop := context.WithCancel(within(t, time.Minute))

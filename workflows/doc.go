@@ -18,7 +18,7 @@
 //
 // A program that has a [Runner] is a worker. You can run any number of workers:
 //
-//	c, err := client.New(client.Config{Servers: []string{"http://127.0.0.1:7420"}})
+//	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{"http://127.0.0.1:7420"}})
 //	runner, err := workflows.NewRunner(workflows.Config{}, Hello)
 //	err = runner.Run(ctx, c) // until ctx ends
 //

@@ -25,7 +25,9 @@ func main() {
 }
 
 func run(ctx context.Context, balances, from string, cents int) error {
-	c, err := client.New(client.FromEnv())
+	cfg := client.FromEnv()
+	cfg.Defaults = "0.7"
+	c, err := client.New(cfg)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,9 @@ func main() {
 }
 
 func run(ctx context.Context, names ...string) error {
-	c, err := client.New(client.FromEnv())
+	cfg := client.FromEnv()
+	cfg.Defaults = "0.7"
+	c, err := client.New(cfg)
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,9 @@ func main() {
 }
 
 func work(ctx context.Context) error {
-	c, err := client.New(client.FromEnv())
+	cfg := client.FromEnv()
+	cfg.Defaults = "0.7"
+	c, err := client.New(cfg)
 	if err != nil {
 		return err
 	}

@@ -96,7 +96,9 @@ func (s shop) load(ctx context.Context, key string, value any) error {
 }
 
 func run(ctx context.Context) error {
-	cluster, err := client.New(client.FromEnv())
+	cfg := client.FromEnv()
+	cfg.Defaults = "0.7"
+	cluster, err := client.New(cfg)
 	if err != nil {
 		return err
 	}
