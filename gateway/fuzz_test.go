@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
@@ -98,7 +99,7 @@ func FuzzSite(f *testing.F) {
 		if err != nil {
 			return
 		}
-		(&Handler{tasks: newTasks()}).serve(site)
+		(&Handler{tasks: newTasks(), logger: slog.New(slog.DiscardHandler)}).serve(site)
 		if _, err := json.Marshal(site.openAPI()); err != nil {
 			t.Error(err)
 		}

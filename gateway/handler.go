@@ -144,7 +144,7 @@ func (h *Handler) Site() *Site { return h.serving.Load().site }
 func (h *Handler) serve(site *Site) {
 	s := &served{Handler: h, site: site, mux: http.NewServeMux(), guards: newAnswers()}
 	// Each version has its own logger, so that it repeats the warnings that are logged only once.
-	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.silence}
+	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.silence, Defaults: site.defaults}
 	var retire func()
 	s.rules, retire = h.rulesFor(site, h.serving.Load())
 	defer retire()

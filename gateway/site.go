@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/textfile"
 )
 
@@ -38,10 +39,11 @@ const maxFileBytes = 4 << 20
 
 // Site is a web application: a folder whose files were read and checked. It does not change.
 type Site struct {
-	name    string
-	version string
-	silence string   // the codes of warnings, separated by commas
-	root    *os.Root // closed by the garbage collector, as a site may still serve when another has its place
+	name     string
+	version  string
+	defaults defaults.Version // for the gateway's own behaviour; its client and the workers have their own
+	silence  string           // the codes of warnings, separated by commas
+	root     *os.Root         // closed by the garbage collector, as a site may still serve when another has its place
 
 	types      map[string]*eventType
 	pages      map[string]*page
@@ -148,7 +150,7 @@ func (l *loader) loadSite() {
 	l.site.siteText = text
 	r := reader{siteFile, &l.faults}
 	top := map[string]*yaml.Node{}
-	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages", "accounts", "silence") {
+	for _, m := range r.members(r.parse(text), "name", "guard", "cors", "docs", "routes", "static", "buckets", "workers", "errors", "error_pages", "accounts", "silence", "defaults") {
 		top[m.name] = m.value
 		switch m.name {
 		case "guard":
@@ -158,6 +160,12 @@ func (l *loader) loadSite() {
 			if err := event.CheckName("name", l.site.name); err != nil && l.site.name != "" {
 				r.fault(m.line, "%s", event.AsError(err).Message)
 			}
+		case "defaults":
+			version, err := defaults.Parse(r.text(m))
+			if err != nil {
+				r.fault(m.line, "%s", event.AsError(err).Message)
+			}
+			l.site.defaults = version
 		case "silence":
 			l.site.silence = strings.Join(r.texts(m), ",")
 		case "cors":
