@@ -14,6 +14,9 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 
+# The private names that have moved since the release: the name, its old module, and its module today.
+MOVED = [("_warned", "edri._losses", "edri._warnings"), ("_warned", "edri._rules", "edri._warnings")]
+
 
 def private_module(name: str) -> types.ModuleType:
     """Returns a module of the SDK, or an empty one if it is gone."""
@@ -23,6 +26,12 @@ def private_module(name: str) -> types.ModuleType:
         if error.name != name:
             raise
         return sys.modules.setdefault(name, types.ModuleType(name))
+
+
+def forward(name: str, old: types.ModuleType, new: types.ModuleType) -> None:
+    """Lets tests read and patch a private name in its old module."""
+    moved = property(lambda _: getattr(new, name), lambda _, to: setattr(new, name, to), lambda _: delattr(new, name))
+    old.__class__ = type("Forwarding", (type(old),), {name: moved})
 
 
 def allow_private_imports(file: Path) -> None:
@@ -41,6 +50,8 @@ def tests_of(suite: unittest.TestSuite) -> Iterator[unittest.TestCase]:
 
 
 def main(files: str, names: str) -> None:
+    for name, old, new in MOVED:
+        forward(name, private_module(old), private_module(new))
     for file in Path().glob("*.py"):
         allow_private_imports(file)
     tests = [test for test in tests_of(unittest.defaultTestLoader.discover(".", files)) if re.search(names, test.id())]
