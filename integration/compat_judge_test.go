@@ -9,7 +9,7 @@ import (
 
 // exception allows one failure of a released test. Any other failure of that test is still a break.
 type exception struct {
-	test    string // its name; with a final "*", the beginning of several names
+	test    string
 	failure string // a part of the failure's message
 	kind    exceptionKind
 	what    string // the result, refusal, text or private name that has changed
@@ -24,11 +24,6 @@ const (
 	privateName                              // the test uses a private name that has changed
 )
 
-func (e exception) covers(test string) bool {
-	prefix, several := strings.CutSuffix(e.test, "*")
-	return test == e.test || several && strings.HasPrefix(test, prefix)
-}
-
 // judgement compares the results of a suite with its exceptions.
 type judgement struct {
 	broken   map[string][]string // the failures without an exception, by test
@@ -42,7 +37,7 @@ func judgeResults(results []releasedResult, allowed []exception) judgement {
 	for _, r := range results {
 		excepted := false
 		for _, failure := range r.Failures {
-			i := slices.IndexFunc(allowed, func(e exception) bool { return e.covers(r.Test) && strings.Contains(failure, e.failure) })
+			i := slices.IndexFunc(allowed, func(e exception) bool { return e.test == r.Test && strings.Contains(failure, e.failure) })
 			if i < 0 {
 				j.broken[r.Test] = append(j.broken[r.Test], failure)
 				continue
@@ -70,7 +65,8 @@ func TestAnExceptionAllowsOnlyItsOwnFailure(t *testing.T) {
 	t.Parallel()
 	allowed := []exception{
 		{"passes", "line 1", wrongResult, ""},
-		{"text*", "line 2", textForPeople, ""},
+		{"text", "line 2", textForPeople, ""},
+		{"text and code", "line 2", textForPeople, ""},
 		{"peeks", "_seen", privateName, ""},
 		{"skips", "line 4", needlessRefusal, ""},
 	}

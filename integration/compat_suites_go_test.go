@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// failedLine matches the report of a script's failed line, with the command and its output before it.
-var failedLine = regexp.MustCompile(`(?s).*?FAIL: \S+\.txtar:\d+: [^\n]*`)
+// failedLine matches the report of a script's failed line, with up to 20 lines of output before it.
+var failedLine = regexp.MustCompile(`(?:.*\n){0,20}?.*FAIL: \S+\.txtar:\d+: .*`)
 
 // releasedScripts returns the suite of a program's scripts. Today's TestScripts runs them in the release's folder.
 func releasedScripts(folder string) releasedSuite {
