@@ -28,6 +28,7 @@ type world struct {
 	cluster    *workflowstest.Cluster
 	hooks      hooks.Hooks
 	stopWorker func()
+	workers    int      // how many have started
 	callers    []func() // each ends a caller of an update
 
 	runs    []*run // by number, including the forgotten runs
@@ -110,7 +111,10 @@ func (c *connection) Work(ctx context.Context, w workflows.Worker) (workflows.Se
 func (w *world) startWorker() {
 	c := w.code
 	c.crashed = make(chan struct{})
-	runner, err := workflows.NewRunner(workflows.Config{Name: "worker", Logger: slog.New(slog.DiscardHandler)}, c.define(w.retention))
+	// Each new worker adds or removes the declaration, so runs of both versions meet every act.
+	w.workers++
+	declared := [...]string{"", "0.7"}[(w.workers+len(c.parts))%2]
+	runner, err := workflows.NewRunner(workflows.Config{Name: "worker", Defaults: declared, Logger: slog.New(slog.DiscardHandler)}, c.define(w.retention))
 	w.must(err)
 	conn := &connection{Cluster: w.cluster}
 	stop := w.background(func(ctx context.Context) {
