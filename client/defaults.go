@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 var _ defaults.Declarer = (*Client)(nil)
@@ -18,4 +19,11 @@ func (c *Client) defaults(ctx context.Context) defaults.Version {
 		return c.declared
 	}
 	return defaults.Of(ctx)
+}
+
+// reporter returns the reporter for a call's mistakes, which the call's defaults may refuse.
+func (c *Client) reporter(ctx context.Context) warnings.Reporter {
+	reporter := c.urgent
+	reporter.Defaults = c.defaults(ctx)
+	return reporter
 }

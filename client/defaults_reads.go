@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // ErrNoBucket is wrapped by the error of a read of keys whose bucket does not exist, with the defaults of 0.7. That
@@ -29,7 +30,7 @@ func (c *Client) checkQuery(ctx context.Context, q *Query) error {
 	case !q.Types.empty && !q.StreamPrefixes.empty || c.defaults(ctx) < defaults.V07:
 		return nil
 	case q.Types.empty:
-		return event.Errorf(event.CodeInvalid, "Query.Types: TypesOf got no type; to read all types, leave the field unset")
+		return c.reporter(ctx).Warn(warnings.EmptyValue, "Query.Types: TypesOf got no type; to read all types, leave the field unset")
 	}
-	return event.Errorf(event.CodeInvalid, "Query.StreamPrefixes: PrefixesOf got no prefix, or an empty one; to read all streams, leave the field unset")
+	return c.reporter(ctx).Warn(warnings.EmptyValue, "Query.StreamPrefixes: PrefixesOf got no prefix, or an empty one; to read all streams, leave the field unset")
 }

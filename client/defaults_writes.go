@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/lossless"
 	fields "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/managers"
 )
@@ -53,7 +54,9 @@ func (c *Client) completeOps(ctx context.Context, ops []Op, each bool) []Op {
 	}
 	ops = slices.Clone(ops)
 	for i, o := range ops {
-		switch {
+		switch err := lossless.Refusal(c.defaults(ctx), o.signal); {
+		case err != nil:
+			ops[i].err = err
 		case o.kind == opAppend && !each:
 			ops[i] = o.withFlag(failIfDuplicateField)
 		case o.kind == opStartOrReuse:

@@ -15,6 +15,7 @@ type Op struct {
 	encoded []byte // encoded as the protobuf field edri.v1.Commit.ops
 	err     error
 	kind    opKind
+	signal  []byte // the input of a signal, for lossless.Refusal
 }
 
 // AppendOp returns the operation that appends e to a stream. If stream is "", it uses the event's

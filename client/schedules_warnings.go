@@ -49,8 +49,6 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 
 // checkCronSteps reports the steps that exceed their field, such as */90 for the minutes.
 func (c *Client) checkCronSteps(ctx context.Context, s ScheduleSpec) error {
-	reporter := c.urgent
-	reporter.Defaults = c.defaults(ctx)
 	for _, expression := range append([]string{s.Cron}, s.ExcludeCron...) {
 		fields := slices.DeleteFunc(strings.Fields(expression), func(field string) bool { return strings.Contains(field, "TZ=") })
 		if len(fields) != 5 && len(fields) != 6 {
@@ -63,7 +61,7 @@ func (c *Client) checkCronSteps(ctx context.Context, s ScheduleSpec) error {
 					continue
 				}
 				w := warnings.CronStepTooLarge
-				if err := reporter.Warn(w, w.Text, "cron", expression, "item", item, "step", text, "values", values); err != nil {
+				if err := c.reporter(ctx).Warn(w, w.Text, "cron", expression, "item", item, "step", text, "values", values); err != nil {
 					return err
 				}
 			}

@@ -48,15 +48,21 @@ func StartRunOp(s workflows.Start) Op {
 	if err != nil {
 		return Op{err: err}
 	}
-	if s.Conflict == workflows.ConflictUse && !s.SameWorkflow {
-		return keyOp(ops.StartRun, m).as(opStartOrReuse)
+	op := keyOp(ops.StartRun, m)
+	if s.Signal != nil {
+		op.signal = s.Signal.Input
 	}
-	return keyOp(ops.StartRun, m)
+	if s.Conflict == workflows.ConflictUse && !s.SameWorkflow {
+		return op.as(opStartOrReuse)
+	}
+	return op
 }
 
 // SignalRunOp returns the operation that sends a run a signal.
 func SignalRunOp(run RunID, s workflows.Signal) Op {
-	return keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
+	op := keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
+	op.signal = s.Input
+	return op
 }
 
 // StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A start
