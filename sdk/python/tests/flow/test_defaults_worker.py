@@ -138,6 +138,10 @@ class Workers(Case):
             app.handler(name, stream=self.name, max_deliver=1)(lambda _: start)
             commit = app.step("commit", retry=edri.RetryPolicy(attempts=1))(lambda: edri.attempt().commit(start))
 
+            @app.tunnel(name + "-tunnel", types=name, max_deliver=1)
+            async def serve(_):
+                return start
+
             @app.workflow(name)
             async def code():
                 joined = []
@@ -153,9 +157,12 @@ class Workers(Case):
                 joined = self.old.wait(self.old.start(code), timeout=60)
                 if self.old.wait_handled(name) != [position]:
                     joined.append("handler")
+                with suppress(edri.Error, edri.Problem), self.old.open_tunnel(edri.Event(name)) as tunnel:
+                    tunnel.wait()
+                    joined.append("tunnel")
             return joined
 
-        self.assertEqual(check(None), ["step", "spawn", "handler"])
+        self.assertEqual(check(None), ["step", "spawn", "handler", "tunnel"])
         self.assertEqual(check("0.7"), [])
 
     def queue_app(self, version, **limits):
