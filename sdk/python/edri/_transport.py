@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import logging
-import random
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -14,14 +13,14 @@ from typing import TypeVar
 from ._defaults import UNDECLARED, Declaration
 from ._distance import Chooser, least_patience
 from ._epochs import Epochs
-from ._errors import Error, LevelTooLow, NoToken, OutcomeUnknown
+from ._errors import Error, LevelTooLow, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
 from ._node_monitor import stop_watching, watching
-from ._outage import describe_outage
 from ._plain import to_plain
 from ._process import this_process
 from ._servers import Server
+from ._tries import RETRYABLE, Tries as Tries
 from ._values import Message
 
 T = TypeVar("T")
@@ -47,7 +46,6 @@ _LEVEL_SECONDS = 5
 _JSON = {"Content-Type": "application/json"}
 _HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
 
-_RETRYABLE = {"unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"}
 DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
 
 # For answers without edri's code, which come from a proxy or from a node that lacks the call.
@@ -64,40 +62,6 @@ def encode(message: Message) -> bytes:
 def with_ops(commit: Message, ops: list[bytes]) -> bytes:
     """Encodes an edri.v1.Commit whose operations are already encoded."""
     return b'{"ops":[' + b",".join(ops) + (b"]," + encode(commit)[1:] if commit else b"]}")
-
-
-class Tries:
-    """The attempts of one call."""
-
-    def __init__(self, timeout: float, stopping: Callable[[], bool] = lambda: False) -> None:
-        self.in_doubt = False
-        """An attempt may have been executed, although no result came."""
-        self.reasons: dict[str, str] = {}
-        """Why each node failed last. One may refuse connections, while another says that there is no leader."""
-        self.renewed = False
-        """An attempt was repeated because its token or certificate was replaced meanwhile."""
-        self._deadline = time.monotonic() + timeout
-        self.stopping = stopping
-        self.failures = 0
-
-    def left(self) -> float:
-        return self._deadline - time.monotonic()
-
-    def pause(self, error: Error) -> float:
-        """Returns the time to wait before the next attempt, or raises if there is none."""
-        if error.code not in _RETRYABLE and not isinstance(error, NoToken):
-            raise error
-        self.failures += 1
-        pause: float = 0.015 * 2 ** min(self.failures, 6) * random.uniform(0.5, 1)
-        if pause >= self.left() or self.stopping():
-            if isinstance(error, NoToken):
-                raise error
-            raise Error("unavailable", describe_outage(self.reasons, error.message)) from error
-        if self.failures % 10 == 0:
-            logger.warning("still retrying after %d attempts: %s", self.failures, error)
-        elif self.failures == 1 and isinstance(error, NoToken):
-            logger.warning("retrying: %s", error)
-        return pause
 
 
 class Transport:
@@ -221,7 +185,7 @@ class Attempt:
         failure = Error("unavailable", f"{server.url}: {str(error) or repr(error)}") if broken else error
         if isinstance(failure, Error):
             self._tries.reasons[server.url] = failure.message
-            if failure.code in _RETRYABLE:
+            if failure.code in RETRYABLE:
                 transport.fail_over(server)
             if broken:
                 raise failure from error
