@@ -40,7 +40,7 @@ func TestCompatADeclaredWorkerWaitsForTheUpgrade(t *testing.T) {
 	ctx = within(t, 3*time.Minute)
 	_, err = echo.Start(ctx, api, 1, workflows.StartOptions{ID: "r"})
 	must(t, err)
-	eventually(t, ctx, "the worker says why it waits", func() bool {
+	waitUntil(t, ctx, func() bool {
 		text, _ := os.ReadFile(logFile.Name())
 		return strings.Contains(string(text), "need feature level 7, but the cluster has level 6")
 	})

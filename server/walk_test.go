@@ -85,7 +85,7 @@ var allowed = []struct{ role, follows, may string }{
 		Op: change_pending retry_step dismiss_run dismiss_forgotten_failures start_bulk_repair stop_bulk_repair
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
 		Queues: Set Pause Delete
-		Op: set_queue pause_queue delete_queue
+		Op: set_queue declare_queue reset_queue pause_queue delete_queue
 		Tunnels: Attach Close
 		Op: attach_tunnel close_tunnel
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill

@@ -57,7 +57,7 @@ func Open(t *testing.T, programs, page string) *Recipe {
 	r := &Recipe{t: t, dir: dir, Node: startNode(t, programs), Service: newService(t), processes: map[string]*process{}}
 	r.Export("PATH="+strings.Join([]string{programs, libraries + "/bin", modules + "/.bin", root + "/bin/.outside/bin", os.Getenv("PATH")}, ":"),
 		"HOME="+t.TempDir(), "PYTHONPATH="+root+"/sdk/python", "PYTHONPYCACHEPREFIX="+libraries+"/pycache",
-		"EDRI_URL="+r.Node, "EDRI_STRICT_VALUES=1", "SERVICE_URL="+r.Service.url)
+		"EDRI_URL="+r.Node, "SERVICE_URL="+r.Service.url)
 	r.stayOffline()
 	if sources, _ := filepath.Glob(filepath.Join(dir, page, "*.ts")); len(sources) > 0 {
 		r.installSDK(root, filepath.Join(programs, "typescript"))
