@@ -103,7 +103,6 @@ func (m *machine) give(in input) {
 func (m *machine) callCode() {
 	kept := m.call.to // the inputs are recorded even if the workflow's code cannot continue
 	ending := m.ending()
-	m.undoScope.beginCall()
 	if m.call.given {
 		m.turn()
 	}

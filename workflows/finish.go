@@ -53,7 +53,6 @@ func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()
 	m.undo = append(m.undo, undo)
-	m.undoScope.registered = true
 	m.unfinished.add(unfinished.CompensationOwed, "", 1)
 	m.co.leaveIfAbandoned() // the worker reports the owed compensations even if the code gets stuck next
 }
@@ -133,9 +132,6 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 			kind, end.Status = KindCanceled, Canceled
 		}
 		record.Compensated = m.hasCompensated()
-		if record.Compensated && m.undoScope.registered { // an older SDK reports no registrations
-			record.CompensatedFrom = m.undoScope.from
-		}
 	}
 	m.co.leaveIfAbandoned()
 	m.endAt = m.emit(kind, mustMarshal(record), *end)

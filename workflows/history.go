@@ -285,8 +285,6 @@ type EndRecord struct {
 	Input  json.RawMessage `json:"input,omitempty"` // the next run's input, after ContinueAsNew
 	// Compensated is true if the run failed or was canceled, and its compensations have done work.
 	Compensated bool `json:"compensated,omitempty"`
-	// CompensatedFrom is the number of the first operation that the compensations were registered for; 0: unknown.
-	CompensatedFrom uint64 `json:"compensated_from,omitempty"`
 }
 
 // These values of Unhandled.Kind summarize several signals that a run has not read. The data is a SignalCount.

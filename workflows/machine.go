@@ -77,7 +77,6 @@ type machine struct {
 	drainsUpdates bool
 	versions      map[string]int
 	undo          []func(Context) error
-	undoScope     undoScope
 	undoing       bool   // the compensations have begun
 	beforeUndo    uint64 // the value of seq when the compensations began
 	resolved      bool   // a person gave a step its result
@@ -300,7 +299,6 @@ func (m *machine) nextSeq() uint64 {
 // if its Context is canceled or the run has reached a limit.
 func (m *machine) open(s *scope, kind opKind, name string) *op {
 	o := &op{m: m, scope: s, kind: kind, name: name, seq: m.nextSeq()}
-	m.undoScope.opened(o, m.ops)
 	switch {
 	case s.err != nil:
 		o.done, o.err = true, s.err

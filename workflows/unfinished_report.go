@@ -126,7 +126,6 @@ func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 		switch c.Kind {
 		case unfinished.CompensationOwed, unfinished.CompensationFailed:
 			u.add(c.Kind, u.boundedName(c.Name), c.Add)
-			m.undoScope.registered = true
 		case unfinished.ChildFailureUnread: // SDKs use this kind for steps too
 			u.setRead(u.failures[c.Seq], c.Add < 0)
 		case unfinished.ChildNotAwaited:

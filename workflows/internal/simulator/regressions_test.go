@@ -231,20 +231,3 @@ func TestARetryRepeatsALostStepAfterAResetThatHasKeptTheLoss(t *testing.T) {
 		}
 	})
 }
-
-func TestASagaCanBeResetToBeforeItsFirstCompensatedStep(t *testing.T) {
-	for kept, name := range []string{"before the first", "after the first", "after a step between", "after the second"} {
-		t.Run(name, func(t *testing.T) {
-			playScript(t, func(g *generator) []*part {
-				return []*part{g.part(charge), g.part(book), g.part(charge), g.part(book), g.part(fail)}
-			}, func(w *world) {
-				w.pass(time.Hour)
-				r := w.lastRun(w.program.parts[0])
-				err := w.resetTo(r, r.events(workflows.KindStepCompleted)[kept], consent{accept: workflows.RiskRepeat})
-				if (err == nil) != (kept == 0) {
-					t.Errorf("the reset has the error %v", err)
-				}
-			})
-		})
-	}
-}

@@ -68,10 +68,9 @@ type cutCheck struct {
 	cleanup []string        // cleanup steps that the planner has already asked the user about
 	carried map[uint64]bool // operations that a retry goes on with
 
-	retried     []string // steps and requests whose failures the plan discards
-	updates     []acceptedUpdate
-	finished    string // the last work that the plan keeps as done
-	finishedSeq uint64 // the highest number among such work
+	retried  []string // steps and requests whose failures the plan discards
+	updates  []acceptedUpdate
+	finished string // the last work that the plan keeps as done
 	// These fields describe the first failure or cancel request that the plan discards, and count the operations that
 	// began before it.
 	stop     string
@@ -206,7 +205,6 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 		c.keptErrors = append(c.keptErrors, jsonread.TextIn(jsonread.Member(data, "error").Raw, "message"))
 	case kept && done && kind != workflows.KindEvent:
 		c.finished = work
-		c.finishedSeq = max(c.finishedSeq, record.Seq)
 	case kept:
 	case kind == workflows.KindStepResolved && jsonread.Member(data, "kept").Kind == 0 && !c.carried[record.Seq]:
 		c.risk(workflows.RiskDecided, c.r, "a person has completed the %s of run %s, and it would run again", work, c.r.ID)
@@ -250,11 +248,8 @@ func (c *cutCheck) checkUndone() error {
 	// The history records a compensation only when the code ends the run. Until then, only the run's stored list of
 	// unfinished work shows the compensation.
 	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
-	// A reset to before the first compensated work is the usual repair of a saga. It stays a risk, because a
-	// compensation may also undo earlier work.
-	redoesAll := c.finishedSeq < jsonread.NumberOf(c.end, "compensated_from")
 	switch {
-	case compensated && !endsAgain && !redoesAll:
+	case compensated && !endsAgain:
 		c.plan.Refusal = cmp.Or(c.plan.Refusal, c.need(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation"))
 	case c.reaction:
 		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "the work after "+c.stop)
