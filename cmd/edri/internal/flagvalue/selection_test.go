@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 func TestASpaceBesideACommaOfTypesWarns(t *testing.T) {
@@ -13,7 +15,9 @@ func TestASpaceBesideACommaOfTypesWarns(t *testing.T) {
 		if err := flags.Set("type", types); err != nil {
 			t.Fatal(err)
 		}
-		if got := Warnings(flags); len(got) != want {
+		var got []string
+		CheckSelection(flags, func(_ warnings.Warning, messages ...string) { got = append(got, messages...) })
+		if len(got) != want {
 			t.Errorf("%q: got %q, want %d warnings", types, got, want)
 		}
 	}
