@@ -229,23 +229,17 @@ func TestInterruptedCallsAreListedWithoutAnAlarm(t *testing.T) {
 
 func TestInterruptedCallsFireNoAlert(t *testing.T) {
 	t.Parallel()
-	for level, forgotten := range map[uint32]uint64{feature.KeepFailures: 2, feature.ForgetInterrupted: 1} {
-		o := setupKeptFailures(t)
-		o.Apply(core.FeatureCommit(level, 0))
-		for _, kind := range []string{unfinished.CallInterrupted, unfinished.CompensationOwed} {
-			o.begin(&edriv1.StartRun{Id: kind, Type: "order"})
-			o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: kind, Advance: 1, Nonce: 1, Unfinished: []*edriv1.UnfinishedWork{{Kind: kind, Count: 1}}}))
-			o.Must(terminateRun(kind, ""))
-		}
-		o.expectAlarm()
-		v := o.View()
-		stats, err := o.engine.Stats(v)
-		v.Close()
-		if err != nil || stats.Unresolved != 1 {
-			t.Errorf("got %d unresolved failures, %v; want 1", stats.Unresolved, err)
-		}
-		o.pass(runop.DefaultRetention + time.Hour)
-		o.ring()
-		equal(t, "forgotten failures", o.unresolved().Forgotten[0].Runs, forgotten)
+	o := setupKeptFailures(t)
+	for _, kind := range []string{unfinished.CallInterrupted, unfinished.CompensationOwed} {
+		o.begin(&edriv1.StartRun{Id: kind, Type: "order"})
+		o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: kind, Advance: 1, Nonce: 1, Unfinished: []*edriv1.UnfinishedWork{{Kind: kind, Count: 1}}}))
+		o.Must(terminateRun(kind, ""))
+	}
+	o.expectAlarm()
+	v := o.View()
+	stats, err := o.engine.Stats(v)
+	v.Close()
+	if err != nil || stats.Unresolved != 1 {
+		t.Errorf("got %d unresolved failures, %v; want 1", stats.Unresolved, err)
 	}
 }

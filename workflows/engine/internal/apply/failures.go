@@ -3,7 +3,6 @@ package apply
 import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -72,15 +71,6 @@ func (x *execution) forgetByRetention(r *rows.Run) error {
 	state, err := failures.EndedState(x.tx.Get, r)
 	if err != nil {
 		return err
-	}
-	if state == workflows.FailureUnfinished && x.tx.Feature() >= feature.ForgetInterrupted {
-		left, err := rows.ParseUnfinished(x.tx.Get(rows.NumberKey(rows.KindUnfinished, r.Number)))
-		if err != nil {
-			return err
-		}
-		if left.OnlyInterrupted() {
-			return x.forget(r)
-		}
 	}
 	if state != "" {
 		key := rows.NameKey(rows.KindForgotten, r.Type)
