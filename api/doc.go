@@ -5,6 +5,7 @@
 // The services of package edriv1 speak gRPC, gRPC-Web and plain JSON, at POST /edri.v1.SERVICE/PROCEDURE:
 //
 //	Events         commits, reads and tails; lists of streams and producers
+//	Commits        several commits of one session in one request
 //	Subscriptions  subscriptions, their deliveries and their dead letters
 //	Requests       requests and their responses
 //	Tunnels        tunnels, and the stream of their packets

@@ -42,7 +42,7 @@ func TestAServiceIsServedOnlyWithItsStateMachine(t *testing.T) {
 	t.Parallel()
 	mux := http.NewServeMux()
 	(&service{}).mountProcedures(mux)
-	always := []string{"edri.v1.Events", "edri.v1.Cluster", "edri.v1.Admin", "edri.v1.Types", "edri.v1.Inspect", "edri.v1.Deletions"}
+	always := []string{"edri.v1.Events", "edri.v1.Commits", "edri.v1.Cluster", "edri.v1.Admin", "edri.v1.Types", "edri.v1.Inspect", "edri.v1.Deletions"}
 	for _, p := range procedures {
 		_, pattern := mux.Handler(httptest.NewRequest(http.MethodPost, p.name, nil))
 		if got, want := pattern != "", slices.Contains(always, p.service()); got != want {
