@@ -294,6 +294,4 @@ const (
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
 	// worker sets the other limits.
 	DeclaredLimits = 7
-	// ForgetInterrupted lets retention delete a run without counting a failure, if the run has only interrupted calls.
-	ForgetInterrupted = 7
 )
