@@ -222,12 +222,23 @@ func rangeMessages(ranges []workflows.Range) (list []*edriv1.RevisionRange) {
 	return list
 }
 
+// queriedRun returns the run that a query goes to, if the caller may read it.
+func queriedRun(ctx context.Context, v *core.View, m *edriv1.QueryRunRequest) (r engine.Run, err error) {
+	number := m.Number
+	if m.Follow {
+		if number, err = engine.LastSuccessor(v, m.Id, number); err != nil {
+			return r, err
+		}
+	}
+	return runFor(ctx, v, m.Id, number, core.Read)
+}
+
 func (s *service) queryRun(ctx context.Context, m *edriv1.QueryRunRequest) (*edriv1.QueryRunResponse, error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
 	v := s.cfg.Node.View()
-	r, err := runFor(ctx, v, m.Id, m.Number, core.Read)
+	r, err := queriedRun(ctx, v, m)
 	v.Close()
 	if err != nil {
 		return nil, err

@@ -16,21 +16,36 @@ import (
 type opKind uint8
 
 const (
-	opChange       opKind = iota // any other operation, and every effect of a handler
-	opAppend                     // appends an event now
-	opCheck                      // a condition or an idempotency key, which is no change
-	opStartOrReuse               // a start with ConflictUse, and without SameWorkflow
+	opChange        opKind = iota // any other operation, and every effect of a handler
+	opAppend                      // appends an event now
+	opCheck                       // a condition or an idempotency key, which is no change
+	opStartOrReuse                // a start with ConflictUse, and without SameWorkflow
+	opToNumberedRun               // a signal or a cancel that names its run by number
 )
 
-// The numbers of the fields Append.fail_if_duplicate and StartRun.same_workflow.
+// The numbers of the fields Append.fail_if_duplicate and StartRun.same_workflow, and of follow in SignalRun and CancelRun.
 const (
 	failIfDuplicateField = 5
 	sameWorkflowField    = 17
+	followField          = 15
 )
 
 func (o Op) as(kind opKind) Op {
 	o.kind = kind
 	return o
+}
+
+// to marks a signal or a cancel that the defaults may pass on to the run's successor.
+func (o Op) to(run RunID) Op {
+	if run.Number == 0 {
+		return o
+	}
+	return o.as(opToNumberedRun)
+}
+
+// follows reports whether a query or an update goes to the run's last successor.
+func (c *Client) follows(ctx context.Context, run RunID) bool {
+	return run.Number != 0 && c.defaults(ctx) >= defaults.V07
 }
 
 // withFlag returns a copy of the operation in which a boolean field is set.
@@ -48,7 +63,7 @@ func (o Op) withFlag(number uint32) Op {
 // completeOps returns a commit's operations with the options that the defaults set. With each, the operations are
 // independent, so a duplicate says nothing about the others.
 func (c *Client) completeOps(ctx context.Context, ops []Op, each bool) []Op {
-	changes := slices.ContainsFunc(ops, func(o Op) bool { return o.kind == opChange || o.kind == opStartOrReuse })
+	changes := slices.ContainsFunc(ops, func(o Op) bool { return o.kind != opAppend && o.kind != opCheck })
 	if !changes || c.defaults(ctx) < defaults.V07 {
 		return ops
 	}
@@ -61,6 +76,8 @@ func (c *Client) completeOps(ctx context.Context, ops []Op, each bool) []Op {
 			ops[i] = o.withFlag(failIfDuplicateField)
 		case o.kind == opStartOrReuse:
 			ops[i] = o.withFlag(sameWorkflowField)
+		case o.kind == opToNumberedRun:
+			ops[i] = o.withFlag(followField)
 		}
 	}
 	return ops

@@ -62,7 +62,7 @@ func StartRunOp(s workflows.Start) Op {
 func SignalRunOp(run RunID, s workflows.Signal) Op {
 	op := keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
 	op.signal = s.Input
-	return op
+	return op.to(run)
 }
 
 // StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A start
@@ -93,7 +93,7 @@ func (c *Client) SignalRun(ctx context.Context, run RunID, s workflows.Signal) e
 // CancelRun asks a run's code to clean up and end; a run that waits for its delayed start ends at once. It is safe to
 // repeat.
 func (c *Client) CancelRun(ctx context.Context, run RunID, reason string) error {
-	_, err := c.commitOne(ctx, keyOp(ops.CancelRun, &edriv1.CancelRun{Id: run.ID, Number: run.Number, Reason: reason}))
+	_, err := c.commitOne(ctx, keyOp(ops.CancelRun, &edriv1.CancelRun{Id: run.ID, Number: run.Number, Reason: reason}).to(run))
 	return err
 }
 
@@ -156,7 +156,7 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 	if id == "" {
 		id = uuid.Must(uuid.NewV7()).String()
 	}
-	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input)}
+	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
 	var m *edriv1.UpdateOutcome
 	err := c.repeatAt(ctx, c.servers.any, lasting, func(ctx context.Context, n *server) error {
 		response, err := workflowsUpdate.call(ctx, n, request)
@@ -177,7 +177,7 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 // QueryRun sends a query to a run's code and returns the answer. It needs a worker with the run's
 // version. If there is none before ctx ends, the error is unavailable.
 func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error) {
-	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input)}
+	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
 	m, err := invoke(ctx, c.ask, workflowsQuery, request)
 	if err != nil {
 		return nil, unavailable(ctx, err)

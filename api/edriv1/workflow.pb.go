@@ -761,8 +761,11 @@ type SignalRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Of the run; 0: the last of the id.
-	Number        uint64     `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	Signal        *RunSignal `protobuf:"bytes,3,opt,name=signal,proto3" json:"signal,omitempty"`
+	Number uint64     `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Signal *RunSignal `protobuf:"bytes,3,opt,name=signal,proto3" json:"signal,omitempty"`
+	// If another run has taken over from the run with this number, as after continue-as-new, act on
+	// the last such run. Needs feature level 7.
+	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -818,6 +821,13 @@ func (x *SignalRun) GetSignal() *RunSignal {
 	return nil
 }
 
+func (x *SignalRun) GetFollow() bool {
+	if x != nil {
+		return x.Follow
+	}
+	return false
+}
+
 // UpdateRun asks a run's code to change something and answer. A run takes 2,000 updates, and
 // none once it keeps 16 MiB of answers; one more is quota_exceeded until it continues as new.
 type UpdateRun struct {
@@ -825,9 +835,12 @@ type UpdateRun struct {
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Number uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	// The same update again is answered as it was.
-	UpdateId      string `protobuf:"bytes,3,opt,name=update_id,json=updateId,proto3" json:"update_id,omitempty"`
-	Name          string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
-	Input         string `protobuf:"bytes,5,opt,name=input,proto3" json:"input,omitempty"`
+	UpdateId string `protobuf:"bytes,3,opt,name=update_id,json=updateId,proto3" json:"update_id,omitempty"`
+	Name     string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	Input    string `protobuf:"bytes,5,opt,name=input,proto3" json:"input,omitempty"`
+	// If another run has taken over from the run with this number, as after continue-as-new, act on
+	// the last such run. Needs feature level 7.
+	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -897,12 +910,22 @@ func (x *UpdateRun) GetInput() string {
 	return ""
 }
 
+func (x *UpdateRun) GetFollow() bool {
+	if x != nil {
+		return x.Follow
+	}
+	return false
+}
+
 // CancelRun asks a run's code to clean up and end.
 type CancelRun struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Number uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Reason string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If another run has taken over from the run with this number, as after continue-as-new, act on
+	// the last such run. Needs feature level 7.
+	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -956,6 +979,13 @@ func (x *CancelRun) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *CancelRun) GetFollow() bool {
+	if x != nil {
+		return x.Follow
+	}
+	return false
 }
 
 // TerminateRun ends a run at once.
@@ -3608,21 +3638,24 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\tTERMINATE\x10\x02\"5\n" +
 	"\tRunSignal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05input\x18\x02 \x01(\tR\x05input\"_\n" +
+	"\x05input\x18\x02 \x01(\tR\x05input\"w\n" +
 	"\tSignalRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12*\n" +
-	"\x06signal\x18\x03 \x01(\v2\x12.edri.v1.RunSignalR\x06signal\"z\n" +
+	"\x06signal\x18\x03 \x01(\v2\x12.edri.v1.RunSignalR\x06signal\x12\x16\n" +
+	"\x06follow\x18\x0f \x01(\bR\x06follow\"\x92\x01\n" +
 	"\tUpdateRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1b\n" +
 	"\tupdate_id\x18\x03 \x01(\tR\bupdateId\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x14\n" +
-	"\x05input\x18\x05 \x01(\tR\x05input\"K\n" +
+	"\x05input\x18\x05 \x01(\tR\x05input\x12\x16\n" +
+	"\x06follow\x18\x0f \x01(\bR\x06follow\"c\n" +
 	"\tCancelRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"N\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06follow\x18\x0f \x01(\bR\x06follow\"N\n" +
 	"\fTerminateRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +

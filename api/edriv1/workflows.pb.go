@@ -739,11 +739,13 @@ func (x *UpdateOutcome) GetError() string {
 }
 
 type QueryRunRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Input         string                 `protobuf:"bytes,4,opt,name=input,proto3" json:"input,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Number uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Name   string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Input  string                 `protobuf:"bytes,4,opt,name=input,proto3" json:"input,omitempty"`
+	// As in SignalRun.
+	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -804,6 +806,13 @@ func (x *QueryRunRequest) GetInput() string {
 		return x.Input
 	}
 	return ""
+}
+
+func (x *QueryRunRequest) GetFollow() bool {
+	if x != nil {
+		return x.Follow
+	}
+	return false
 }
 
 type QueryRunResponse struct {
@@ -3152,12 +3161,13 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
 	"\rUpdateOutcome\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"c\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"{\n" +
 	"\x0fQueryRunRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05input\x18\x04 \x01(\tR\x05input\"@\n" +
+	"\x05input\x18\x04 \x01(\tR\x05input\x12\x16\n" +
+	"\x06follow\x18\x0f \x01(\bR\x06follow\"@\n" +
 	"\x10QueryRunResponse\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\"\x92\x01\n" +

@@ -300,3 +300,13 @@ func firstUnpaused(v *core.View, kind byte) (Run, bool, error) {
 	}
 	return Run{}, false, it.Err()
 }
+
+// LastSuccessor returns the number of the last run that has taken over from a run, as after continue-as-new. If there
+// is none, it returns the run's own number.
+func LastSuccessor(v *core.View, id string, number uint64) (uint64, error) {
+	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number, Follow: true})
+	if err != nil {
+		return 0, err
+	}
+	return r.Number, nil
+}

@@ -54,12 +54,17 @@ func (c *Cluster) WaitRun(ctx context.Context, run workflows.RunID) (workflows.R
 	}, err
 }
 
+// follows reports whether a call goes to the run's last successor.
+func (c *Cluster) follows(ctx context.Context, run workflows.RunID) bool {
+	return run.Number != 0 && defaults.OfCall(ctx, c) >= defaults.V07
+}
+
 // SignalRun sends a run a signal.
 func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflows.Signal) error {
 	if err := lossless.Refusal(defaults.OfCall(ctx, c), s.Input); err != nil {
 		return err
 	}
-	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s)})
+	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s), Follow: c.follows(ctx, run)})
 	return err
 }
 
@@ -80,7 +85,7 @@ func (c *Cluster) UpdateRun(ctx context.Context, run workflows.RunID, id, name s
 		id = newID()
 	}
 	r, err := c.execute(ctx, ops.UpdateRun, &edriv1.UpdateRun{
-		Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input),
+		Id: run.ID, Number: run.Number, Follow: c.follows(ctx, run), UpdateId: id, Name: name, Input: string(input),
 	})
 	if err != nil {
 		return nil, err

@@ -159,6 +159,15 @@ func (c *Cluster) Query(ctx context.Context, id, name string, input any) (json.R
 }
 
 func (c *Cluster) query(ctx context.Context, run workflows.RunID, name string, input []byte) ([]byte, error) {
+	if c.follows(ctx, run) {
+		v := c.node.View()
+		last, err := engine.LastSuccessor(v, run.ID, run.Number)
+		v.Close()
+		if err != nil {
+			return nil, err
+		}
+		run.Number = last
+	}
 	result, failure, err := c.engine.Query(ctx, run.ID, run.Number, name, input)
 	if err == nil && failure != nil {
 		err = failure

@@ -291,6 +291,8 @@ const (
 	FailDuplicates = 7
 	// SameWorkflow lets a start refuse to use an open run of another workflow.
 	SameWorkflow = 7
+	// FollowRuns lets a signal, an update or a cancel reach the successor of the run that it names.
+	FollowRuns = 7
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
 	// worker sets the other limits.
 	DeclaredLimits = 7

@@ -96,6 +96,9 @@ func (x *execution) Run(number uint64) (*rows.Run, error) {
 
 // find returns the run that an operation names. If t has no number, this is the latest run with the id.
 func (x *execution) find(t rows.Target) (*rows.Run, error) {
+	if t.Follow {
+		return rows.LastSuccessor(t, x.find)
+	}
 	number := t.Number
 	if number == 0 {
 		var err error

@@ -33,16 +33,19 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.StartRun, "start_run", runop.DecodeStart, runop.CheckStart, execute(m, (*execution).startOp)).SinceFor(runop.LevelOfStart).Prefetches(prefetchStart).
 			NeedsIn(func(v *core.View, o runop.Start) ([]core.Right, error) { return rights.ToStart(v, &o, false) }),
 		core.Op(ops.SignalRun, "signal_run", runop.DecodeSignalRun, runop.CheckSignalRun, execute(m, byID(core.Signal, (*execution).signal))).
+			SinceFor(runop.LevelOfTarget[runop.SignalRun]).
 			NeedsIn(func(v *core.View, o runop.SignalRun) ([]core.Right, error) {
 				return rights.OnRun(core.Signal, v, o.Target)
 			}).
 			NeedsAfter(rights.SignalsStarted[runop.SignalRun]),
 		core.Op(ops.UpdateRun, "update_run", runop.DecodeUpdate, runop.CheckUpdate, execute(m, byID(core.Signal, (*execution).update))).
+			SinceFor(runop.LevelOfTarget[runop.Update]).
 			NeedsIn(func(v *core.View, o runop.Update) ([]core.Right, error) {
 				return rights.OnRun(core.Signal, v, o.Target)
 			}).
 			NeedsAfter(rights.SignalsStarted[runop.Update]),
-		core.Op(ops.CancelRun, "cancel_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).cancel))).NeedsIn(rights.ToControl),
+		core.Op(ops.CancelRun, "cancel_run", runop.DecodeCancel, runop.CheckReason, execute(m, byID(core.Control, (*execution).cancel))).
+			SinceFor(runop.LevelOfTarget[runop.WithNote]).NeedsIn(rights.ToControl),
 		core.Op(ops.TerminateRun, "terminate_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).terminate))).Spares().NeedsIn(rights.ToControl),
 		core.Op(ops.PauseRun, "pause_run", runop.DecodePause, runop.CheckPause, execute(m, byID(core.Control, (*execution).pause))).
 			NeedsIn(func(v *core.View, o runop.Pause) ([]core.Right, error) {

@@ -9,6 +9,8 @@ import (
 type Target struct {
 	ID     []byte
 	Number uint64
+	// Follow means the last successor of that run, if it has any.
+	Follow bool
 }
 
 // Named returns the run that an operation names.

@@ -23,6 +23,9 @@ func ViewRun(v *core.View, number uint64) (*Run, error) {
 
 // FindRun returns the run that t names. If t has no number, this is the latest run with the id.
 func FindRun(v *core.View, t Target) (*Run, error) {
+	if t.Follow {
+		return LastSuccessor(t, func(t Target) (*Run, error) { return FindRun(v, t) })
+	}
 	number := t.Number
 	if number == 0 {
 		row, err := v.Get(Table, NameKey(KindID, t.ID))

@@ -9,12 +9,21 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // LevelOfDefinition returns the feature level that an edri.v1.DefineWorkflow needs.
 func LevelOfDefinition(d Definition) uint32 {
 	if d.QueueField != nil {
 		return feature.Queues
+	}
+	return feature.First
+}
+
+// LevelOfTarget returns the feature level that an operation needs for the way in which it names its run.
+func LevelOfTarget[T interface{ Named() rows.Target }](o T) uint32 {
+	if o.Named().Follow {
+		return feature.FollowRuns
 	}
 	return feature.First
 }

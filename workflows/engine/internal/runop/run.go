@@ -164,7 +164,7 @@ func DecodeSignalRun(b []byte) (SignalRun, error) {
 	f := wire.Walk(b)
 	for f.Next() {
 		switch {
-		case o.Field(&f):
+		case o.Field(&f), o.FollowField(&f):
 		case f.Number == 3:
 			var s []byte
 			f.SetBytes(&s)
@@ -186,7 +186,7 @@ func DecodeUpdate(b []byte) (Update, error) {
 	f := wire.Walk(b)
 	for f.Next() {
 		switch {
-		case o.Field(&f):
+		case o.Field(&f), o.FollowField(&f):
 		case f.Number == 3:
 			f.SetBytes(&o.UpdateID)
 		case f.Number == 4:
@@ -200,13 +200,18 @@ func DecodeUpdate(b []byte) (Update, error) {
 	return o, f.Err()
 }
 
-// DecodeNote reads an edri.v1.CancelRun, TerminateRun, DismissRun or DeleteRun.
-func DecodeNote(b []byte) (WithNote, error) {
+// DecodeCancel decodes an edri.v1.CancelRun.
+func DecodeCancel(b []byte) (WithNote, error) { return decodeNote(b, true) }
+
+// DecodeNote reads an edri.v1.TerminateRun, DismissRun or DeleteRun.
+func DecodeNote(b []byte) (WithNote, error) { return decodeNote(b, false) }
+
+func decodeNote(b []byte, mayFollow bool) (WithNote, error) {
 	var o WithNote
 	f := wire.Walk(b)
 	for f.Next() {
 		switch {
-		case o.Field(&f):
+		case o.Field(&f), mayFollow && o.FollowField(&f):
 		case f.Number == 3:
 			f.SetBytes(&o.Note)
 		default:
