@@ -6,10 +6,11 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
 import { settingsOf } from "./hosts.js";
 import { fromJSON, toJSON } from "./json.js";
-import type { Judge } from "./judge.js";
+import { hasDefaults, type Judge } from "./judge.js";
 import { type Link, maxLineBytes } from "./link.js";
 import { callInside, type Middleware } from "./middleware.js";
 import { OutputWriter } from "./output-writer.js";
+import { hasEffects } from "./returned-effects.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
@@ -159,6 +160,10 @@ export class Attempts {
       if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();
       hasReturned = true;
+      if (hasDefaults(judge, "0.7") && hasEffects(value)) {
+        mayHaveEffects = true;
+        refuseResult(`step ${name} returns effects, which would not be committed: pass them to attempt.commit, or wrap them in an object if they are data`);
+      }
       if (message.rules) checkValue(value, `result of step ${name}`, { ...judge, refuse: refuseResult });
       kept.result = succeeded(value, effects);
     } catch (thrown) {

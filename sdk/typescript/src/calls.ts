@@ -19,9 +19,11 @@ import { type Duration, milliseconds } from "./duration.js";
 import { Failure } from "./errors.js";
 import { canceled, encodeValue, failureOf, timedOut } from "./failures.js";
 import { unguarded } from "./guards.js";
+import { isAwaited } from "./interest.js";
 import { fromJSON } from "./json.js";
 import { encodePassSignal } from "./pass-signal.js";
 import { decode } from "./reader.js";
+import { receive } from "./receive.js";
 import { withoutUndefined } from "./rules.js";
 import { Scope } from "./scope.js";
 import { BatchWaiter, undecodedSignal } from "./signals.js";
@@ -159,21 +161,24 @@ export class Calls implements Record<keyof Context, unknown> {
         throw undecodedSignal(this.#copy, name, error, why);
       }
     };
-    return this.#waits.receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
+    return receive(this.#copy, this.#waits, [name], options, ({ input }) => (wrong ? check(input, wrong) : input));
   }
 
   receiveBatch(name: string, options: BatchOptions & Checking<unknown> = {}) {
     if ((options.max ?? 1) < 1) throw new TypeError(`max in options of receiveBatch is ${options.max}: pass 1 or more`);
-    return this.#waits.wait(options.signal, undefined, "", (settle) => {
-      const waiter = new BatchWaiter(this.#copy, this.#waits, name, options, settle);
+    const { tracksInterest } = this.#copy;
+    const mayTake = (): boolean => !tracksInterest || isAwaited(promise);
+    const promise = this.#waits.wait(options.signal, undefined, "", (settle) => {
+      const waiter = new BatchWaiter(this.#copy, this.#waits, name, options, settle, mayTake);
       this.#copy.reads("peek");
-      if (!waiter.wake()) this.#copy.waiters.add(waiter);
+      if (tracksInterest || !waiter.wake()) this.#copy.waiters.add(waiter);
       return () => waiter.stop();
     });
+    return promise;
   }
 
   receiveAny(names: readonly string[], options: WaitOptions = {}) {
-    return this.#waits.receive([...names], options, ({ name, input }) => ({ name, input }));
+    return receive(this.#copy, this.#waits, [...names], options, ({ name, input }) => ({ name, input }));
   }
 
   tryReceive(name: string) {

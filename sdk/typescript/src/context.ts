@@ -96,7 +96,7 @@ type Arguments<In, Options> = undefined extends In
 
 /**
  * All waits throw Failure. They begin at the call, so Promise.all and Promise.race work.
- * The loser of a race keeps waiting until you cancel it.
+ * The loser of a race keeps waiting until you cancel it. With the defaults 0.7, it takes no signal until you await it again.
  */
 export interface Context {
   readonly info: RunInfo;

@@ -10,7 +10,7 @@ import { canceled, checkLength, encodeFailure, encodeValue, failureOf, shorten }
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { CopyInputs } from "./inputs.js";
 import { fromJSON, toJSON } from "./json.js";
-import type { Judge } from "./judge.js";
+import { hasDefaults, type Judge } from "./judge.js";
 import type { Link } from "./link.js";
 import { GlobalRandom, Random } from "./random.js";
 import { Scope, type Waiter } from "./scope.js";
@@ -68,6 +68,7 @@ export class Copy implements Guarded {
   onContinue?: (command: Message) => void;
   /** Has the run's defaults, which may differ from the worker's. */
   readonly judge: Judge;
+  readonly tracksInterest: boolean;
 
   readonly #globalRandom: GlobalRandom;
   /** A turn has begun and is not answered yet. An async hook may run before the turn begins. */
@@ -91,6 +92,7 @@ export class Copy implements Guarded {
     silence?: Judge["silence"],
   ) {
     this.judge = { defaults: start.defaults, silence, warn, refuse: (message) => this.#refuse(message) };
+    this.tracksInterest = hasDefaults(this.judge, "0.7");
     this.random = new Random(BigInt(start.seed ?? 0));
     this.#globalRandom = new GlobalRandom(this.random);
   }

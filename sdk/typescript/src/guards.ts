@@ -10,12 +10,15 @@ import https from "node:https";
 import { syncBuiltinESMExports } from "node:module";
 import process from "node:process";
 import timers from "node:timers/promises";
+import { tracking } from "./interest.js";
 import { isOwnFrame } from "./location.js";
 import type { Random } from "./random.js";
 import { isDeno, realProcess } from "./runtime.js";
 import type { WarningCode } from "./warning-codes.js";
 
 export interface Guarded {
+  /** The run notes which of its promises the code waits for. See interest.ts. */
+  readonly tracksInterest: boolean;
   readonly unfinished: {
     unhandled(reason: unknown, promise: object): void;
     handled(promise: object): void;
@@ -176,6 +179,13 @@ const swaps = [
   }),
 ];
 
+const swapsWithCombinators = [
+  ...swaps,
+  ...["race", "any"].map((name) => swap(Promise, name, (real) => tracking(real, true))),
+  ...["all", "allSettled"].map((name) => swap(Promise, name, (real) => tracking(real, false))),
+];
+
+let swapped = swaps;
 let playing: Guarded | undefined;
 
 /** Guards all code that runs until leave is called. */
@@ -185,7 +195,8 @@ export function enter(copy: Guarded): void {
   guarded = playing = copy;
   frames = stacks.stackTraceLimit;
   stacks.stackTraceLimit = Math.max(frames, minFrames);
-  for (const each of swaps) {
+  swapped = copy.tracksInterest ? swapsWithCombinators : swaps;
+  for (const each of swapped) {
     const real = each.owner[each.name];
     if (real !== each.real) {
       each.real = real;
@@ -199,7 +210,7 @@ export function leave(): void {
   guarded = playing = undefined;
   if (isDeno) listen("off");
   stacks.stackTraceLimit = frames;
-  for (const { owner, name, real } of swaps) owner[name] = real;
+  for (const { owner, name, real } of swapped) owner[name] = real;
 }
 
 /** Returns an error whose stack reaches the program's own line, also outside a workflow. */

@@ -10,7 +10,7 @@ import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
 import { checkSent } from "./unchanged.js";
 import { warn, warnOnce } from "./warnings.js";
-import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
+import { decodeTime, encodeFollowed, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
 
 export const linearizable = "CONSISTENCY_LINEARIZABLE";
 
@@ -104,10 +104,10 @@ export async function wait<T>(transport: Transport, run: Run | string, signal?: 
 
 export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
   checkSent(input, `input of query ${name}`, transport.judge);
-  const request = { ...encodeRun(run), name, input: encodeInput(input) };
+  const request: Message = { ...encodeFollowed(run, transport.judge), name, input: encodeInput(input) };
   const tries = new Tries(transport.timeoutMs);
   const outcome = await transport.call("Workflows/Query", request, { tries, waitMs });
-  if (typeof run !== "string") {
+  if (typeof run !== "string" && !request.follow) {
     // The answer counts even if the caller may not read the run.
     const state = await transport.call("Workflows/Get", encodeRun(run), { tries }).catch(() => undefined);
     if (state?.status === "CONTINUED") {
@@ -126,7 +126,7 @@ export async function update<T>(
   { id = uniqueId(), timeoutMs = 30_000 }: UpdateOptions,
 ): Promise<T> {
   checkSent(input, `input of update ${name}`, transport.judge);
-  const request = { ...encodeRun(run), updateId: id, name, input: encodeInput(input) };
+  const request = { ...encodeFollowed(run, transport.judge), updateId: id, name, input: encodeInput(input) };
   const tries = new Tries(timeoutMs);
   const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {
     throw tries.inDoubt ? new OutcomeUnknown(`update ${id} was sent and may be handled`, { cause }) : cause;

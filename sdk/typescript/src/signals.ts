@@ -11,10 +11,10 @@ const defaultMax = 1000;
 
 /** Takes no signal until it returns them all, so that a cancel loses none. */
 export class BatchWaiter implements Waiter {
-  readonly signals: string[];
   /** Its stack names the line of the call. */
   readonly #error = new TypeError();
   #counted = 0;
+  #isDue = false;
   #stopQuiet?: () => void;
   #stopWithin?: () => void;
 
@@ -24,8 +24,11 @@ export class BatchWaiter implements Waiter {
     private readonly name: string,
     private readonly options: BatchOptions & Checking<unknown>,
     private readonly settle: Settle,
-  ) {
-    this.signals = [name];
+    private readonly mayTake: () => boolean,
+  ) {}
+
+  get signals(): string[] {
+    return this.mayTake() ? [this.name] : [];
   }
 
   wake(isDue = false): boolean {
@@ -35,8 +38,10 @@ export class BatchWaiter implements Waiter {
       this.#stopTimers(); // another branch may have taken the signals
       return false;
     }
+    this.#isDue ||= isDue;
+    if (!this.mayTake()) return false;
     this.copy.reads("peek");
-    if (isDue || waiting.length >= max || (quiet ?? within) === undefined) {
+    if (this.#isDue || waiting.length >= max || (quiet ?? within) === undefined) {
       this.stop();
       this.settle(() => this.#take(waiting.slice(0, max)));
       return true;
@@ -61,6 +66,7 @@ export class BatchWaiter implements Waiter {
     this.#stopQuiet = undefined;
     this.#stopWithin = undefined;
     this.#counted = 0;
+    this.#isDue = false;
   }
 
   /** A signal that does not fit the schema ends the batch. If it is the first signal, it is taken alone and throws. */
@@ -72,11 +78,11 @@ export class BatchWaiter implements Waiter {
         value = parse(this.options.schema, input, `signal ${this.name}`);
       } catch (why) {
         if (values.length > 0) break;
-        this.waits.take(this.signals);
+        this.waits.take([this.name]);
         throw undecodedSignal(this.copy, this.name, this.#error, why);
       }
       if (value instanceof Promise) throw this.copy.forbid("the schema of receiveBatch must not be async");
-      this.waits.take(this.signals);
+      this.waits.take([this.name]);
       values.push(value);
     }
     return values;

@@ -3,6 +3,7 @@
 // A failure counts as read unless Node reports it as an unhandled rejection.
 
 import { failureOf } from "./failures.js";
+import { onFirstUse } from "./interest.js";
 
 const maxChanges = 5000;
 const maxNameLength = 200;
@@ -17,19 +18,6 @@ interface Change {
 /** The numbers of failed steps and children, by their errors and by the promises that were rejected with these. */
 const failed = new WeakMap<object, number>();
 
-const onFirstWait = new WeakMap<object, () => void>();
-
-/** Both `await` and `then` read a promise's constructor. A subclass would change the order in which code wakes. */
-const watchedPromise: object = Object.create(Promise.prototype, {
-  constructor: {
-    get(this: object) {
-      onFirstWait.get(this)?.();
-      onFirstWait.delete(this);
-      return Promise;
-    },
-  },
-});
-
 export class Unfinished {
   readonly #changes = new Map<string | number, Change>();
   /** Describes the open waits for timers, signals and conditions that no code has awaited. */
@@ -42,16 +30,14 @@ export class Unfinished {
   }
 
   watchChild(seq: number, promise: object): void {
-    onFirstWait.set(promise, () => this.#changes.set(`awaited ${seq}`, { kind: "child_not_awaited", seq, add: -1 }));
-    Object.setPrototypeOf(promise, watchedPromise);
+    onFirstUse(promise, () => this.#changes.set(`awaited ${seq}`, { kind: "child_not_awaited", seq, add: -1 }));
   }
 
   /** Returns the function to call when the wait ends. */
   watchWait(what: string, promise: object): () => void {
     const forget = () => void this.unawaited.delete(promise);
     this.unawaited.set(promise, what);
-    onFirstWait.set(promise, forget);
-    Object.setPrototypeOf(promise, watchedPromise);
+    onFirstUse(promise, forget);
     return forget;
   }
 

@@ -7,6 +7,7 @@ import type { Copy } from "./copy.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure } from "./errors.js";
 import { canceled, timedOut } from "./failures.js";
+import { track } from "./interest.js";
 import type { Scope, Waiter } from "./scope.js";
 import { type ErrorClass, errorOf } from "./thrown.js";
 import type { Message } from "./wire.js";
@@ -71,13 +72,6 @@ export class Waits {
     };
   }
 
-  receive(names: string[], options: WaitOptions, read: (signal: Message) => unknown): Promise<unknown> {
-    return this.waitFor(options, `signal ${names.join(" or ")}`, names, () => {
-      const signal = this.take(names);
-      return signal && (() => read(signal));
-    });
-  }
-
   take(names: string[]): Message | undefined {
     const { mailbox } = this.#copy;
     const index = mailbox.findIndex(({ name }) => names.includes(name));
@@ -135,6 +129,7 @@ export class Waits {
       if (timeout !== undefined)
         cleanups.push(this.timer(timeout, () => stop(new Failure(timedOut, `no ${what} within ${timeout}`))));
     });
+    if (this.#copy.tracksInterest) track(promise);
     if (what && cleanups.length > 0) cleanups.push(this.#copy.unfinished.watchWait(what, promise));
     return promise;
   }

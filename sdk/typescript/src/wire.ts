@@ -62,11 +62,12 @@ export function encodeOp(op: Op, source: string, judge: Judge): Message {
       if (op.expected === "exists") return { checkStream: { stream: op.stream, exists: true } };
       return { checkStream: { stream: op.stream, revision: op.expected?.toString() } };
     case "cancel":
+      return { cancelRun: { ...encodeFollowed(op.run, judge), reason: op.reason } };
     case "terminate":
-      return { [op.op + "Run"]: { ...encodeRun(op.run), reason: op.reason } };
+      return { terminateRun: { ...encodeRun(op.run), reason: op.reason } };
     case "signal":
       checkSent(op.input, `input of signal ${op.name}`, judge);
-      return { signalRun: { ...encodeRun(op.run), signal: { name: op.name, input: encodeInput(op.input) } } };
+      return { signalRun: { ...encodeFollowed(op.run, judge), signal: { name: op.name, input: encodeInput(op.input) } } };
     default:
       throw new TypeError(
         `${describe(op)} is not an operation: op is append, put, delete, start, signal or another name of the type Op`,
@@ -118,6 +119,11 @@ export function dueTime({ at, delayMs }: Due): Date {
 
 export function encodeRun(run: Run | string): Message {
   return typeof run === "string" ? { id: run } : { id: run.id, number: run.number };
+}
+
+/** Like encodeRun, for a call that follows the run through continue-as-new. */
+export function encodeFollowed(run: Run | string, judge: Judge): Message {
+  return typeof run !== "string" && hasDefaults(judge, "0.7") ? { ...encodeRun(run), follow: true } : encodeRun(run);
 }
 
 export function encodeEvent(event: NewEvent, source: string, judge: Judge): Message {

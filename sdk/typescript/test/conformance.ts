@@ -15,6 +15,7 @@ import {
 } from "edri";
 import { applicationFlows, setScope } from "./conformance-applications.js";
 import { errorFlows } from "./conformance-errors.js";
+import { raceFlows } from "./conformance-races.js";
 import { cleanupWorkflows } from "./conformance-cleanup.js";
 import { valueFlows } from "./conformance-values.js";
 import { timeoutFlows } from "./conformance-timeouts.js";
@@ -234,7 +235,7 @@ workflows.push(...replayFlows(record));
 
 workflows.push(...timeoutFlows(traced, write, echo, record));
 workflows.push(...valueFlows(traced, write, record));
-workflows.push(...errorFlows(traced, slow, echo, add));
+workflows.push(...raceFlows(record), ...errorFlows(traced, slow, echo, add));
 workflows.push(...applicationFlows(traced, record));
 
 await work({ defaults: env.EDRI_CONFORM_DEFAULTS || undefined, workflows, steps, inherit: ["tenant"], around: [setScope], warn() {} });

@@ -171,6 +171,87 @@ row("queues", async ({ t, defaults, client, name }) => {
   for (const limits of [{ atOnce: 2 }, {}]) deepEqual(await deploy(limits), defaults ? [9, 2, 2] : [9, 4, 4]);
 });
 
+row("signals in races", async ({ t, defaults, client, name }) => {
+  const lose = (ctx, wait) => Promise.race([wait, ctx.sleep(1)]);
+  const leave = {
+    race: (ctx) => lose(ctx, ctx.receive("s")),
+    any: (ctx) => Promise.any(new Set([ctx.receive("s"), ctx.sleep(1)])),
+    chain: (ctx) => lose(ctx, ctx.receive("s").then(String).catch(String).finally(String)),
+    nested: (ctx) => lose(ctx, Promise.race([Promise.all([ctx.receiveAny(["s"])])])),
+    batch: (ctx) => lose(ctx, ctx.receiveBatch("s")),
+    neverAwaited: (ctx) => void ctx.receive("s"),
+    silenced(ctx) {
+      const wait = ctx.receive("s");
+      wait.catch(String);
+      return lose(ctx, wait);
+    },
+  };
+  const take = {
+    listener: (ctx) => void ctx.receive("s").then(String),
+    asyncWrapper: (ctx) => lose(ctx, (async () => await ctx.receive("s"))()),
+    async awaitedAgain(ctx) {
+      const wait = ctx.receive("s").then(String);
+      await lose(ctx, wait);
+      void (async () => await wait)();
+    },
+    async racedAgain(ctx) {
+      const wait = ctx.receiveBatch("s");
+      await lose(ctx, wait);
+      Promise.race([wait, ctx.receive("never")]).then(String);
+    },
+  };
+  const cases = { ...leave, ...take };
+  const isLeft = workflow(name, 1, async (ctx, how) => {
+    await cases[how](ctx);
+    await ctx.signalRun(ctx.info.id, "s");
+    await ctx.sleep(1);
+    return ctx.tryReceive("s") !== undefined;
+  });
+  await startWorker(t, { defaults, workflows: [isLeft] });
+  for (const how in cases) equal(await cluster.result(await client.start(isLeft, how)), !!defaults && how in leave, how);
+});
+
+row("a signal that comes in time can be awaited after the timeout", async ({ t, defaults, client, name }) => {
+  const late = workflow(name, 1, async (ctx) => {
+    const waits = [1, 2].map(() => ctx.receive("s", { timeout: "1h" }).catch((error) => error.type));
+    await ctx.signalRun(ctx.info.id, "s", 7);
+    await ctx.sleep("2h");
+    return Promise.all(waits);
+  });
+  await startWorker(t, { defaults, workflows: [late] });
+  deepEqual(await cluster.result(await client.start(late)), [7, "edri.timeout"]);
+});
+
+row("effects that a step returns", async ({ t, defaults, client, name }) => {
+  const echo = step(name, (value) => value);
+  const calls = workflow(name, 1, (ctx, value) => ctx.run(echo, value));
+  await startWorker(t, { defaults, workflows: [calls], steps: [echo] });
+  const put = { op: "put", key: name, value: 1 };
+  const effects = [put, [{ op: "append", stream: name, event: { type: name } }]];
+  for (const value of [...effects, { put }, [null, { op: "delete", path: "/a" }, { op: "constructor" }]]) {
+    const result = cluster.result(await client.start(calls, value));
+    if (defaults && effects.includes(value)) await rejects(result, /paused.*attempt\.commit/s);
+    else deepEqual(await result, value);
+  }
+});
+
+row("handles", async ({ t, defaults, client, name }) => {
+  const monthly = workflow(name, 1, (ctx, month) => {
+    ctx.onQuery("month", () => month);
+    ctx.onUpdate("month", () => month);
+    return month < 3 ? ctx.continueAsNew(month + 1) : ctx.receive("never");
+  });
+  await startWorker(t, { defaults, workflows: [monthly] });
+  const run = await client.start(monthly, 1);
+  await until(async () => (await client.query(run.id, "month")) === 3);
+  equal(await client.query(run, "month"), defaults ? 3 : 1);
+  const signal = [[{ op: "signal", run: await client.start(idle), name }], { idempotencyKey: name }];
+  for (const each of [connect(t), client]) await each.commit(...signal); // the declaration changes no digest
+  for (const call of ["update", "signal", "cancel"]) {
+    await (defaults ? client[call](run, "month") : rejects(client[call](run, "month"), { code: "run_ended" }));
+  }
+});
+
 row("cron", async ({ client, refused, name }) => {
   const schedule = (times) => client.schedule(name, { ...times, action: { op: "put", key: name, value: 1 } });
   for (const cron of ["*/90 * * * *", "0 1,*/25 * * *", "*/61 * * * * *", "0 0 0 1 */13 *", "0 0 * * */8"]) {
