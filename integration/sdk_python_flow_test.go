@@ -69,7 +69,7 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 	t.Parallel()
 	env := pythonEnv(t)
 	for _, python := range installedPythons(t) {
-		runFlowTests(t, python, env, "test_code", "test_cleanup", "test_cancel_model", "test_order", "test_replays", "test_isolation", "test_guard", "test_awaiting", "test_writing", "test_ordinary")
+		runFlowTests(t, python, env, "test_code", "test_cleanup", "test_interpreter", "test_cancel_model", "test_order", "test_replays", "test_isolation", "test_guard", "test_awaiting", "test_writing", "test_ordinary")
 	}
 }
 

@@ -9,10 +9,10 @@ from collections.abc import AsyncGenerator
 from ._calls import Base
 from ._errors import Error
 from ._io import Connection
-from ._ops import encode_run
 from ._options import checked
 from ._output_parts import Collector, OutputPart, is_output
 from ._reader import read_batches
+from ._run_names import encode_run
 from ._transport import Transport, Tries
 from ._values import Message, Run
 

@@ -10,9 +10,9 @@ from typing import Any
 from ._calls import Base
 from ._errors import Error, OutcomeUnknown
 from ._json import to_json
-from ._ops import encode_run
 from ._options import checked
 from ._reader import read_events
+from ._run_names import encode_run
 from ._transport import Tries
 from ._values import Message, Recorded, Run
 from ._warnings import warn

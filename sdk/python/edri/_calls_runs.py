@@ -14,8 +14,9 @@ from typing import TYPE_CHECKING, Any, cast, overload
 from ._calls import Base
 from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
-from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
+from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op
 from ._options import checked
+from ._run_names import encode_followed, encode_run
 from ._seconds import Seconds, in_seconds
 from ._transport import Tries
 from ._typed import from_plain
@@ -172,10 +173,10 @@ class RunCalls(Base):
         input: The argument of the query handler.
         returns: The Python type into which the client decodes the answer.
         """
-        request = {**encode_run(run), "name": name, "input": to_json(input)}
+        request = {**encode_followed(run), "name": name, "input": to_json(input)}
         tries = Tries(self._transport.timeout)
         outcome = await self._transport.call("Workflows/Query", request, tries, _WAIT_SECONDS)
-        if not isinstance(run, str):
+        if not isinstance(run, str) and "follow" not in request:
             with suppress(Error):  # the answer counts even if the caller may not read the run
                 state = await self._transport.call("Workflows/Get", encode_run(run), tries)
                 if state["status"] == "CONTINUED":
@@ -192,7 +193,7 @@ class RunCalls(Base):
 
         input: The argument of the update handler.
         """
-        request = {**encode_run(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
+        request = {**encode_followed(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
         tries = Tries(self._transport.timeout)
         return _answer(await self._transport.ask("Workflows/Update", request, tries, _WAIT_SECONDS), returns)
 

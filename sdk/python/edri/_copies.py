@@ -16,8 +16,9 @@ from ._copy import Copy
 from ._defaults import Following
 from ._define import Step, Workflow
 from ._errors import Error
-from ._generators import COUNTS_REFERENCES
 from ._guard import guard_thread, unguard_thread
+from ._interpreter import first_iteration_hook, frame_of_thread
+from ._interpreter_check import check_interpreter
 from ._interrupt import interrupt
 from ._link import start_thread
 from ._loop import Loop
@@ -49,8 +50,7 @@ class Copies(Part):
         steps: Mapping[str, Step[..., Any]],
         stuck_after: float,
     ) -> None:
-        if not COUNTS_REFERENCES:
-            raise RuntimeError(f"workflows do not run on {sys.implementation.name}: run this App with CPython")
+        check_interpreter()
         self._workflows, self._steps, self._stuck_after = workflows, steps, stuck_after
         self._copies: dict[int, Copy] = {}  # of this connection; the link's thread owns the dict
         self._jobs: SimpleQueue[_Job | None] = SimpleQueue()
@@ -91,7 +91,7 @@ class Copies(Part):
     def tick(self, seconds: float) -> None:
         """Only the SDK knows which run is stuck. The others merely wait behind it."""
         job = next(iter(self._playing.copy()), None)
-        frame = sys._current_frames().get(job.copy.thread) if job else None
+        frame = frame_of_thread(job.copy.thread) if job else None
         self._wire.debugging = _pydevd_is_attached() or bool(frame and is_in_debugger(frame))
         if not job or not frame:
             return
@@ -109,7 +109,7 @@ class Copies(Part):
         job.outbox.send("crash", {"copy": job.copy.number, "message": message, "stack": stack[-16000:]})
 
     def _work(self) -> None:
-        sys.set_asyncgen_hooks(firstiter=_keep_generator)
+        sys.set_asyncgen_hooks(firstiter=first_iteration_hook(_keep_generator, _checks_owner))
         ended = threading.Event()
         try:
             while job := self._jobs.get():
@@ -157,10 +157,14 @@ def _guarded(function: Callable[..., T], *args: Any) -> T:
     return result
 
 
-def _keep_generator(generator: AsyncGenerator[Any, Any]) -> None:
+def _keep_generator(generator: AsyncGenerator[Any, Any], is_looped: bool) -> None:
     """An unfinished generator must not end when the collector finds it."""
     if isinstance(loop := _get_running_loop(), Loop):
-        loop.generators.add(generator, sys._getframe().f_back, loop.current_task())
+        loop.generators.add(generator, is_looped, loop.current_task())
+
+
+def _checks_owner() -> bool:
+    return isinstance(loop := _get_running_loop(), Loop) and loop.declaration.has("0.7")
 
 
 def _pydevd_is_attached() -> bool:

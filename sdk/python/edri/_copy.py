@@ -28,6 +28,8 @@ from ._generators import CLOSES
 from ._guard import guard_thread, unguard_thread
 from ._handoff import call_on_thread
 from ._inputs import LARGE_INPUTS, KeptInput
+from ._interpreter import is_unfinished
+from ._interpreter_bytecode import place_of_function
 from ._json import encode_input, encode_public, to_json
 from ._loop import Loop
 from ._options import checked
@@ -88,8 +90,7 @@ class Copy(Loop):
         # All tasks of the process are in one set, so their hashes must differ between runs.
         self.spawned = int(start.get("seed", 0)) % (1 << 30) << 16
         if start.get("trace"):
-            code = getattr(inspect.unwrap(workflow.function), "__code__", None)
-            self.trace = f"{code.co_filename}:{code.co_firstlineno}" if code else workflow.name
+            self.trace = place_of_function(inspect.unwrap(workflow.function)) or workflow.name
 
     @cached_property
     def random(self) -> random.Random:
@@ -199,7 +200,7 @@ class Copy(Loop):
                 raise
             if not self.is_replaying():  # asyncio.run only logs it too
                 logger.warning("run %s: closing the generator %s failed", self.start["id"], generator.__name__, exc_info=error)
-        if generator.ag_frame:
+        if is_unfinished(generator):
             self.generators.unclosable.add(generator)
 
     def _prepare_thread(self) -> None:

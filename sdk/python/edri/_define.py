@@ -211,16 +211,20 @@ class Step(_Generic[P, Out]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Future[Out]:
         """Starts the step, whether or not the code waits for it."""
+        return self._prepare(args, kwargs)()
+
+    def _prepare(self, args: tuple[Any, ...], kwargs: Message) -> Callable[[], Future[Out]]:
+        """Encodes the arguments, and returns the function that starts the step."""
         loop, names = running_loop(f"step {self.name}", f"; elsewhere call {self.name}.function"), self._code.positional
         if self._receiver:
             if self._instance is not None:
                 if self._unbound and args and args[0] is self._instance:  # in k.m(k), self travels as an input
                     step = copy.copy(self._unbound)
                     step._set_options(self._options)
-                    return step(*args, **kwargs)
+                    return step._prepare(args, kwargs)
                 self._receiver.set(self._instance, self.name, loop)
             elif args and isinstance(args[0], type):  # from Python 3.13 on, classmethod does not call __get__
-                return self._bound(args[0])(*args[1:], **kwargs)
+                return self._bound(args[0])._prepare(args[1:], kwargs)
         if names is not None and len(names) == len(args) and not kwargs:
             arguments = dict(zip(names, args))
         else:
@@ -228,8 +232,8 @@ class Step(_Generic[P, Out]):
         meet(self)
         text = inside_run(self._encode, arguments)
         if len(text) > SMALL_INPUT_CHARACTERS:
-            return self._start_large(loop, text)
-        return Operation(loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
+            return functools.partial(self._start_large, loop, text)
+        return functools.partial(Operation, loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
 
     @builds_value
     def with_(

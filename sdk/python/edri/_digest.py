@@ -27,8 +27,9 @@ def digest(ops: Sequence[Op], source: str) -> str:
         encoded = encode_op(replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
         if isinstance(op, AppendLater) and op.at is None:
             encoded["appendLater"]["at"] = nanoseconds(op.delay)
-        if isinstance(op, Start):
-            encoded["startRun"].pop("sameWorkflow", None)
+        for fields in encoded.values():
+            fields.pop("sameWorkflow", None)
+            fields.pop("follow", None)
         sha.update(to_json(_filled(encoded)).encode())
     return base64.b64encode(sha.digest()).decode()
 

@@ -6,9 +6,10 @@ neither an attribute nor a weak reference. So a table keeps the digits while any
 
 from __future__ import annotations
 
-import sys
+from ._interpreter import COUNTS_REFERENCES, is_only_in
 
 _LEAST_LIMIT = 1024
+_KEPT_WITHOUT_COUNTS = 250_000  # more numbers than fit into one value
 
 _read: dict[int, tuple[float, str]] = {}  # by id, which is unique while the table keeps the float
 _limit = _LEAST_LIMIT
@@ -16,12 +17,18 @@ _limit = _LEAST_LIMIT
 
 def remember(number: float, digits: str) -> None:
     global _limit
+    _read.pop(id(number), None)  # on PyPy, equal floats have one id, which must now count as new
     _read[id(number)] = number, digits
     if len(_read) > _limit:
-        for key, entry in _read.copy().items():
-            if sys.getrefcount(entry[0]) <= 2:  # the entry and the argument
-                _read.pop(key, None)
+        for key in _unneeded():
+            _read.pop(key, None)
         _limit = _LEAST_LIMIT + 2 * len(_read)
+
+
+def _unneeded() -> list[int]:
+    if COUNTS_REFERENCES:
+        return [key for key, entry in _read.copy().items() if is_only_in(entry, 0)]
+    return list(_read.copy())[:-_KEPT_WITHOUT_COUNTS]
 
 
 def digits_of(number: object) -> str:

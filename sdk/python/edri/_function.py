@@ -10,6 +10,7 @@ from typing import Any
 
 from ._errors import Failure
 from ._hints import signature, variadic
+from ._interpreter_bytecode import is_async_def
 from ._losses import fingerprint, warn_about, warn_of_constraints
 from ._replay import report_undecoded
 from ._typed import from_plain, hints
@@ -34,7 +35,7 @@ def decode(value: Any, annotation: Any, what: str) -> Any:
 def _is_async(function: Callable[..., Any]) -> bool:
     """Each run asks this about its handlers, and inspect makes 25 calls under the guard."""
     if type(function) is FunctionType and not function.__dict__:  # an attribute may mark it as async
-        return bool(function.__code__.co_flags & inspect.CO_COROUTINE)
+        return is_async_def(function)
     return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
 
 

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 import asyncio
 import math
-import sys
 from bisect import bisect_left
 from collections.abc import Callable, Coroutine
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from ._advice import warn_of_missing_await
-from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined_tasks
+from ._cleanup import CHANGE, GRACE_MS
 from ._handoff import block_on
+from ._interpreter import Lines, cleanup_depth, frame_at, function_of, is_cleanup, joined_tasks, locals_of, module_of
 from ._options import checked
 from ._raised import UNNAMED, Origin
 from ._seconds import Seconds, in_seconds
@@ -176,7 +176,7 @@ class Task(asyncio.Task[T]):
         self._cancels += 1
         if self.done():
             return False
-        depth = self._depth_of_cancel(sys._getframe(1))
+        depth = self._depth_of_cancel(frame_at(1))
         self._depths = tuple(sorted((*self._depths, depth)))
         if self._defers(depth):
             self._owe()
@@ -208,15 +208,15 @@ class Task(asyncio.Task[T]):
         return self.cancelling()
 
     def _depth(self) -> int:
-        return cleanup_depth(self.get_coro(), self._blocks)
+        return cleanup_depth(self.get_coro(), self._blocks, self._loop.declaration.has("0.7"))
 
     def _depth_of_cancel(self, caller: FrameType) -> float:
         """A timeout or a group inside cleanup code may interrupt that code."""
-        module = caller.f_globals.get("__name__")
+        module = module_of(caller)
         if module in ("asyncio.timeouts", f"{__package__}._wait_for"):
             return self._loop.take_timeout_depth()
-        if module == "asyncio.taskgroups" and caller.f_code.co_name == "_on_task_done":
-            return getattr(caller.f_locals.get("task"), "_group_depth", 0)
+        if module == "asyncio.taskgroups" and function_of(caller) == "_on_task_done":
+            return getattr(locals_of(caller).get("task"), "_group_depth", 0)
         self._stopped = True
         return 0
 
@@ -229,7 +229,8 @@ class Task(asyncio.Task[T]):
         return self._depth() > depth and (self._blocks > 0 or (self._goes_on_soon() and self._loop.adopts(CHANGE)))
 
     def _is_cleanup(self) -> bool:
-        return is_cleanup(self._created_at) or (self._creator is not None and self._creator._is_cleanup())
+        any_raise = self._loop.declaration.has("0.7")
+        return is_cleanup(self._created_at, any_raise) or (self._creator is not None and self._creator._is_cleanup())
 
     def _goes_on_soon(self) -> bool:
         return _ends_soon(self._fut_waiter) or any(map(_ends_soon, joined_tasks(self.get_coro())))

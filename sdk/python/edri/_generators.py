@@ -2,7 +2,8 @@
 
 asyncio closes a generator when the collector finds it, which no replay could repeat. So a run keeps its generators:
 
-- One that was made for an `async for` is closed after that loop. Only the loop refers to it, and never garbage.
+- One that was made for an `async for` is closed after that loop. With the defaults 0.7, that applies only
+  if nothing but the loop refers to it. Any other reference might be garbage, whose end the collector decides.
 - Any other is closed at the end of the run, unless its task is still at work.
 
 Histories depend on these answers, which must be the same on each version of Python.
@@ -11,30 +12,19 @@ Histories depend on these answers, which must be the same on each version of Pyt
 from __future__ import annotations
 
 import asyncio
-import sys
 from contextlib import suppress
-from types import FrameType
 from typing import Any, NamedTuple
 
-from ._cleanup import has_handlers, loops_over_call
+from ._interpreter import is_only_in, is_unfinished, needs_closing
 
 CLOSES = "edri.generators"
 """The change by which a run closes them. Without it, they end with their copy, and cannot begin any work."""
-
-COUNTS_REFERENCES = hasattr(sys, "getrefcount")  # PyPy does not
 
 
 class _Kept(NamedTuple):
     number: int
     generator: Any
     task: asyncio.Task[Any] | None
-
-
-def _references(kept: _Kept) -> int:
-    return sys.getrefcount(kept.generator)
-
-
-_ONLY_KEPT = _references(_Kept(0, object(), None)) if COUNTS_REFERENCES else 0
 
 
 class Generators:
@@ -45,11 +35,10 @@ class Generators:
         """These have ignored their GeneratorExit."""
         self._count = 0
 
-    def add(self, generator: Any, caller: FrameType | None, task: asyncio.Task[Any] | None) -> None:
-        is_looped = generator.ag_code.co_name == "__aiter__" or (caller and loops_over_call(caller.f_code, caller.f_lasti))
+    def add(self, generator: Any, is_looped: bool, task: asyncio.Task[Any] | None) -> None:
         kept = self.looped if is_looped else self.others
         if len(kept) % 64 == 63:
-            kept[:] = [each for each in kept if each.generator.ag_frame]
+            kept[:] = [each for each in kept if is_unfinished(each.generator)]
         self._count += 1
         kept.append(_Kept(self._count, generator, task))
 
@@ -59,9 +48,9 @@ class Generators:
         looped = self.looped
         self.looped = []
         for kept in looped:
-            if _references(kept) > _ONLY_KEPT:
+            if not is_only_in(kept, 1):
                 self.looped.append(kept)
-            elif _needs_closing(kept.generator):
+            elif needs_closing(kept.generator):
                 left.append(kept.generator)
                 self.others.append(kept)
             else:
@@ -73,7 +62,7 @@ class Generators:
         for _, generator, task in sorted(self.others + self.looped):
             if generator in self.unclosable:
                 continue
-            if _needs_closing(generator) and (task is None or task is ending or task.done()):
+            if needs_closing(generator) and (task is None or task is ending or task.done()):
                 return generator
         return None
 
@@ -88,7 +77,3 @@ class Generators:
 def _close_at_once(generator: Any) -> None:
     with suppress(BaseException):
         generator.aclose().send(None)
-
-
-def _needs_closing(generator: Any) -> bool:
-    return generator.ag_frame is not None and generator.ag_await is None and has_handlers(generator.ag_code)

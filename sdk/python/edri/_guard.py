@@ -12,7 +12,6 @@ import gc
 import random
 import socket
 import sys
-import threading
 import traceback
 from asyncio.events import _get_running_loop
 from functools import partial
@@ -20,6 +19,7 @@ from types import FrameType
 from typing import Any
 
 from ._handoff import call_on_thread
+from ._interpreter import caller_of, collector, is_call_of, locals_of, module_of
 from ._interrupt import raise_if_stuck, stuck
 from ._loop import Loop
 from ._places import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
@@ -52,7 +52,6 @@ _NAMES = frozenset(_METHODS.union(name for _, name in (*_FUNCTIONS, *_EFFECTS)))
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
 
 unchecked = contextvars.ContextVar("edri.unchecked", default=False)
-_collector = threading.local()
 
 # From Python 3.12 on, removing the last profile function discards the optimized bytecode of the whole process.
 # So the guard makes way for a built-in that takes three arguments and has no effect.
@@ -61,18 +60,13 @@ _NO_GUARD = slice if sys.version_info >= (3, 12) else None
 
 def guard_thread() -> None:
     """Guards the calling thread. Call it before any code of a workflow may run."""
-    if _note_collection not in gc.callbacks:
-        gc.callbacks.append(_note_collection)
+    if collector.note not in gc.callbacks:
+        gc.callbacks.append(collector.note)
     sys.setprofile(_profile)
 
 
 unguard_thread = partial(sys.setprofile, _NO_GUARD)
 """Lets the SDK's own work between two turns run at full speed."""
-
-
-def _note_collection(phase: str, _: object) -> None:
-    """The collector runs the finalizers of any object, on any thread."""
-    _collector.runs = phase == "start"
 
 
 def _profile(frame: FrameType, event: str, function: Any) -> None:
@@ -84,13 +78,13 @@ def _profile(frame: FrameType, event: str, function: Any) -> None:
 
 def _check(frame: FrameType, function: Any) -> None:
     loop = _get_running_loop()
-    if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or getattr(_collector, "runs", False):
+    if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or collector.runs:
         return
     _warn_of_effect(frame, function)
     violation = _violation(frame, function)
     if violation and not is_in_observer(frame) and not is_in_debugger(frame):
         message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {violation}")
-        if any(str(f.f_globals.get("__name__")).startswith(_CLIENT_MODULES) for f, _ in traceback.walk_stack(frame)):
+        if any(module_of(f).startswith(_CLIENT_MODULES) for f, _ in traceback.walk_stack(frame)):
             message = with_place(place_of_frame(frame), f"the workflow calls an edri client. That {_NETWORK}")
         elif is_in_library(frame):
             message += ". A library makes this call, so call the library in a step"
@@ -101,7 +95,7 @@ def _check(frame: FrameType, function: Any) -> None:
 def _warn_of_effect(frame: FrameType, function: Any) -> None:
     module = getattr(function, "__module__", None) or type(getattr(function, "__self__", None)).__module__
     effect = _EFFECTS.get((module, function.__name__))
-    if not effect or (frame.f_back and frame.f_back.f_code is call_on_thread.__code__):
+    if not effect or is_call_of(caller_of(frame), call_on_thread):
         return
     if not is_in_observer(frame) and not is_in_debugger(frame):
         warn_here("side-effect-in-workflow", f"workflow code {effect}, and does so again in each replay: use a step")
@@ -112,7 +106,7 @@ def _violation(frame: FrameType, function: Any) -> str | None:
     if isinstance(owner, type) and issubclass(owner, datetime.date):
         return _CLOCK
     if isinstance(owner, random.Random):
-        unseeded = name == "seed" and frame.f_locals.get("a", 0) is None
+        unseeded = name == "seed" and locals_of(frame).get("a", 0) is None
         return _RANDOM if unseeded or owner is _SHARED_RANDOM else None
     if isinstance(owner, socket.socket):
         return _NETWORK

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import contextvars
-import sys
 import threading
 from collections.abc import Awaitable, Callable
 from queue import SimpleQueue
 from types import FrameType
 from typing import Any, TypeVar, cast
 
+from ._interpreter import frame_at
 from ._turns import TurnLoop
 
 T = TypeVar("T")
@@ -23,20 +23,14 @@ class _Handoff:
         """What the code waits for, or else its result or its exception."""
         self.to_code: SimpleQueue[tuple[Any, BaseException | None]] = SimpleQueue()
         self.frame: FrameType | None = None
-        """Where the code waits."""
-
-
-def waiting_frame(frame: FrameType) -> FrameType | None:
-    """If the frame is of call_on_thread, it returns the innermost frame of the thread."""
-    handoff: _Handoff | None = frame.f_locals.get("handoff") if frame.f_code is call_on_thread.__code__ else None
-    return handoff.frame if handoff else None
+        """Where the code waits. _interpreter.py finds it through the variable handoff of call_on_thread."""
 
 
 def block_on(awaitable: Callable[[], Awaitable[T]]) -> T:
     handoff: _Handoff | None = getattr(_own, "handoff", None)
     if handoff is None:
         raise RuntimeError("get() works only in a workflow that is not async: use await")
-    handoff.frame = sys._getframe(1)
+    handoff.frame = frame_at(1)
     handoff.to_loop.put((awaitable(), None, None))
     value, error = handoff.to_code.get()
     handoff.frame = None

@@ -6,13 +6,13 @@ guard raises it when the application's code next makes a call. Only code that go
 
 from __future__ import annotations
 
-import sys
 import threading
 from asyncio.events import _get_running_loop
 from contextlib import suppress
 from types import FrameType
 from typing import Any
 
+from ._interpreter import caller_of, frame_of_thread, function_of
 from ._loop import Loop
 from ._places import is_in_observer, is_in_runtime
 from ._turns import Dropped
@@ -28,7 +28,7 @@ def raise_if_stuck(frame: FrameType, event: str, function: Any) -> None:
     """Takes the arguments of a profile function."""
     if event not in ("call", "c_call") or _get_running_loop() not in stuck:
         return
-    caller, name = (frame.f_back, frame.f_code.co_name) if event == "call" else (frame, function.__name__)
+    caller, name = (caller_of(frame), function_of(frame)) if event == "call" else (frame, function.__name__)
     if caller and name not in _UNLOCKS and not is_in_runtime(caller) and not is_in_observer(caller):
         raise Dropped
 
@@ -38,7 +38,7 @@ def interrupt(copy: Loop, ended: threading.Event) -> None:
     stuck.add(copy)
     while not ended.wait(_FORCE_SECONDS):
         thread = copy.thread
-        frame = sys._current_frames().get(thread)
+        frame = frame_of_thread(thread)
         if frame is None:
             break
         if not is_in_observer(frame) and not ended.is_set():

@@ -12,14 +12,13 @@ import math
 import sys
 from asyncio.events import _get_running_loop
 from collections.abc import Callable
-from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, cast
 
-from ._cleanup import calling_lines
 from ._corrections import outside_workflow
 from ._failure import decode_failure
 from ._futures import Future, Task, TaskLoop
 from ._generators import Generators
+from ._interpreter import asyncio_callers, calling_lines, frame_at, is_call_of, locals_of, module_of
 from ._places import place_of_frame, with_place
 from ._turns import Dropped
 from ._values import Message
@@ -165,25 +164,25 @@ class Loop(TaskLoop):
         return self.call_later(when - self.time(), callback, *args, context=context)
 
     def time(self) -> float:
-        if _OLD_WAIT_FOR or "wait_for" not in _asyncio_callers():  # wait_for only sets a timer
+        if _OLD_WAIT_FOR or "wait_for" not in asyncio_callers(Loop.call_at):  # wait_for only sets a timer
             self.note("clock")
         return cast(float, self.turn["now"] / 1000)
 
     def create_future(self) -> Future[Any]:
         self.check_playing()
-        if _OLD_WAIT_FOR and (caller := sys._getframe(1)).f_code is asyncio.tasks.wait_for.__code__:
+        if _OLD_WAIT_FOR and is_call_of(caller := frame_at(1), asyncio.tasks.wait_for):
             waiter = Waiter(loop=self)
             waiter.caller = caller
             return waiter
         return Future(loop=self)
 
     def create_task(self, coro: Any, **options: Any) -> Task[Any]:
-        callers = _asyncio_callers()
+        callers = asyncio_callers(Loop.call_at)
         if self.commands is None or self.dropped or "wait" in callers or "as_completed" in callers:
             coro.close()
             self.check_playing()
             raise TypeError("asyncio would start these coroutines in a random order: wrap each in asyncio.create_task")
-        if "wait_for" in callers and (waiter := callers["wait_for"].f_locals.get("waiter")):
+        if "wait_for" in callers and (waiter := locals_of(callers["wait_for"]).get("waiter")):
             waiter.coroutine = coro
             return cast("Task[Any]", Future(loop=self))
         creator = None
@@ -194,8 +193,8 @@ class Loop(TaskLoop):
         if creator:
             creator._creates = True
             task._creator, task._shielded = creator, creator._blocks > 0 or "shield" in callers
-            task._created_at = calling_lines(getattr(creator.get_coro(), "cr_frame", None))
-            if "create_task" in callers and callers["create_task"].f_globals["__name__"] == "asyncio.taskgroups":
+            task._created_at = calling_lines(creator.get_coro())
+            if "create_task" in callers and module_of(callers["create_task"]) == "asyncio.taskgroups":
                 task._group_depth = creator._depth()
         return task
 
@@ -238,19 +237,9 @@ class Loop(TaskLoop):
     def _refuse(self, *_: Any, **__: Any) -> NoReturn:
         message = "a workflow cannot use threads, processes or sockets: do that in a step"
         # A library may catch the error. For example, an agent only tells its model that the tool has failed.
-        outside_workflow(logging.getLogger("edri").error, "%s", with_place(place_of_frame(sys._getframe()), message))
+        outside_workflow(logging.getLogger("edri").error, "%s", with_place(place_of_frame(frame_at()), message))
         raise RuntimeError(message)
 
     if not TYPE_CHECKING:
         run_in_executor = call_soon_threadsafe = getaddrinfo = create_connection = sock_connect = _refuse
         create_unix_connection = create_server = subprocess_exec = subprocess_shell = add_reader = _refuse
-
-
-def _asyncio_callers() -> dict[str, FrameType]:
-    """Returns the functions of asyncio through which the code has called a method of the loop."""
-    frames = {}
-    frame: FrameType | None = sys._getframe(2)
-    while frame and (frame.f_globals.get("__package__") == "asyncio" or frame.f_code is Loop.call_at.__code__):
-        frames[frame.f_code.co_name] = frame
-        frame = frame.f_back
-    return frames

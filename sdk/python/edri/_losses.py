@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from contextlib import suppress
 from functools import lru_cache
-from types import CodeType
 from typing import Any, get_args
 
 from ._corrections import outside_workflow, refuse_strictly
+from ._interpreter_bytecode import mentions
 from ._unset import keeps_unset
 from ._warning_codes import Code
 from ._warnings import is_strict, warn
@@ -73,7 +73,7 @@ def warn_of_reading_unset(function: Any, hint: Any) -> None:
     models = [part for part in _parts(hint) if hasattr(part, "model_validate_json")]
     if keeps_unset():
         models = [m for m in models if any(not f.is_required() and f.default is not None for f in m.model_fields.values())]
-    if models and _reads_unset(getattr(function, "__code__", None)):
+    if models and mentions(function, ("exclude_unset", "model_fields_set")):
         warn_about("unset-fields", function.__qualname__, _UNSET)
 
 
@@ -94,14 +94,6 @@ def _has_iterable(cls: Any) -> bool:
 
 def _parts(hint: Any) -> list[Any]:
     return [hint, *(part for arg in get_args(hint) for part in _parts(arg))]
-
-
-def _reads_unset(item: Any) -> bool:
-    if isinstance(item, CodeType):
-        return _reads_unset(item.co_consts + item.co_names)
-    if isinstance(item, tuple):
-        return any(map(_reads_unset, item))
-    return isinstance(item, str) and item in ("exclude_unset", "model_fields_set")
 
 
 def _is_constraint(item: Any) -> bool:

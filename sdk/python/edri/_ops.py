@@ -12,6 +12,7 @@ from typing import Any, Literal, Union
 from ._defaults import current
 from ._json import encode_input, to_json
 from ._options import checked
+from ._run_names import encode_followed, encode_run
 from ._start_op import Conflict as Conflict
 from ._start_op import Named as Named
 from ._start_op import Reuse as Reuse
@@ -180,9 +181,11 @@ def encode_op(op: Op, source: str) -> Message:
         root = "effect/" if op.cause else ""  # effect ids begin with the run's id up to its first slash
         return {"startRun": {**encode_start(op), "id": op.id or f"{root}{uuid.uuid4()}"}}
     if isinstance(op, Signal):
-        return {"signalRun": {**encode_run(op.run), "signal": {"name": op.name, "input": to_json(op.input)}}}
-    if isinstance(op, (Cancel, Terminate)):
-        return {"cancelRun" if isinstance(op, Cancel) else "terminateRun": {**encode_run(op.run), "reason": op.reason}}
+        return {"signalRun": {**encode_followed(op.run), "signal": {"name": op.name, "input": to_json(op.input)}}}
+    if isinstance(op, Cancel):
+        return {"cancelRun": {**encode_followed(op.run), "reason": op.reason}}
+    if isinstance(op, Terminate):
+        return {"terminateRun": {**encode_run(op.run), "reason": op.reason}}
     raise TypeError(f"{op!r} is not an operation: use Append, Put, Start or another class of edri.Op")
 
 
@@ -211,10 +214,6 @@ def start_input(op: Start) -> str:
     """Another version of the workflow may have another annotation."""
     same = not op.version or op.version == getattr(op.workflow, "version", 0)
     return encode_input(op.workflow if same else "", op.input)
-
-
-def encode_run(run: Run | str) -> Message:
-    return {"id": run} if isinstance(run, str) else {"id": run.id, "number": str(run.number)}
 
 
 def encode_due(op: AppendLater) -> str | None:

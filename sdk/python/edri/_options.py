@@ -9,13 +9,13 @@ from __future__ import annotations
 import functools
 import inspect
 import math
-import sys
 from collections.abc import Callable, Mapping
 from types import FrameType, FunctionType
 from typing import Any, TypeVar, cast
 
 from ._corrections import corrects, refuse_strictly, replays_refusals
 from ._defaults import ANY, Following, current
+from ._interpreter import first_argument, frame_at, module_of
 from ._option_types import rule_of
 from ._rules import Refused, anything, doubt, is_matcher, is_mock, refusal
 from ._warnings import keep_mistake, meet, mistake_in, refuse_mistake
@@ -196,7 +196,7 @@ def _building(function: Callable[..., Any], call: str) -> Callable[..., Any]:
     is_constructor = function.__name__ == "__init__"
 
     def build(*args: Any, **kwargs: Any) -> Any:
-        if kwargs.get("expected", ANY) is None and _copies_unconditional(sys._getframe(1)):
+        if kwargs.get("expected", ANY) is None and _copies_unconditional(frame_at(1)):
             del kwargs["expected"]
         unknown = current().with_version(None)
         with Following(unknown):
@@ -212,9 +212,9 @@ def _building(function: Callable[..., Any], call: str) -> Callable[..., Any]:
 
 def _copies_unconditional(caller: FrameType) -> bool:
     """dataclasses.replace passes every field. So it passes expected=None for an operation that leaves expected out."""
-    if caller.f_globals.get("__name__") != "dataclasses":
+    if module_of(caller) != "dataclasses":
         return False
-    original = caller.f_locals[caller.f_code.co_varnames[0]]
+    original = first_argument(caller)
     mistake = mistake_in(original)
     return original.expected is None and not (mistake and mistake.code == "empty-value")
 

@@ -7,6 +7,8 @@ import traceback
 from collections.abc import Iterable
 from types import FrameType
 
+from ._interpreter import file_of, function_of, module_of
+
 _SDK = os.path.dirname(__file__) + os.sep
 _STANDARD = os.path.dirname(os.__file__) + os.sep
 _MAX_CAUSES = 4
@@ -22,8 +24,8 @@ def place(frames: Iterable[tuple[FrameType, int]]) -> str:
     """Returns FILE:LINE of the first frame of the application, else of an installed package, else nothing."""
     installed = ""
     for frame, line in frames:
-        file = frame.f_code.co_filename
-        if file.startswith(_SDK) or (file.startswith("<") and frame.f_code.co_name == "__init__"):
+        file = file_of(frame)
+        if file.startswith(_SDK) or (file.startswith("<") and function_of(frame) == "__init__"):
             continue  # dataclasses generate __init__
         if _is_installed(file):
             installed = installed or f"{file}:{line}"
@@ -43,7 +45,7 @@ def place_of_error(error: BaseException) -> str:
 def stack_of_error(error: BaseException) -> str:
     """Returns the last frames of the application in a traceback, else those of installed packages."""
     frames = [pair for pair in _frames_with_causes(error) if place([pair])]
-    own = [pair for pair in frames if not _is_installed(pair[0].f_code.co_filename)]
+    own = [pair for pair in frames if not _is_installed(file_of(pair[0]))]
     lines = traceback.StackSummary.extract(pair for pair in (own or frames)[-_MAX_FRAMES:]).format()
     return "".join(lines)[-_MAX_STACK_LENGTH:]
 
@@ -71,7 +73,7 @@ def with_place(where: str, text: str) -> str:
 
 def modules_of(frame: FrameType) -> set[str]:
     """Returns the top-level packages whose code is in a stack."""
-    return {str(f.f_globals.get("__name__")).partition(".")[0] for f, _ in traceback.walk_stack(frame)}
+    return {module_of(f).partition(".")[0] for f, _ in traceback.walk_stack(frame)}
 
 
 def is_in_runtime(frame: FrameType) -> bool:
@@ -81,7 +83,7 @@ def is_in_runtime(frame: FrameType) -> bool:
 
 def is_in_library(frame: FrameType) -> bool:
     """Reports whether a frame belongs to an installed package that the application has called."""
-    return _is_installed(frame.f_code.co_filename) and not _is_installed(place_of_frame(frame))
+    return _is_installed(file_of(frame)) and not _is_installed(place_of_frame(frame))
 
 
 def is_in_observer(frame: FrameType) -> bool:

@@ -19,6 +19,7 @@ from uuid import UUID
 from ._changes import find_uncompared
 from ._corrections import outside_workflow
 from ._hints import UNIONS, fields, split
+from ._interpreter_bytecode import generated_parameters
 from ._plain import dump_model, is_model, to_plain
 from ._zones import find_lost_zone, has_zone
 
@@ -118,12 +119,8 @@ def _is_text_enum(cls: Any) -> bool:
 def _only_stores_fields(cls: Any) -> bool:
     if not dataclasses.is_dataclass(cls) or hasattr(cls, "__post_init__"):
         return False
-    code = getattr(vars(cls).get("__init__"), "__code__", None)
-    names = {field.name for field in dataclasses.fields(cls)}
-    if code is None or code.co_filename != "<string>":  # dataclasses has not generated it
-        return False
-    parameters = code.co_varnames[1 : code.co_argcount + code.co_kwonlyargcount]
-    return set(parameters) == names  # it has no InitVar, and no field with init=False
+    parameters = generated_parameters(vars(cls).get("__init__"))
+    return parameters == {field.name for field in dataclasses.fields(cls)}  # it has no InitVar, and no field with init=False
 
 
 def _instance(cls: type, args: tuple[Any, ...]) -> Plain:

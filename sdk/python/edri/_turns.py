@@ -9,13 +9,14 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 import traceback
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Union
 
+from ._defaults import UNDECLARED
 from ._errors import Failure
 from ._failure import MAX_VALUE_BYTES, describe
+from ._interpreter import collector, frame_at
 from ._json import to_json
 from ._places import place_of_frame, with_place
 from ._values import Message
@@ -54,6 +55,7 @@ class TurnLoop(_Base):
         self.trace = ""
         """If set, each command names its line. This line stands for commands that have none."""
         self.rules = 0
+        self.declaration = UNDECLARED
         self._adopted: dict[str, bool] = {}
         self._seq = 0
         self._last_begun: bytes | None = None
@@ -68,6 +70,8 @@ class TurnLoop(_Base):
     def check_playing(self) -> None:
         if self.dropped:
             raise Dropped
+        if collector.runs and self.declaration.has("0.7"):  # the garbage may even be that of another run
+            raise RuntimeError("code that the garbage collector calls must not change a run: clean up in a `with` or `finally`")
         if self.commands is None:
             raise RuntimeError("a query or a validator must not change the run, nor wait")
 
@@ -75,7 +79,7 @@ class TurnLoop(_Base):
         self.check_playing()
         text = command if type(command) is str else to_json(command)  # at once: the code may change the value later
         if self.trace:
-            text = f'{text[:-1]},"at":{to_json(describe(place_of_frame(sys._getframe()) or self.trace))}}}'
+            text = f'{text[:-1]},"at":{to_json(describe(place_of_frame(frame_at()) or self.trace))}}}'
         encoded = text.encode()
         if len(encoded) > MAX_VALUE_BYTES:
             raise Failure("edri.too_large", f"a value of {len(encoded)} bytes exceeds 1 MiB", final=True)
@@ -110,7 +114,7 @@ class TurnLoop(_Base):
 
     def crash_here(self, message: str) -> None:
         """Pauses the run at the calling line. It is for a fault that a replay may not have, so no code may catch it."""
-        self.crash(with_place(place_of_frame(sys._getframe()), message), "".join(traceback.format_stack()))
+        self.crash(with_place(place_of_frame(frame_at()), message), "".join(traceback.format_stack()))
 
     def begin(self, command: Command, settle: Callable[[Message], None]) -> int:
         self.do(command)

@@ -20,6 +20,7 @@ from types import FrameType
 from typing import Any, cast
 
 from ._futures import Future, Task
+from ._interpreter import locals_of
 
 
 def is_timeout(callback: object) -> bool:
@@ -34,7 +35,7 @@ class Waiter(Future[None]):
     _expired = False
 
     def __await__(self) -> Generator[Any, None, None]:
-        return self._wait(self.caller.f_locals["fut"]).__await__()
+        return self._wait(locals_of(self.caller)["fut"]).__await__()
 
     def expire(self) -> None:
         self._expired = True

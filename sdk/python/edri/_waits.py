@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import math
-import sys
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
 
 from ._futures import Future, TaskLoop, WaitTimeout
+from ._interpreter import frame_at, function_of
 from ._places import is_in_runtime
 from ._seconds import Seconds, in_seconds
 from ._warnings import warn_here
@@ -41,8 +41,8 @@ class Watch(Future[T]):
 
     def done(self) -> bool:
         if not self._awaited and not super().done() and self._loop.is_playing():
-            caller = sys._getframe(1)
-            if not is_in_runtime(caller) or caller.f_code.co_name == "condition_holds":
+            caller = frame_at(1)
+            if not is_in_runtime(caller) or function_of(caller) == "condition_holds":
                 warn_here(
                     "missing-await",
                     "done() ignores a signal or condition that no code awaits: use flow.pending or asyncio.create_task",

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import logging
 import os
-import sys
 from collections.abc import Hashable, Sequence
 
 from ._corrections import outside_workflow, refuse_strictly
 from ._defaults import Declaration, Following, Mistake, current
+from ._interpreter import frame_at
 from ._places import place_of_frame, with_place
 from ._warning_codes import ERROR_FROM, Code
 
@@ -89,4 +89,4 @@ def declaration_of(owner: object, defaults: str | None, silence: Sequence[str]) 
 
 
 def _with_line(text: str) -> str:
-    return with_place(place_of_frame(sys._getframe()), text)
+    return with_place(place_of_frame(frame_at()), text)

@@ -18,10 +18,10 @@ from ._ops import (
     Start,
     encode_due,
     encode_op,
-    encode_run,
     encode_start,
     start_input,
 )
+from ._run_names import encode_run
 from ._values import Message, as_event, decode_time, encode_data
 from ._warnings import meet
 

@@ -19,7 +19,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from . import _guard
-from ._advice import warn_if_arguments_change, warn_if_discarded, warn_of_timestamp
+from ._advice import warn_if_discarded, warn_of_timestamp
 from ._copy import ContinueAsNew, Copy
 from ._define import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
 from ._event_wait import EventWait
@@ -28,6 +28,7 @@ from ._futures import Future, Operation, Sending, Task
 from ._json import encode_input
 from ._loop import running_loop
 from ._mailbox import receive_batch, take_signal
+from ._older_compensations import warn_if_arguments_change
 from ._options import checked
 from ._raised import Origin
 from ._replay import condition_holds
@@ -255,13 +256,17 @@ def drain_updates() -> Future[None]:
 
 @checked
 def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> None:
-    """Has a step or a function called if the run fails or is canceled. The last compensation runs first."""
+    """Has a step or a function called if the run fails or is canceled. The last compensation runs first.
+
+    With the defaults 0.7, a step gets its arguments as they are now. A function gets the objects themselves.
+    """
     copy = _copy("compensate")
     copy.check_playing()
     name = compensation_name(function)
     start: Callable[[], Any] = partial(copy.call, function, *args, **kwargs)
     if isinstance(function, Step):
-        start = warn_if_arguments_change(name, start, (args, kwargs))
+        encodes_now = copy.declaration.has("0.7")
+        start = function._prepare(args, kwargs) if encodes_now else warn_if_arguments_change(name, start, (args, kwargs))
     copy.compensations.append((name, start))
     copy.unfinished.add(OWED, name, 1)
 

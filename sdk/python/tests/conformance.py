@@ -8,6 +8,7 @@ import time
 import conformance_applications
 import conformance_cleanup
 import conformance_errors
+import conformance_races
 import conformance_replays
 import conformance_timeouts
 import conformance_values
@@ -439,6 +440,7 @@ async def _(_):
 
 conformance_timeouts.declare(app, begin, note, echo, record)
 conformance_values.declare(app, workflow, begin, note, record)
+conformance_races.declare(workflow, record)
 conformance_errors.declare(app, workflow, begin, slow, echo, add)
 conformance_applications.declare(app, workflow, begin, record)
 conformance_replays.declare(workflow, record)

@@ -1,6 +1,7 @@
 """On PyPy, an App runs handlers, and refuses workflows before it takes a run."""
 
 import edri
+from edri._json import from_json
 from versions import Case, until, working
 
 
@@ -13,3 +14,7 @@ class PyPy(Case):
             self.assertEqual(until(lambda: self.new.get(self.name)).value, 7)
         app.workflow(self.name)(lambda: None)
         self.assertRaisesRegex(RuntimeError, "with CPython", app.run)
+
+    def test_the_client_reads_many_numbers_whose_digits_it_remembers(self):
+        prices = ",".join(f"{n}.50" for n in range(3000))
+        self.assertEqual(from_json(f"[{prices}]")[-1], 2999.5)
