@@ -71,6 +71,50 @@
     - sdk/typescript/test/defaults.mjs row("queues"
     - workflows/defaults_test.go TestADeclaredWorkerAppliesItsQueueLimitsWhenItStarts
 
+- subject: Handles of runs
+  version: "0.7"
+  before: After continue-as-new, a query with the handle of the start reads the old run. A signal, update or cancel fails with `run_ended`.
+  after: These four calls follow the run through continue-as-new, retries and resets, as a wait does. The client's declaration decides.
+  check: To query an earlier run on purpose, use the command line or a client without the declaration.
+  tests:
+    - sdk/python/tests/flow/test_handles.py test_a_handle_follows_its_run
+    - sdk/typescript/test/defaults.mjs row("handles"
+    - client/defaults_handles_test.go TestDefaultsOfHandles
+
+- subject: Signals in TypeScript
+  version: "0.7"
+  before: A `receive` takes the next signal even if it has lost a `Promise.race`, or if no code awaits it.
+  after: A `receive` takes a signal only while code waits for it.
+  check: If a `.then` callback must still run after its promise has lost a race, await that promise again. To poll for a signal, use `tryReceive` instead of a race with a settled promise.
+  tests:
+    - sdk/typescript/test/defaults.mjs row("signals in races"
+
+- subject: Results of TypeScript steps
+  version: "0.7"
+  before: Effects that a step returns become its result, and are not committed.
+  after: A result that is an effect, or a list with an effect, pauses the run.
+  check: Pass effects to `attempt.commit`. If a step returns them as data, wrap them in an object.
+  tests:
+    - sdk/typescript/test/defaults.mjs row("effects that a step returns"
+
+- subject: Compensations in Python
+  version: "0.7"
+  before: A compensating step sees the changes that code makes to its arguments after `flow.compensate`.
+  after: The arguments are encoded when the step is registered.
+  check: If you fill in an argument later on purpose, register a function that calls the step.
+  tests:
+    - sdk/python/tests/flow/test_interpreter.py test_a_compensation_gets_its_arguments_as_they_were_registered
+
+- subject: Cleanup in Python
+  version: "0.7"
+  before: An `except` block is cleanup only before a bare `raise`. The garbage collector can start a step, or decide when an async generator is closed.
+  after: Any `raise` makes an `except` block cleanup. The collector starts no step, and an async generator that an object has stored is closed when the run ends.
+  check: A cancel now waits for the steps in these blocks. Use `contextlib.aclosing` to close a stored generator earlier.
+  tests:
+    - sdk/python/tests/flow/test_interpreter.py test_an_except_that_ends_in_any_raise_is_cleanup
+    - sdk/python/tests/flow/test_interpreter.py test_the_collector_does_not_decide_when_a_generator_is_closed
+    - sdk/python/tests/flow/test_interpreter.py test_the_collector_starts_no_step
+
 - subject: Cron
   version: "0.7"
   before: A step beyond its field is accepted, so `*/90 * * * *` fires every hour.

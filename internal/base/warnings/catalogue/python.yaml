@@ -22,7 +22,7 @@ warnings:
 
   - code: value-changed-later
     in: [python]
-    meaning: An effect or a compensation gets the latest state of an object, and not the state that it had when you passed it.
+    meaning: An effect gets the latest state of an object, and not the state that it had when you passed it. Without the defaults of 0.7, so does a compensation.
     remedy: Pass a copy of the object.
 
   - code: handler-error-in-step

@@ -13,7 +13,7 @@ warnings:
   - code: query-of-old-run
     in: [python, typescript]
     meaning: A query went to a run that has continued as new.
-    remedy: Pass the run's id to ask the latest run.
+    remedy: Declare the defaults of 0.7, or pass the run's id to ask the latest run.
 
   - code: dropped-step-option
     in: [go, python, typescript]
