@@ -24,7 +24,7 @@ from ._raised import Classes, Origin
 from ._seconds import Seconds, in_seconds
 from ._unset import inside_run
 from ._values import Message, nanoseconds
-from ._warnings import meet, warn_here
+from ._warnings import meet, reduce_with_mistake, warn_here
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -180,6 +180,8 @@ class Step(_Generic[P, Out]):
 
     Create a step with App.step, which explains raises and the other options.
     """
+
+    __reduce_ex__ = reduce_with_mistake
 
     def __init__(self, name: str, function: Callable[P, Any], options: Message, raises: Classes = ()) -> None:
         functools.update_wrapper(self, function, updated=())

@@ -18,7 +18,7 @@ from ._defaults import ANY, Following, current
 from ._interpreter import first_argument, frame_at, module_of
 from ._option_types import rule_of
 from ._rules import Refused, anything, doubt, is_matcher, is_mock, refusal
-from ._warnings import keep_mistake, meet, mistake_in, refuse_mistake
+from ._warnings import keep_mistake, meet, mistake_in, reduce_with_mistake, refuse_mistake
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -48,6 +48,8 @@ def checked(target: F) -> F:
         if is_public and isinstance(member, FunctionType) and not hasattr(member, "__signature__"):
             wrap = _building if name == "__init__" and not issubclass(target, BaseException) else _checking
             setattr(target, name, wrap(member, target.__name__ if name == "__init__" else name))
+    if not issubclass(target, BaseException):
+        cast(Any, target).__reduce_ex__ = reduce_with_mistake
     return cast(F, target)
 
 

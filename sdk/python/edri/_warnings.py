@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import logging
 import os
+import weakref
 from collections.abc import Hashable, Sequence
+from typing import Any, SupportsIndex
 
 from ._corrections import outside_workflow, refuse_strictly
 from ._defaults import Declaration, Following, Mistake, current
@@ -19,6 +21,8 @@ from ._warning_codes import ERROR_FROM, Code
 _MAX_WARNINGS = 1000
 
 _warned: set[Hashable] = set()
+# The mistakes of living values, by id. They are no attributes, because programs pass vars(value) to constructors.
+_mistakes: dict[int, Mistake] = {}
 
 
 def warn(code: Code, text: str, *args: object, once: Hashable = False, with_line: bool = False) -> None:
@@ -64,12 +68,26 @@ def is_strict() -> bool:
 
 def keep_mistake(value: object, mistake: Mistake | None) -> None:
     if mistake and hasattr(value, "__dict__"):
-        vars(value)["_mistake"] = mistake
+        if id(value) not in _mistakes:
+            weakref.finalize(value, _mistakes.pop, id(value), None)
+        _mistakes[id(value)] = mistake
 
 
 def mistake_in(value: object) -> Mistake | None:
-    kept = getattr(value, "__dict__", {}).get("_mistake")
-    return kept if type(kept) is Mistake else None
+    return _mistakes.get(id(value))
+
+
+def reduce_with_mistake(value: object, protocol: SupportsIndex) -> str | tuple[Any, ...]:
+    """Is the __reduce_ex__ of a class whose copies and pickles keep their mistakes."""
+    if mistake := mistake_in(value):
+        return _new_with_mistake, (type(value), mistake), vars(value)
+    return object.__reduce_ex__(value, protocol)
+
+
+def _new_with_mistake(cls: type[object], mistake: Mistake) -> object:
+    value = object.__new__(cls)
+    keep_mistake(value, mistake)
+    return value
 
 
 def meet(value: object) -> None:
