@@ -46,27 +46,31 @@ type WatchOptions struct {
 // If Watch gets no position, the watch begins when Next connects, and the client logs a warning.
 func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 	w := b.newWatch(ctx, o)
-	if o.From != 0 || o.Cursor != "" {
-		return w
-	}
-	// A server's first response has no changes, only the cursor at which the watch begins.
 	ctx, cancel := context.WithTimeout(ctx, maxWatchStartWait)
 	defer cancel()
-	probe := b.newWatch(ctx, o)
-	if !probe.Next() {
-		w.startErr, w.tried = probe.err, probe.tried
-		return w
+	if o.From == 0 && o.Cursor == "" {
+		b.beginNow(ctx, w, o)
 	}
-	probe.Close()
-	probe.disconnect()
-	w.epoch = probe.epoch
-	w.request.Cursor, w.request.MinPosition = probe.request.Cursor, probe.request.MinPosition
 	if b.name != managers.DefaultBucket && b.client.defaults(ctx) >= defaults.V07 { // a node also watches a deleted bucket
 		if _, err := b.client.BucketInfo(ctx, b.name, KeyReadOptions{}); nobucket.Is(err) {
 			w.err = b.client.keyReadError(ctx, b.name, err)
 		}
 	}
 	return w
+}
+
+// beginNow makes a watch begin at the cluster's current position. A server's first response has no changes, only the
+// cursor at which the watch begins.
+func (b *Bucket) beginNow(ctx context.Context, w *KeyWatch, o WatchOptions) {
+	probe := b.newWatch(ctx, o)
+	if !probe.Next() {
+		w.startErr, w.tried = probe.err, probe.tried
+		return
+	}
+	probe.Close()
+	probe.disconnect()
+	w.epoch = probe.epoch
+	w.request.Cursor, w.request.MinPosition = probe.request.Cursor, probe.request.MinPosition
 }
 
 func (b *Bucket) newWatch(ctx context.Context, o WatchOptions) *KeyWatch {

@@ -68,7 +68,7 @@ type Query struct {
 // Types is a list of event types. It is not a slice, so that Query values can be compared with ==.
 type Types struct {
 	joined string
-	empty  bool // TypesOf got no type
+	empty  hiddenFlag // TypesOf got no type
 }
 
 // separator joins names in Types and Prefixes. No name contains it, because it is not valid UTF-8.
@@ -78,7 +78,7 @@ const separator = "\xff"
 // list. Otherwise that list selects all types.
 func TypesOf(types ...string) Types {
 	joined := strings.Join(types, separator)
-	return Types{joined: joined, empty: joined == ""}
+	return Types{joined: joined, empty: hide(joined == "")}
 }
 
 func (t Types) list() []string { return split(t.joined) }
@@ -93,14 +93,14 @@ func split(joined string) []string {
 // Prefixes is a list of name prefixes. Like Types, it can be compared with ==.
 type Prefixes struct {
 	joined string
-	empty  bool // PrefixesOf got no prefix, or an empty one
+	empty  hiddenFlag // PrefixesOf got no prefix, or an empty one
 }
 
 // PrefixesOf returns the given prefixes as a value for Query.StreamPrefixes. With the defaults of 0.7, a read refuses
 // an empty list or prefix. Otherwise both select all streams.
 func PrefixesOf(prefixes ...string) Prefixes {
 	if len(prefixes) == 0 || slices.Contains(prefixes, "") {
-		return Prefixes{empty: true}
+		return Prefixes{empty: hide(true)}
 	}
 	return Prefixes{joined: strings.Join(prefixes, separator)}
 }
