@@ -6,8 +6,10 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
+var declared = workflowstest.Config{Defaults: "0.7"}
+
 func TestHello(t *testing.T) {
-	got, err := workflowstest.Execute(t, Hello, "all")
+	got, err := workflowstest.ExecuteWith(t, declared, Hello, "all")
 	if got != "hello, all" || err != nil {
 		t.Error(got, err)
 	}
