@@ -12,14 +12,8 @@ var _ defaults.Declarer = (*Client)(nil)
 // Defaults returns Config.Defaults. Managers and runners use it to share their client's declaration.
 func (c *Client) Defaults() string { return c.cfg.Defaults }
 
-// defaults returns the version that a call follows: the client's declaration, or else that of the worker whose
-// handler or step makes the call.
-func (c *Client) defaults(ctx context.Context) defaults.Version {
-	if c.declared != defaults.Undeclared {
-		return c.declared
-	}
-	return defaults.Of(ctx)
-}
+// defaults returns the version that a call follows. In a step, that is the version of the step's run.
+func (c *Client) defaults(ctx context.Context) defaults.Version { return c.declared.In(ctx) }
 
 // reporter returns the reporter for a call's mistakes, which the call's defaults may refuse.
 func (c *Client) reporter(ctx context.Context) warnings.Reporter {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
@@ -91,6 +92,24 @@ func TestDefaultsOfEmptyValues(t *testing.T) {
 	})
 }
 
+func TestAnEmptyListEqualsTheZeroValue(t *testing.T) {
+	if q := (client.Query{Types: client.TypesOf(), StreamPrefixes: client.PrefixesOf("")}); q != (client.Query{}) {
+		t.Errorf("got %+v", q)
+	}
+}
+
+func TestAClientThatSharesItsWorkersDeclarationFollowsTheRun(t *testing.T) {
+	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
+		read := func(worker, run defaults.Version) error {
+			return errorOf(c.ReadKey(defaults.WithRun(defaults.With(ctx, worker), run), "misspelt", "k"))
+		}
+		const missingKey, refused = event.CodeNotFound, event.CodeInvalid
+		c.wantCodes("an older run", read(defaults.V07, defaults.Undeclared), missingKey, missingKey)
+		c.wantCodes("a newer run", read(defaults.Undeclared, defaults.V07), refused, refused)
+		c.wantCodes("a worker without a declaration", read(defaults.Undeclared, defaults.Undeclared), missingKey, refused)
+	})
+}
+
 func TestDefaultsOfBuckets(t *testing.T) {
 	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
 		watch := func(bucket string, from event.Position) error {
@@ -123,6 +142,7 @@ func TestDefaultsOfBuckets(t *testing.T) {
 		}
 		succeed(t, c.DeleteBucket(ctx, "stock"))
 		c.wantCodes("a watch of a deleted bucket", watch("stock", 0), "", event.CodeInvalid)
+		c.wantCodes("such a watch from a position", watch("stock", 1), "", event.CodeInvalid)
 	})
 }
 

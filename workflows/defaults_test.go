@@ -83,6 +83,25 @@ func TestARunKeepsItsDefaultsUntilItContinuesAsNew(t *testing.T) {
 	}
 }
 
+func TestADeclaredClientFollowsTheStepOfAnOlderRun(t *testing.T) {
+	step := workflows.NewStep("ask", func(ctx context.Context, _ int) (defaults.Version, error) { return defaults.V07.In(ctx), nil })
+	asks := workflows.Define("asks", 1, func(ctx workflows.Context, _ int) (defaults.Version, error) {
+		if err := workflows.Sleep(ctx, time.Hour); err != nil {
+			return 0, err
+		}
+		return step.Do(ctx, 0)
+	})
+	inThisWorld(t, &world{flows: []workflows.Defined{asks}}, func(w *world) {
+		w.start("asks", "r", 0)
+		time.Sleep(time.Minute)
+		w.flipDeclaration()
+		w.replaceCode(asks)
+		if got := completed[defaults.Version](w, "r"); got != defaults.Undeclared {
+			w.Errorf("the client follows %q", got)
+		}
+	})
+}
+
 func TestConflictUseJoinsAnotherWorkflowOnlyWithoutTheDeclaration(t *testing.T) {
 	spawns := workflows.Define("spawns", 1, func(ctx workflows.Context, workflow string) (bool, error) {
 		_, err := workflows.SpawnNamed(ctx, workflow, nil, workflows.StartOptions{ID: "order-7", Conflict: workflows.ConflictUse})

@@ -155,7 +155,7 @@ func (r *live) newTask(o *op) *task {
 	t.output.origin = r.outputOrigin(o.seq)
 	t.returned = make(chan struct{})
 	t.memo, t.around = o.m.begun.Memo, o.m.def.options.Around
-	t.ctx, t.cancel = context.WithCancelCause(defaults.With(r.h.base, r.run.defaults()))
+	t.ctx, t.cancel = context.WithCancelCause(defaults.WithRun(r.h.base, r.run.defaults()))
 	t.takeSuspicion(o)
 	return t
 }

@@ -1,24 +1,42 @@
 package defaults
 
-import (
-	"cmp"
-	"context"
-)
+import "context"
 
 type contextKey struct{}
 
-// With returns a context whose calls follow the version v, unless their client has a declaration of its own.
-// A worker thus shares its declaration with the client that its handlers and steps call.
-func With(ctx context.Context, v Version) context.Context {
-	if v == Of(ctx) {
-		return ctx
-	}
-	return context.WithValue(ctx, contextKey{}, v)
+// scope holds the version that some code follows, and that of its worker. They differ only in a step.
+type scope struct{ followed, worker Version }
+
+func scopeOf(ctx context.Context) scope {
+	s, _ := ctx.Value(contextKey{}).(scope)
+	return s
 }
 
-// Of returns the version that With has put into a context, or Undeclared.
-func Of(ctx context.Context) Version {
-	v, _ := ctx.Value(contextKey{}).(Version)
+func (s scope) into(ctx context.Context) context.Context {
+	if s == scopeOf(ctx) {
+		return ctx
+	}
+	return context.WithValue(ctx, contextKey{}, s)
+}
+
+// With returns the context of a worker that has the version v. A worker thus shares its declaration with the client
+// that its handlers and steps call.
+func With(ctx context.Context, v Version) context.Context { return scope{v, v}.into(ctx) }
+
+// WithRun derives a step's context from its worker's. The step follows the version of its run.
+func WithRun(ctx context.Context, run Version) context.Context {
+	return scope{run, scopeOf(ctx).worker}.into(ctx)
+}
+
+// Of returns the version that With or WithRun has put into a context, or Undeclared.
+func Of(ctx context.Context) Version { return scopeOf(ctx).followed }
+
+// In returns the version that a client with the declaration v follows in a context. A client that shares its worker's
+// declaration follows a step's run, so that a new declaration changes no open run.
+func (v Version) In(ctx context.Context) Version {
+	if s := scopeOf(ctx); v == Undeclared || v == s.worker {
+		return s.followed
+	}
 	return v
 }
 
@@ -42,8 +60,8 @@ func OfWorker(declared string, cluster any) (Version, error) {
 	return Shared(worker, client)
 }
 
-// OfCall returns the version that a call of a client follows: the client's declaration, or else that of the context.
+// OfCall returns the version that a call of a client follows.
 func OfCall(ctx context.Context, client any) Version {
 	declared, _ := OfWorker("", client) // the client itself refuses an unknown version
-	return cmp.Or(declared, Of(ctx))
+	return declared.In(ctx)
 }

@@ -14,7 +14,7 @@
 - subject: Empty values
   version: "0.7"
   before: An empty value removes its condition, so `stream=""` reads all streams, and `expected=None` turns the check off.
-  after: An empty name, an empty list of types, `undefined` in a match or filter, and an explicit `expected=None` are refused. In Go, an empty string still means that the field is not set.
+  after: An empty name, an empty list of types, `undefined` in a match or filter, and an explicit `expected=None` are refused. In Go, an empty string or a nil slice still means that the field is not set.
   check: Leave an option out if you want no condition. Python also has `edri.ANY`, TypeScript's subscriptions have `remove`, and Go has `DismissAll` and `RedriveAll`.
   tests:
     - sdk/python/tests/flow/test_defaults_client.py test_empty_values_never_widen_a_call

@@ -310,7 +310,9 @@ class App(Handlers):
     def client(self) -> AsyncClient:
         """A client with the App's servers, credentials and defaults."""
         declared = self._declaration
-        return AsyncClient(cast(Any, self._servers), defaults=declared.version, silence=list(declared.silence))
+        client = AsyncClient(cast(Any, self._servers), defaults=declared.version, silence=list(declared.silence))
+        client._declaration.worker = declared
+        return client
 
     def _add_queue(self, queue: Queue | None) -> None:
         if isinstance(queue, Queue) and not self._workers:  # workflow code may make any number of queues

@@ -325,7 +325,7 @@ class Attempts(Part):
         if "memo" not in self._wire.features:
             begun._memo = UNKNOWN_MEMO
         begun._raises = step._origin.raises if step else ()
-        begun._declaration = self._wire.declaration.with_version(message.get("defaults"))
+        begun._declaration = self._wire.declaration.of_step(message.get("defaults"))
         begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
         begun._sender = self._sender
         begun._code = step._code if step else None

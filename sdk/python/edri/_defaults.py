@@ -1,7 +1,8 @@
 """A program's declaration of defaults, and which declaration the running code follows.
 
 A client's calls follow the client's declaration, and handlers follow their App's. Workflow code and steps follow the
-defaults of their run. All other code follows no declaration.
+defaults of their run, and so does a client that shares its worker's declaration while a step calls it. All other code
+follows no declaration.
 """
 
 from __future__ import annotations
@@ -40,21 +41,39 @@ class Declaration:
         self.silence = frozenset(silence or ())
         self.tolerated: Mistake | None = None
         """The first mistake that this version has let pass. A later version may still meet its value."""
+        self.worker: Declaration | None = None
+        """The App's declaration, if this one belongs to a step or to app.client."""
 
     def has(self, version: str) -> bool:
         """Reports whether the defaults of a version apply."""
-        return self.version is not None and VERSIONS.index(self.version) >= VERSIONS.index(version)
+        step = _step.get()
+        followed = step.version if step and step.worker and self._is_shared_with(step.worker) else self.version
+        return followed is not None and VERSIONS.index(followed) >= VERSIONS.index(version)
+
+    def _is_shared_with(self, worker: Declaration) -> bool:
+        return self.worker is worker or (self.version is not None and self.version == worker.version)
 
     def with_version(self, version: str | None) -> Declaration:
         return Declaration(version, self.silence)
+
+    def of_step(self, version: str | None) -> Declaration:
+        """Returns the declaration of a step of this App, whose run has the given version."""
+        step = self.with_version(version)
+        step.worker = self
+        return step
 
 
 UNDECLARED = Declaration()
 
 _followed = ContextVar("edri.declaration", default=UNDECLARED)
+_step: ContextVar[Declaration | None] = ContextVar("edri.step_declaration", default=None)
 current = _followed.get
-follow = _followed.set
-"""Is for code that has a context of its own, such as an attempt of a step."""
+
+
+def follow(step: Declaration) -> None:
+    """Makes a step's declaration the current one for the rest of its context."""
+    _followed.set(step)
+    _step.set(step)
 
 
 class Following:

@@ -4,9 +4,8 @@ import { Buffer } from "node:buffer";
 import type { Client } from "./client.js";
 import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
-import { settingsOf } from "./hosts.js";
 import { fromJSON, toJSON } from "./json.js";
-import { hasDefaults, type Judge } from "./judge.js";
+import { followingRun, hasDefaults, type Judge } from "./judge.js";
 import { type Link, maxLineBytes } from "./link.js";
 import { callInside, type Middleware } from "./middleware.js";
 import { OutputWriter } from "./output-writer.js";
@@ -130,7 +129,7 @@ export class Attempts {
       workflow,
       details,
       memo,
-      client: settingsOf(this.client).withDefaults(message.defaults) as Client,
+      client: this.client,
       get effectId() {
         mayHaveEffects = true;
         return effectId;
@@ -155,7 +154,7 @@ export class Attempts {
       },
     };
     try {
-      const value = await this.#call(message, attempt);
+      const value = await followingRun(this.judge, message.defaults, () => this.#call(message, attempt));
       takesOutput = false;
       if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();

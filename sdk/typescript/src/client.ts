@@ -70,8 +70,6 @@ export class Client {
   readonly #repairs: Repairs;
   readonly #source: string;
   readonly #closed = new AbortController();
-  /** The clients for the steps of runs that have other defaults, by version. */
-  readonly #siblings = new Map<string, Client>();
 
   static {
     checkMethods(this.prototype, ofClient, (client) => client.#judge, iterators);
@@ -83,7 +81,7 @@ export class Client {
     options = checked(lenientShape(rules.client), options, "options of Client", ofOptions);
     remember(ofOptions, this);
     this.#judge = { ...judge, warn: options.warn ?? console.warn };
-    const { nodes, hosts, resolved } = connectionOf(options);
+    const { nodes, hosts } = connectionOf(options);
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, this.#judge);
     this.#sessions = new SharingSessions(this.#transport);
     this.#batcher = new Batcher(
@@ -92,15 +90,13 @@ export class Client {
       (commits) => this.#sessions.commitMany(commits),
     );
     this.#repairs = new Repairs(this.#transport, this.#sessions);
-    const withDefaults = (defaults?: string) => this.#withDefaults(resolved, defaults);
-    register(this, { hosts, judge: this.#judge, transport: this.#transport, sessions: this.#sessions, withDefaults });
+    register(this, { hosts, judge: this.#judge, transport: this.#transport, sessions: this.#sessions });
     this.#source = options.source ?? "/typescript";
   }
 
   /** Ends sessions and connections. Call it after all other calls have ended. */
   async close(): Promise<void> {
     this.#closed.abort();
-    for (const sibling of this.#siblings.values()) await sibling.close();
     await this.#sessions.close();
     this.#transport.close();
   }
@@ -467,14 +463,6 @@ export class Client {
   /** Reads a definition before it is replaced, so that the settings that this client cannot name stay. */
   async #stored(procedure: string, name: string): Promise<wire.Message> {
     return (await this.#find(procedure, { name, consistency: runs.linearizable })) ?? {};
-  }
-
-  #withDefaults(connection: ClientOptions, defaults = "0.6"): Client {
-    if (defaults === (this.#judge.defaults ?? "0.6")) return this;
-    const sibling = this.#siblings.get(defaults) ?? new Client(connection);
-    Object.assign(sibling.#judge, this.#judge, { defaults });
-    this.#siblings.set(defaults, sibling);
-    return sibling;
   }
 
   async #find(procedure: string, request: wire.Message): Promise<wire.Message | undefined> {

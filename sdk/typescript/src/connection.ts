@@ -8,8 +8,6 @@ import { Server } from "./server.js";
 interface Connection {
   nodes: Server[];
   hosts: Server[];
-  /** The options with which another client connects in the same way, even if the environment changes. */
-  resolved: ClientOptions;
 }
 
 export function connectionOf(options: ClientOptions): Connection {
@@ -26,6 +24,5 @@ export function connectionOf(options: ClientOptions): Connection {
   };
   const nodes = connect(servers);
   const hosts = options.hosts?.length ? options.hosts : env.EDRI_HOST_URL;
-  const { source, timeoutMs, warn } = options;
-  return { nodes, hosts: hosts ? connect(hosts) : nodes, resolved: { servers, tls, token: token || null, source, timeoutMs, warn } };
+  return { nodes, hosts: hosts ? connect(hosts) : nodes };
 }

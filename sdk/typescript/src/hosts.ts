@@ -11,8 +11,6 @@ export interface Settings {
   judge: Judge;
   transport: Transport;
   sessions: Sessions;
-  /** Returns a Client of the same cluster that follows these defaults. */
-  withDefaults(defaults: string | undefined): unknown;
 }
 
 const settings = new WeakMap<object, Settings>();

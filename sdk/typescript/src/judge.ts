@@ -2,6 +2,7 @@
 //
 // Each client has a judge, which its worker shares. Workflow code and steps have a judge with their run's defaults.
 
+import { AsyncLocalStorage } from "node:async_hooks";
 import { deepTypeError } from "./guards.js";
 import { unsendable } from "./unsendable.js";
 
@@ -12,6 +13,8 @@ export interface Judge {
   /** The declared version of the defaults. */
   defaults?: string;
   silence?: readonly string[];
+  /** The judge belongs to a worker's client. */
+  hasWorker?: boolean;
   /** If it returns, as in a replay, the value is used as it is. */
   refuse(message: string): void;
   warn(message: string, error: unknown): void;
@@ -32,9 +35,19 @@ export function onConsole(judge: Judge): Judge {
   return { ...judge, ...throwing };
 }
 
-/** Reports whether a judge has this version of the defaults, or a later version. */
-export function hasDefaults({ defaults = "" }: Judge, version: string): boolean {
-  return versions.indexOf(defaults) >= versions.indexOf(version);
+/** Is set only in a step whose run has other defaults than its worker, because it slows every promise in older Node.js. */
+const step = new AsyncLocalStorage<{ worker?: string; run?: string }>();
+
+/** Calls a step's function. The clients that share the worker's declaration follow the run's defaults there. */
+export function followingRun<T>({ defaults: worker }: Judge, run: string | undefined, call: () => T): T {
+  return (run ?? versions[0]) === (worker ?? versions[0]) ? call() : step.run({ worker, run }, call);
+}
+
+/** Reports whether a judge follows this version of the defaults, or a later version. */
+export function hasDefaults({ defaults, hasWorker }: Judge, version: string): boolean {
+  const inStep = step.getStore();
+  const followsRun = inStep && defaults === inStep.worker && (hasWorker || defaults !== undefined);
+  return versions.indexOf((followsRun ? inStep.run : defaults) ?? "") >= versions.indexOf(version);
 }
 
 /** Returns the version of a worker and its client. One declaration is enough. */

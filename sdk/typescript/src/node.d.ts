@@ -33,6 +33,14 @@ declare module "node:http" {
   export function request(url: string, options: object): ClientRequest;
 }
 
+declare module "node:async_hooks" {
+  export class AsyncLocalStorage<Store> {
+    run<T>(store: Store, call: () => T): T;
+    getStore(): Store | undefined;
+    disable(): void;
+  }
+}
+
 declare module "node:https" {
   export { Agent, request } from "node:http";
 }

@@ -65,6 +65,7 @@ export async function work(options: WorkOptions): Promise<void> {
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
   const client = options.client ?? new Client(only(rules.client, options));
   const { judge } = settingsOf(client);
+  judge.hasWorker = true;
   judge.defaults = declaration.defaults;
   judge.silence = declaration.silence;
   if (workflows.length > 0) {

@@ -31,15 +31,21 @@ test("a test cluster takes the declaration", async (t) => {
 for (const [first, second] of [[undefined, defaults], [defaults, undefined]]) {
   test(`a run keeps the defaults ${first} on a worker with the defaults ${second}`, async (t) => {
     const calls = step("calls", { retry: { attempts: 1 } }, (_, { client }) => slip(client));
+    const own = connect(t);
+    const others = step("others", { retry: { attempts: 1 } }, async () => {
+      await slip(cluster.client);
+      await (second && slip(connect(t, { defaults })));
+      await slip(own);
+    });
     const dated = step("dated", () => new Date());
-    const cases = [(ctx) => ctx.run(calls), (ctx) => ctx.run(dated), () => new Date()];
+    const cases = [(ctx) => ctx.run(calls), (ctx) => ctx.run(others), (ctx) => ctx.run(dated), () => new Date()];
     const job = workflow(unique(), 1, (ctx, i) => ctx.receive("go").then(() => cases[i](ctx)));
-    const code = { workflows: [job], steps: [calls, dated] };
+    const code = { workflows: [job], steps: [calls, others, dated] };
     const stop = await startWorker(t, { defaults: first, ...code });
     const runs = await Promise.all(cases.map((_, i) => cluster.client.start(job, i)));
     await cluster.advance();
     await stop();
-    await startWorker(t, { defaults: second, ...code });
+    await startWorker(t, { defaults: second, client: own, ...code });
     for (const run of runs) {
       await cluster.client.signal(run, "go");
       await (first ? rejects(cluster.result(run), /\[\w+-value\]/) : cluster.result(run));

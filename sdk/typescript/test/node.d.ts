@@ -31,10 +31,5 @@ declare module "node:fs/promises" {
 }
 
 declare module "node:async_hooks" {
-  export class AsyncLocalStorage<T> {
-    run<R>(store: T, call: () => R): R;
-    getStore(): T | undefined;
-    disable(): void;
-  }
   export function createHook(callbacks: { init(): void }): { enable(): void; disable(): void };
 }

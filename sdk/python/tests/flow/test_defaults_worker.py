@@ -72,6 +72,44 @@ class Workers(Case):
                     self.old.signal(run, "go")
                     self.assertEqual(self.old.wait(run, timeout=60), [first == "0.7"] * 4)
 
+    def reading_app(self, version):
+        """Its workflow returns whether app.client and a declared client refuse to read a missing bucket."""
+        app = edri.App(defaults=version)
+
+        @app.step()
+        async def own():
+            with suppress(edri.Error):
+                return bool(await app.client.get("k", bucket="missing"))
+            return True
+
+        @app.step()
+        def declared():
+            with suppress(edri.Error):
+                return bool(self.new.get("k", bucket="missing"))
+            return True
+
+        @app.workflow(self.name)
+        async def code():
+            await flow.sleep(0.001)
+            await flow.receive("go")
+            return [await own(), await declared()]
+
+        return app, code
+
+    def test_a_client_that_shares_the_declaration_follows_the_run_of_a_step(self):
+        for first, second, want in (None, "0.7", [False, False]), ("0.7", None, [True, True]), (None, None, [False, True]):
+            with self.subTest(first=first, second=second):
+                app, code = self.reading_app(first)
+                with working(app):
+                    run = self.old.start(code)
+                    until(lambda run=run: len(list(self.old.history(run))) > 1)
+                with working(self.reading_app(second)[0]):
+                    self.old.signal(run, "go")
+                    self.assertEqual(self.old.wait(run, timeout=60), want)
+
+    def test_a_value_with_a_mistake_has_only_its_fields(self):
+        self.assertEqual(edri.Put(**vars(UNCHECKED)), UNCHECKED)
+
     def test_a_mistake_pauses_a_run_of_the_new_defaults_but_no_replay(self):
         step = edri.App().step("work")(lambda value=None: None)
         for mistake in (
