@@ -62,6 +62,7 @@ type coroutine struct {
 	started    bool
 	done       bool
 	returned   bool // fn returned normally
+	unwinds    bool // in a dry run, the coroutine has not yet left a panic's deferred functions
 	// readOnly marks a coroutine that must neither change the run nor wait. Its panic is returned to the
 	// caller of coroutines.look.
 	readOnly bool
@@ -180,6 +181,7 @@ func (co *coroutine) main() {
 // park suspends the coroutine until the wait callback returns true.
 func (co *coroutine) park(wait func() bool) {
 	co.wait, co.calls = wait, 0
+	co.unwinds = co.unwinds && panicSite() != nil
 	if !co.giveBack() {
 		runtime.Goexit()
 	}

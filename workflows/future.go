@@ -24,6 +24,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 			panic("a query or a validator must not change the run, nor wait")
 		}
 		if o.m.skipsWait(o) {
+			co.unwinds = true
 			return result, o.m.unwinding.skippedError()
 		}
 		f.beginWait()

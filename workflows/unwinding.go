@@ -66,11 +66,12 @@ func (u *unwinding) notePanic() { u.uncaught = slices.Equal(u.site, panicSite())
 // endUnwinding stops the code after a dry run that does not pause the run, and chooses the next trial.
 func (m *machine) endUnwinding() {
 	u := &m.unwinding
+	waitsInPanic := func(co *coroutine) bool { return co.unwinds && !co.done }
 	switch {
 	case m.co.stuck || u.site == nil || u.trial == deferredFail && u.uncaught:
 		return
-	case u.trial == deferredSucceed && (m.halt != nil || u.skipped >= maxSkippedWaits):
-		u.trial = deferredFail // the zero values may have caused another panic, or an endless loop
+	case u.trial == deferredSucceed && (m.halt != nil || u.skipped >= maxSkippedWaits || slices.ContainsFunc(m.co.list, waitsInPanic)):
+		u.trial = deferredFail // the zero values may have caused another panic, an endless loop or a wait
 	default:
 		u.trial = deferredExecute
 	}

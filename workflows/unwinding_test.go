@@ -98,3 +98,24 @@ func TestADeferredFunctionThatNeedsARealResultDoesNotHideThePanic(t *testing.T) 
 		}
 	}, flow)
 }
+
+func TestAWaitAfterADeferredStepDoesNotHideThePanic(t *testing.T) {
+	var bank keyedBank
+	flow := shop(func(ctx workflows.Context) error {
+		bank.pay(ctx, "lock")
+		defer func() {
+			if bank.chargeAll(ctx, "refund") == nil {
+				_, _ = workflows.NewSignal[int]("refunded").Receive(ctx)
+			}
+		}()
+		panic("a bug")
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		time.Sleep(time.Hour)
+		bank.has(w.T, "lock")
+		if got := w.pauseReason("r"); got != "panic" {
+			w.Errorf("the pause is %q", got)
+		}
+	}, flow)
+}
