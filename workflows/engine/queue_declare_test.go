@@ -31,6 +31,7 @@ func TestTheCodeChangesOnlyTheLimitsThatNoOperatorHasSet(t *testing.T) {
 	code := declareImports(&queueLimits{AtOnce: n32(4), Rate: n32(2), Per: minute})
 	twenty := setImports(&queueLimits{AtOnce: n32(20)})
 	reset := &edriv1.Op{Op: &edriv1.Op_ResetQueue{ResetQueue: &edriv1.ResetQueue{Name: "imports"}}}
+	keyRate := setQueueOp(&edriv1.SetQueue{Name: "imports", Key: "big", KeyLimits: &edriv1.KeyLimits{Rate: n32(100)}})
 	for name, c := range map[string]struct {
 		old  *queueLimits // what the code has set before the upgrade
 		ops  ops
@@ -43,6 +44,7 @@ func TestTheCodeChangesOnlyTheLimitsThatNoOperatorHasSet(t *testing.T) {
 		"another period":       {nil, ops{code, setImports(&queueLimits{Per: hour}), code}, "4, 2 and 0 in 1h0m0s [rate per]"},
 		"a converted rate":     {nil, ops{setImports(&queueLimits{RatePerKey: n32(5), Per: hour}), code}, "4, 120 and 5 in 1h0m0s [rate_per_key per]"},
 		"reset":                {nil, ops{twenty, reset, code}, "4, 2 and 0 in 1m0s []"},
+		"a key's rate, reset":  {nil, ops{code, keyRate, reset, declareImports(&queueLimits{Rate: n32(1)})}, "0, 60 and 0 in 1m0s [per]"},
 		"an old queue":         {&queueLimits{Rate: n32(9)}, ops{code}, "4, 9 and 0 in 1s [rate per]"},
 		"an old queue, reset":  {&queueLimits{Rate: n32(9)}, ops{reset, code}, "4, 2 and 0 in 1m0s []"},
 	} {

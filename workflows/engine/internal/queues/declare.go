@@ -98,11 +98,37 @@ func (p *Permits) override(q *queuerows.Queue, o *runop.Queue) {
 	q.SetOverridden(q.Overridden() | set)
 }
 
-// ResetQueue executes the operation reset_queue.
+// ResetQueue executes the operation reset_queue. The keys keep their own limits, so the period stays overridden while
+// a key has a rate.
 func (p *Permits) ResetQueue(o runop.Queue) ([]byte, error) {
 	q, err := p.existing(o.Name)
-	if err == nil {
-		q.SetOverridden(0)
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	hasRate, err := p.mayHaveKeyRate(q)
+	if err != nil {
+		return nil, err
+	}
+	var kept queuerows.LimitSet
+	if hasRate {
+		kept.Add(queuerows.LimitPer)
+	}
+	q.SetOverridden(kept)
+	return nil, nil
+}
+
+// mayHaveKeyRate reports whether a key has a rate of its own, or the queue has too many keys to read in one entry.
+func (p *Permits) mayHaveKeyRate(q *queuerows.Queue) (bool, error) {
+	const maxKeys = 10_000
+	prefix := q.KeyRow(nil)
+	keys, err := rows.KeysIn(p.tx, prefix, rows.NumberKey(rows.KindQueueKey, q.ID+1), maxKeys)
+	if err != nil || len(keys) == maxKeys {
+		return true, err
+	}
+	for _, row := range keys {
+		if k, err := p.key(q, row[len(prefix):]); err != nil || k.Limits[queuerows.KeyRate] != 0 {
+			return true, err
+		}
+	}
+	return false, nil
 }
