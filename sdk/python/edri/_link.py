@@ -246,6 +246,8 @@ class Link:
                 "the worker's cluster was restored or replaced: old revisions may now mean other data, "
                 "so restart the worker if its steps or handlers cache revisions"
             )
+            for part in self._parts:
+                part.restored()
         self._epoch = epoch
         self._wire.features = frozenset(hello.get("features") or ())
         self._wire.inputs = Inputs()

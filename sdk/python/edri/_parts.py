@@ -135,6 +135,9 @@ class Part:
     def welcomed(self) -> None:
         """The host has answered hello. Raises Error if the host lacks a feature that the part needs."""
 
+    def restored(self) -> None:
+        """The host's hello has shown that the cluster was restored or replaced."""
+
     def receive(self, kind: str, message: Message) -> None:
         """Is called on the thread that reads the connection, as are hello, disconnected and unsupported."""
 

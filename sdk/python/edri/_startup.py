@@ -37,6 +37,18 @@ class Startup(Part):
         finally:
             finish(calls.close())
 
+    def restored(self) -> None:
+        """The backup may have the limits of an earlier deploy."""
+        threading.Thread(target=self._prepare_again, name="edri-queues", daemon=True).start()
+
+    def _prepare_again(self) -> None:
+        old = self._transport
+        self._transport = Transport(old.servers, old.timeout, Blocking(), old.declaration)
+        try:
+            self.prepare()
+        except Error as error:
+            logger.warning("worker: the restored queues keep their limits: %s", error)
+
     def unsupported(self) -> bool:
         return True
 

@@ -1,4 +1,4 @@
-// The calls that a worker with the defaults 0.7 makes once, before it takes work.
+// The calls that a worker with the defaults 0.7 makes before it takes work, and after a restore.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";

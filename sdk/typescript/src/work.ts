@@ -118,11 +118,14 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
       return { name, version, ...same, retentionMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
     }),
   };
+  const ended = new AbortController();
   let lastEpoch = "";
   const onHello = (epoch: string = lastEpoch) => {
     if (lastEpoch && epoch !== lastEpoch) {
       const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
       judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
+      // The backup may have the limits of an earlier deploy.
+      if (queues) startUp(settings, queues, ended.signal).catch((error) => judge.warn("edri: the restored queues keep their limits", error));
     }
     lastEpoch = epoch;
     if (inherit?.length && workflows.length > 0 && !link.features.has("memo")) {
@@ -173,6 +176,7 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   } finally {
     stop.removeEventListener("abort", onStop);
     clearTimeout(deadline);
+    ended.abort();
     attempts.close();
   }
 }

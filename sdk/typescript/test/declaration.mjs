@@ -78,17 +78,17 @@ test("below feature level 7, a client fails and a worker waits", async (t) => {
 });
 
 test("a worker leaves a host that does not know the defaults", async (t) => {
-  const proxy = await startProxy(t, { oldHost: true });
+  const proxy = await startProxy(t, { edit: (text) => text.replace('"defaults"', '"whatever"') });
   await startWorker(t, { hosts: proxy.url, workflows: someWorkflows() });
   let said = "";
   const ready = startWorker(t, { defaults, hosts: proxy.url, workflows: someWorkflows(), warn: (line) => (said += line) });
   await Promise.race([ready, until(() => said)]);
   match(said, /the host does not know the defaults 0.7/);
-  proxy.oldHost = false;
+  proxy.edit = undefined;
   await ready;
 });
 
-test("a worker that reconnects does not set its limits again", async (t) => {
+test("a worker that reconnects sets its limits again only after a restore", async (t) => {
   const proxy = await startProxy(t);
   const limited = (atOnce) => someWorkflows({ queue: queue("bank", { atOnce }) });
   let connections = 0;
@@ -98,6 +98,9 @@ test("a worker that reconnects does not set its limits again", async (t) => {
   proxy.sockets[0].destroy();
   await until(() => connections === 2);
   equal((await cluster.client.describeQueue("bank")).limits.atOnce, 1);
+  proxy.edit = (text) => text.replace(/"epoch":"./, '"epoch":"z');
+  proxy.sockets[1].destroy();
+  await until(async () => (await cluster.client.describeQueue("bank")).limits.atOnce === 4);
   await rejects(startWorker(t, { defaults, workflows: [1, 2].flatMap(limited) }), /two definitions of queue bank/);
 });
 

@@ -58,7 +58,7 @@ export async function startProxy(t, settings) {
   server.on("upgrade", ({ url, headers }, socket) => {
     const host = net.connect(new URL(cluster.url).port, "127.0.0.1").setEncoding("latin1");
     host.write([`GET ${url} HTTP/1.1`, ...Object.entries(headers).map((pair) => pair.join(": ")), "", ""].join("\r\n"));
-    host.on("data", (text) => socket.write(proxy.oldHost ? text.replace('"defaults"', '"whatever"') : text, "latin1"));
+    host.on("data", (text) => socket.write(proxy.edit?.(text) ?? text, "latin1"));
     socket.pipe(host);
     for (const end of [socket, host]) end.on("error", () => {}).on("close", () => [socket, host].forEach((each) => each.destroy()));
     proxy.sockets.push(socket);

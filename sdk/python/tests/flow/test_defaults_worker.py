@@ -231,6 +231,14 @@ class Workers(Case):
             until(worker.connected.is_set)
         self.assertEqual(self.old.describe_queue(self.name).limits["at_once"], 1)
 
+    def test_the_limits_apply_again_after_a_restore(self):
+        with working(self.queue_app("0.7", at_once=4)) as worker:
+            until(worker.connected.is_set)
+            self.deploy("0.7", at_once=1)
+            worker._link._epoch = "before the restore"
+            worker._link._socket.interrupt()
+            until(lambda: self.old.describe_queue(self.name).limits["at_once"] == 4)
+
     def test_a_queue_has_one_set_of_limits(self):
         app = self.queue_app("0.7", at_once=4)
         app.step(queue=edri.Queue(self.name, at_once=2))
