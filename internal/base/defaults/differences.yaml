@@ -140,6 +140,6 @@
   version: "0.7"
   before: All fields of a model arrive as set, so `exclude_unset` does not leave any out.
   after: In inputs and results inside a run, an unset field whose default is `None` stays unset. A client's start still sends all fields.
-  check: Code that reads such a value as a plain `dict`, or in another language, must allow for missing fields.
+  check: Code that reads such a value as a plain `dict`, or in another language, must allow for missing fields. The shorter JSON is another input, so a new run that repeats an older run gives such a call another effect id. Finish any repeated starts with the same `cause` first, and take a backup after the deploy.
   tests:
     - sdk/python/tests/flow/test_unset.py test_models_keep_their_unset_fields_inside_a_run
