@@ -179,7 +179,7 @@ func configMessage(c *event.Subscription) (*edriv1.SubscriptionConfig, error) {
 	if t := c.Target; t != nil {
 		m.Target = &edriv1.SubscriptionTarget{
 			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,
-			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
+			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, SameWorkflow: t.SameWorkflow, Maker: t.Maker,
 		}
 	}
 	filter, err := json.Marshal(&c.Filter)

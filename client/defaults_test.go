@@ -247,6 +247,15 @@ func TestDefaultsOfStarts(t *testing.T) {
 		appendOne(t, c.Client)
 		_, err = firstDelivered(t, ctx, c.Client, "s", managers.Effects{Runs: []managers.RunChange{{ID: "7", Workflow: "refund", Signal: "go"}}})
 		c.wantCodes("a handler's effect", err, "", event.CodeCheckFailed)
+
+		target := event.Subscription{Name: "t", Target: &event.Target{StartWorkflow: "refund", Signal: "go", RunID: "subject"}}
+		made, err := c.CreateSubscription(ctx, target, managers.Start{Now: true})
+		succeed(t, err)
+		ensured, err := c.EnsureSubscription(ctx, target, managers.Start{})
+		succeed(t, err)
+		if made.Target.SameWorkflow != c.declared || ensured.Target.SameWorkflow != c.declared {
+			t.Errorf("got the targets %+v and %+v", made.Target, ensured.Target)
+		}
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	fields "github.com/edri-io/edri/internal/format/wire"
@@ -102,6 +103,16 @@ func (c *Client) completeSchedule(ctx context.Context, spec *edriv1.ScheduleSpec
 	if start := spec.GetAction().GetStart(); start.GetConflict() == edriv1.StartRun_USE && c.defaults(ctx) >= defaults.V07 {
 		start.SameWorkflow = true
 	}
+}
+
+// completeTarget is like completeOps, for a subscription's target. A target with a maker was read from the cluster. It
+// stays as it is, because a change would make the caller its maker.
+func (c *Client) completeTarget(ctx context.Context, s event.Subscription) event.Subscription {
+	if t := s.Target; t != nil && t.StartWorkflow != "" && t.Signal != "" && t.Maker == "" && c.defaults(ctx) >= defaults.V07 {
+		s.Target = new(*t)
+		s.Target.SameWorkflow = true
+	}
+	return s
 }
 
 // subscriptionStart returns where a new subscription begins. The cluster ignores it for an existing subscription.

@@ -82,6 +82,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
 	}
+	s = c.completeTarget(ctx, s)
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: c.subscriptionStart(ctx, start)}
 	info, unsure, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
@@ -121,7 +122,7 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 	}
 	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
 	was, err = invoke(ctx, c.askBeforeReplacing, subscriptionsGet, request)
-	config = configMessage(s)
+	config = configMessage(c.completeTarget(ctx, s))
 	keepUnknown(config, was.GetConfig())
 	return config, was, err
 }

@@ -34,7 +34,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 	if t := s.Target; t != nil {
 		m.Target = &edriv1.SubscriptionTarget{
 			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,
-			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
+			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, SameWorkflow: t.SameWorkflow, Maker: t.Maker,
 		}
 	}
 	if filter, err := json.Marshal(s.Filter); err == nil && string(filter) != "{}" { // encoding a Filter cannot fail
@@ -93,7 +93,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	if t := m.Config.Target; t != nil {
 		s.Target = &event.Target{
 			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,
-			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunID: t.RunId, Maker: t.Maker,
+			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunID: t.RunId, SameWorkflow: t.SameWorkflow, Maker: t.Maker,
 		}
 	}
 	for _, wait := range m.Config.Backoff {

@@ -31,6 +31,9 @@ type Target struct {
 	// RunID says where to find the run's id, in the forms of Subscription.OrderingKey. Signal needs it.
 	// Without it, each event starts a run whose id is the effect id.
 	RunID string `json:"run_id,omitempty"`
+	// SameWorkflow makes an event fail if an open run of another workflow has its run id. It counts only with both
+	// StartWorkflow and Signal. A client with the defaults of 0.7 sets it.
+	SameWorkflow bool `json:"same_workflow,omitempty"`
 
 	// Maker is the principal who set the target last. The nodes act with its current rights. If you send
 	// a target back as you have read it, its maker stays. With any change, or without Maker, you become the maker.
@@ -38,7 +41,9 @@ type Target struct {
 }
 
 // IsZero reports whether the target is nil or does nothing.
-func (t *Target) IsZero() bool { return t == nil || *t == Target{Maker: t.Maker} }
+func (t *Target) IsZero() bool {
+	return t == nil || *t == Target{Maker: t.Maker, SameWorkflow: t.SameWorkflow}
+}
 
 func (t *Target) check() error {
 	runs := t.StartWorkflow != "" || t.Signal != ""

@@ -141,6 +141,8 @@ func levelOfCreate(o createOp) uint32 {
 // levelOfConfig returns the lowest feature level at which all nodes understand the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {
+	case err == nil && s.Target != nil && s.Target.SameWorkflow:
+		return feature.SameWorkflow
 	case err == nil && s.Where != "":
 		return feature.Where
 	case err == nil && s.Target != nil && s.Target.Headers != "":

@@ -62,6 +62,11 @@ func decodeTarget(b []byte) (*event.Target, error) {
 				// check (levelOfConfig) would not notice it.
 				f.Unknown()
 			}
+		case 9:
+			f.SetBool(&t.SameWorkflow)
+			if !t.SameWorkflow { // like empty headers
+				f.Unknown()
+			}
 		default:
 			f.Unknown()
 		}
@@ -87,7 +92,8 @@ func withTarget(config []byte, t *event.Target) []byte {
 	}
 	b := wire.AppendBool(wire.AppendBytes(wire.AppendBytes(nil, 1, t.Push), 2, t.Secret), 3, t.Binary)
 	b = wire.AppendBytes(wire.AppendBytes(wire.AppendBytes(b, 4, t.StartWorkflow), 5, t.Signal), 6, t.RunID)
-	return wire.AppendMessage(out, fieldTarget, wire.AppendBytes(wire.AppendBytes(b, 7, t.Maker), 8, t.Headers))
+	b = wire.AppendBool(wire.AppendBytes(wire.AppendBytes(b, 7, t.Maker), 8, t.Headers), 9, t.SameWorkflow)
+	return wire.AppendMessage(out, fieldTarget, b)
 }
 
 // targetOf returns the push URL or workflow to which a config sends events, or nil if it has neither.

@@ -56,7 +56,7 @@ func runOp(t *event.Target, d *managers.Delivery, level uint32) ([]byte, error) 
 		start.Cause += "/id/" + id
 	}
 	if t.Signal != "" {
-		start.Signal, start.Conflict = signal, workflows.ConflictUse
+		start.Signal, start.Conflict, start.SameWorkflow = signal, workflows.ConflictUse, t.SameWorkflow
 	}
 	if c, ok := d.Extensions[event.AttrCorrelation]; ok && len(c.String()) <= event.MaxNameBytes {
 		start.Correlation = c.String()

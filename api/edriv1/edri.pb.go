@@ -2167,7 +2167,10 @@ type SubscriptionTarget struct {
 	// request has the stored target unchanged, with this field. Otherwise the caller becomes the maker.
 	Maker string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
 	// The file in each node's secrets directory whose lines are headers of each push. From feature level 5 on.
-	Headers       string `protobuf:"bytes,8,opt,name=headers,proto3" json:"headers,omitempty"`
+	Headers string `protobuf:"bytes,8,opt,name=headers,proto3" json:"headers,omitempty"`
+	// With start_workflow and signal: an event fails if an open run of another workflow has its run id.
+	// From feature level 7 on.
+	SameWorkflow  bool `protobuf:"varint,9,opt,name=same_workflow,json=sameWorkflow,proto3" json:"same_workflow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2256,6 +2259,13 @@ func (x *SubscriptionTarget) GetHeaders() string {
 		return x.Headers
 	}
 	return ""
+}
+
+func (x *SubscriptionTarget) GetSameWorkflow() bool {
+	if x != nil {
+		return x.SameWorkflow
+	}
+	return false
 }
 
 type CreateSubscription struct {
@@ -9670,7 +9680,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x06stream\x18\x0f \x01(\tR\x06stream\x12#\n" +
 	"\rstream_prefix\x18\x10 \x01(\tR\fstreamPrefix\x123\n" +
 	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\x12\x14\n" +
-	"\x05where\x18\x12 \x01(\tR\x05where\"\xde\x01\n" +
+	"\x05where\x18\x12 \x01(\tR\x05where\"\x83\x02\n" +
 	"\x12SubscriptionTarget\x12\x12\n" +
 	"\x04push\x18\x01 \x01(\tR\x04push\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x16\n" +
@@ -9679,7 +9689,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x06signal\x18\x05 \x01(\tR\x06signal\x12\x15\n" +
 	"\x06run_id\x18\x06 \x01(\tR\x05runId\x12\x14\n" +
 	"\x05maker\x18\a \x01(\tR\x05maker\x12\x18\n" +
-	"\aheaders\x18\b \x01(\tR\aheaders\"\xb3\x01\n" +
+	"\aheaders\x18\b \x01(\tR\aheaders\x12#\n" +
+	"\rsame_workflow\x18\t \x01(\bR\fsameWorkflow\"\xb3\x01\n" +
 	"\x12CreateSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
 	"\x06config\x18\x02 \x01(\v2\x1b.edri.v1.SubscriptionConfigR\x06config\x12$\n" +

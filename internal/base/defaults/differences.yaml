@@ -128,7 +128,7 @@
 - subject: Starts
   version: "0.7"
   before: A start with the conflict policy `use` returns any open run with its id, even a run of another workflow.
-  after: Such a start fails with `exists` if the run belongs to another workflow.
+  after: Such a start fails with `exists` if the run belongs to another workflow. That includes the starts of a schedule or a subscription's target that the program defines.
   check: Give each workflow its own prefix for run ids.
   tests:
     - sdk/python/tests/flow/test_defaults_client.py test_a_start_never_uses_a_run_of_another_workflow

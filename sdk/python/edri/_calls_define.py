@@ -107,7 +107,7 @@ class DefiningCalls(Base):
             **{setting: value for setting, value in optional.items() if value is not None},
         }
         if target is not None:
-            named.update(target_settings(target, ordering_key))
+            named.update(target_settings(target, ordering_key, self._declaration.has("0.7")))
         first: Message
         if isinstance(start, datetime):
             first = {"time": encode_time(start)}

@@ -62,7 +62,7 @@ class OrderingKeyBlocked(Error):
     """Unfinished events prevent a new ordering key, and no consumer is connected that could finish them."""
 
 
-def target_settings(target: Target, ordering_key: str) -> Message:
+def target_settings(target: Target, ordering_key: str, same_workflow: bool) -> Message:
     """Returns the settings that a target stands for, as the cluster shows them."""
     fields = {
         "push": target.push,
@@ -72,6 +72,7 @@ def target_settings(target: Target, ordering_key: str) -> Message:
         "startWorkflow": target.start_workflow,
         "signal": target.signal,
         "runId": target.run_id,
+        "sameWorkflow": bool(same_workflow and target.start_workflow and target.signal),
     }
     return {
         "target": {name: value for name, value in fields.items() if value},

@@ -37,10 +37,12 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types: givenTypes, typePrefix, start = "first", target, remove, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, start = "first", target: givenTarget, remove, ...options }: SubscribeOptions,
 ): Promise<void> {
   if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
   const types = givenTypes ?? [];
+  const sameWorkflow = Boolean(givenTarget?.startWorkflow && givenTarget.signal) && hasDefaults(transport.judge, "0.7");
+  const target = sameWorkflow ? { ...givenTarget, sameWorkflow } : givenTarget;
   for (const setting of remove || []) {
     if (setting === "filter") options.filter ??= {};
     else options[setting] ??= "";
@@ -155,8 +157,9 @@ function givenSettings(options: SubscribeOptions): Config {
 }
 
 /** Returns a text that is the same for targets that do the same. */
-function targetText({ push, secret, binary, headers, startWorkflow, signal, runId }: Target = {}): string {
-  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId].map((value) => value || ""));
+function targetText(target: Target & { sameWorkflow?: boolean } = {}): string {
+  const { push, secret, binary, headers, startWorkflow, signal, runId, sameWorkflow } = target;
+  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId, sameWorkflow].map((value) => value || ""));
 }
 
 /** Returns a filter that selects these types, and keeps its other conditions. */

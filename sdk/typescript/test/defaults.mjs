@@ -273,4 +273,6 @@ row("starts", async ({ t, defaults, client, refused, name }) => {
   await refused(async () => cluster.result(await client.start(refund)), { status: "failed" });
   await client.append(name, { type: name });
   equal((await client.waitHandled(name)).dead.length, defaults ? 1 : 0);
+  await client.subscribe(name + "t", { stream: name, maxDeliver: 1, target: { startWorkflow: name, signal: "go", runId: "stream" } });
+  equal((await client.waitHandled(name + "t")).dead.length, defaults ? 1 : 0);
 });

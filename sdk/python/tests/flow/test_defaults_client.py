@@ -167,3 +167,7 @@ class Clients(Case):
             client.schedule(self.name, start, every=3600)
             action = self.stored("Schedules/Get", name=self.name)["spec"]["action"]
             self.assertEqual("sameWorkflow" in action["start"], client is self.new)
+            target = edri.Target(start_workflow="other", signal="go", run_id="stream")
+            client.subscribe(self.name, stream=self.name, target=target)
+            stored = self.stored("Subscriptions/Get", name=self.name)["config"]["target"]
+            self.assertEqual("sameWorkflow" in stored, client is self.new)
