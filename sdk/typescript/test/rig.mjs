@@ -43,7 +43,7 @@ export async function until(condition) {
   }
 }
 
-/** Starts a proxy that notes the requests. It shows the cluster with `level`, and its host as an older one if `oldHost` is set. */
+/** Starts a proxy that notes the requests. It shows the cluster with `level`, and passes its host's messages through `edit`. */
 export async function startProxy(t, settings) {
   const proxy = { ...settings, paths: [], sockets: [] };
   const server = http.createServer((request, response) => {
