@@ -182,10 +182,9 @@ def encode_op(op: Op, source: str) -> Message:
         return {"startRun": {**encode_start(op), "id": op.id or f"{root}{uuid.uuid4()}"}}
     if isinstance(op, Signal):
         return {"signalRun": {**encode_followed(op.run), "signal": {"name": op.name, "input": to_json(op.input)}}}
-    if isinstance(op, Cancel):
-        return {"cancelRun": {**encode_followed(op.run), "reason": op.reason}}
-    if isinstance(op, Terminate):
-        return {"terminateRun": {**encode_run(op.run), "reason": op.reason}}
+    if isinstance(op, (Cancel, Terminate)):
+        run = encode_followed(op.run) if isinstance(op, Cancel) else encode_run(op.run)
+        return {"cancelRun" if isinstance(op, Cancel) else "terminateRun": {**run, "reason": op.reason}}
     raise TypeError(f"{op!r} is not an operation: use Append, Put, Start or another class of edri.Op")
 
 

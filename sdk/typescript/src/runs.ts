@@ -3,6 +3,7 @@
 import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure, hasCode, OutcomeUnknown, RunFailed } from "./errors.js";
+import { encodeFollowed } from "./follow.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { encodeLimits, type Queue } from "./queues.js";
@@ -10,7 +11,7 @@ import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
 import { checkSent } from "./unchanged.js";
 import { warn, warnOnce } from "./warnings.js";
-import { decodeTime, encodeFollowed, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
+import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "./wire.js";
 
 export const linearizable = "CONSISTENCY_LINEARIZABLE";
 
@@ -104,7 +105,7 @@ export async function wait<T>(transport: Transport, run: Run | string, signal?: 
 
 export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
   checkSent(input, `input of query ${name}`, transport.judge);
-  const request: Message = { ...encodeFollowed(run, transport.judge), name, input: encodeInput(input) };
+  const request = { ...encodeFollowed(run, transport.judge), name, input: encodeInput(input) };
   const tries = new Tries(transport.timeoutMs);
   const outcome = await transport.call("Workflows/Query", request, { tries, waitMs });
   if (typeof run !== "string" && !request.follow) {

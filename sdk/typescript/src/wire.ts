@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
+import { encodeFollowed } from "./follow.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import { hasDefaults, type Judge } from "./judge.js";
@@ -119,11 +120,6 @@ export function dueTime({ at, delayMs }: Due): Date {
 
 export function encodeRun(run: Run | string): Message {
   return typeof run === "string" ? { id: run } : { id: run.id, number: run.number };
-}
-
-/** Like encodeRun, for a call that follows the run through continue-as-new. */
-export function encodeFollowed(run: Run | string, judge: Judge): Message {
-  return typeof run !== "string" && hasDefaults(judge, "0.7") ? { ...encodeRun(run), follow: true } : encodeRun(run);
 }
 
 export function encodeEvent(event: NewEvent, source: string, judge: Judge): Message {

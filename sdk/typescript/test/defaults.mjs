@@ -222,6 +222,18 @@ row("a signal that comes in time can be awaited after the timeout", async ({ t, 
   deepEqual(await cluster.result(await client.start(late)), [7, "edri.timeout"]);
 });
 
+row("a batch of signals that is due after its race can be awaited again", async ({ t, defaults, client, name }) => {
+  const late = workflow(name, 1, async (ctx) => {
+    await ctx.signalRun(ctx.info.id, "s", 7);
+    const batch = ctx.receiveBatch("s", { within: "1h" });
+    await Promise.race([batch, ctx.sleep(1)]);
+    await ctx.sleep("2h");
+    return batch;
+  });
+  await startWorker(t, { defaults, workflows: [late] });
+  deepEqual(await cluster.result(await client.start(late)), [7]);
+});
+
 row("effects that a step returns", async ({ t, defaults, client, name }) => {
   const echo = step(name, (value) => value);
   const calls = workflow(name, 1, (ctx, value) => ctx.run(echo, value));
