@@ -75,7 +75,9 @@ func checkBackfill(o backfillOp) error {
 
 func (m *Machine) checkLater(o laterOp) error {
 	switch {
-	case o.at <= 0 || o.at > maxTime:
+	case o.delay < 0:
+		return invalid("delay: is negative")
+	case o.delay == 0 && (o.at <= 0 || o.at > maxTime):
 		return invalid("at: is not within 1970 and 2199")
 	case o.event == nil:
 		return invalid("event: is missing")
@@ -83,6 +85,9 @@ func (m *Machine) checkLater(o laterOp) error {
 	h, err := event.CheckEncoded(o.event, m.Limits.EventData)
 	if err != nil {
 		return err
+	}
+	if o.idPerTime && len(h.ID) > maxTimedIDBytes {
+		return event.TooLarge("id of a delayed event in bytes", int64(len(h.ID)), int64(maxTimedIDBytes))
 	}
 	stream := o.stream
 	if len(stream) == 0 {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -86,23 +87,34 @@ func (m *Machine) appendLater(tx *core.Tx, o laterOp) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: delayed event: %v", core.ErrUndecodable, err)
 	}
+	if o.delay > 0 {
+		o.at = max(tx.Now(), 0) + o.delay
+		if o.at <= 0 || o.at > maxTime {
+			return nil, invalid("delay: ends after 2199")
+		}
+	}
 	key, digest := laterKey(&h)
-	row, err := tx.Get(key)
+	waiting, err := waitingEvents(tx, key)
 	if err != nil {
 		return nil, err
 	}
-	if row != nil {
-		was, err := parseLater(row)
-		if err != nil {
-			return nil, err
-		}
-		if was.digest != digest || was.at != o.at || string(was.stream) != string(o.stream) {
-			return nil, event.Errorf(event.CodeIDConflict, "another event with source %q and id %q waits to be appended at %s", h.Source, h.ID, formatTime(was.at))
-		}
+	l := laterRow{digest: digest, stream: o.stream, event: o.event}
+	same := slices.IndexFunc(waiting, func(w waitingEvent) bool { return w.timer.Due == o.at })
+	switch {
+	case len(waiting) == 0:
+	case same >= 0 && waiting[same].digest == digest && waiting[same].stream == string(o.stream):
 		return appendsLater(o.at, true), nil
+	case same >= 0 || !o.idPerTime || waiting[0].target != l.target():
+		due := waiting[max(same, 0)].timer.Due
+		return nil, event.Errorf(event.CodeIDConflict, "another event with source %q and id %q waits to be appended at %s", h.Source, h.ID, formatTime(due))
+	case len(waiting) >= maxTimesPerID:
+		return nil, event.Errorf(event.CodeQuotaExceeded, "%d events with source %q and id %q wait to be appended, the most there may be: use another id", len(waiting), h.Source, h.ID)
+	}
+	if o.idPerTime {
+		key = timedKey(key, o.at)
 	}
 	t := m.timers.Set(tx, m, o.at, key)
-	l := laterRow{at: t.Due, timer: t.Number, digest: digest, stream: o.stream, event: o.event}
+	l.at, l.timer = t.Due, t.Number
 	tx.Put(key, l.append(nil))
 	return appendsLater(o.at, false), nil
 }
@@ -119,22 +131,20 @@ func (m *Machine) cancelLater(tx *core.Tx, o cancelOp) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: cancel: %v", core.ErrUndecodable, err)
 	}
-	row, err := tx.Get(key)
+	waiting, err := waitingEvents(tx, key)
 	if err != nil {
 		return nil, err
 	}
-	if row == nil {
+	if len(waiting) == 0 && !o.missingOK {
 		return nil, event.Errorf(event.CodeNotFound, "no event with source %q and id %q waits to be appended", o.source, o.id)
 	}
-	l, err := parseLater(row)
-	if err != nil {
-		return nil, err
-	}
-	if !tx.Granted().Allows(core.Append, core.Streams, l.target()) {
+	if len(waiting) > 0 && !tx.Granted().Allows(core.Append, core.Streams, waiting[0].target) {
 		return nil, event.Errorf(event.CodeCheckFailed, "the event with source %q and id %q has changed since the rights were checked", o.source, o.id)
 	}
-	m.timers.Cancel(tx, timers.Timer{Due: l.at, Number: l.timer})
-	tx.Delete(key)
+	for _, w := range waiting {
+		m.timers.Cancel(tx, w.timer)
+		tx.Delete(w.key)
+	}
 	return nil, nil
 }
 
@@ -149,8 +159,13 @@ func (m *Machine) Fire(tx *core.Tx, _ timers.Timer, key []byte) error {
 		return err
 	}
 	tx.Delete(key)
+	if isTimedKey(key) {
+		if l.event, err = l.withTimedID(); err != nil {
+			return err
+		}
+	}
 	position, revision, err := tx.Append(string(l.stream), event.ExpectAny, l.event)
-	if err == nil && revision == 0 && tx.Feature() >= feature.DelayedDuplicates {
+	if err == nil && revision == 0 && !isTimedKey(key) && tx.Feature() >= feature.DelayedDuplicates {
 		err = event.Errorf(event.CodeExists, "the event is a duplicate of position %d: give each delayed event a new id", position)
 	}
 	var refused *event.Error

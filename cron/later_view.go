@@ -9,7 +9,7 @@ import (
 
 // Delayed is an event that waits to be appended. Its bytes are valid until the next one is yielded.
 type Delayed struct {
-	// Key is a hash of the event's source and id.
+	// Key begins with a hash of the event's source and id.
 	Key    []byte
 	At     int64 // in nanoseconds since 1970
 	Stream string

@@ -46,8 +46,18 @@ func levelOfBackfill(o backfillOp) uint32 {
 }
 
 func levelOfCancel(o cancelOp) uint32 {
+	if o.hasOptions {
+		return feature.DelayedOptions
+	}
 	if max(len(o.source), len(o.id)) > event.MaxNameBytes {
 		return feature.LongNames
+	}
+	return feature.First
+}
+
+func levelOfLater(o laterOp) uint32 {
+	if o.hasOptions {
+		return feature.DelayedOptions
 	}
 	return feature.First
 }

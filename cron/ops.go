@@ -39,11 +39,17 @@ type stopOp struct {
 // laterOp is an edri.v1.AppendLater.
 type laterOp struct {
 	stream, event []byte
-	at            int64
+	at, delay     int64
+	idPerTime     bool
+	hasOptions    bool // a field of feature.DelayedOptions is present, even with its default value
 }
 
 // cancelOp is an edri.v1.CancelLater.
-type cancelOp struct{ source, id []byte }
+type cancelOp struct {
+	source, id []byte
+	missingOK  bool
+	hasOptions bool // as in laterOp
+}
 
 func decodeCreate(b []byte) (o createOp, err error) {
 	f := wire.Walk(b)
@@ -157,6 +163,12 @@ func decodeLater(b []byte) (o laterOp, err error) {
 			f.SetBytes(&o.event)
 		case 3:
 			f.SetInt64(&o.at)
+		case 4:
+			f.SetBool(&o.idPerTime)
+			o.hasOptions = true
+		case 5:
+			f.SetInt64(&o.delay)
+			o.hasOptions = true
 		default:
 			f.Unknown()
 		}
@@ -172,6 +184,9 @@ func decodeCancel(b []byte) (o cancelOp, err error) {
 			f.SetBytes(&o.source)
 		case 2:
 			f.SetBytes(&o.id)
+		case 3:
+			f.SetBool(&o.missingOK)
+			o.hasOptions = true
 		default:
 			f.Unknown()
 		}

@@ -52,11 +52,12 @@ func cancelsLater(v *core.View, o cancelOp) ([]core.Right, error) {
 	if err != nil || v == nil {
 		return rights, err
 	}
-	row, err := v.Get(machineName, key)
-	if row == nil || err != nil {
-		return append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: "*", Deferred: true, Unseen: true}), err
+	it := v.Scan(machineName, key, afterTimedKeys(key), false)
+	defer it.Close()
+	if !it.Next() {
+		return append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: "*", Deferred: true, Unseen: true}), it.Err()
 	}
-	l, err := parseLater(row)
+	l, err := parseLater(it.Value()) // all waiting events with one id have the same stream
 	stream := core.Right{Verb: core.Append, Object: core.Streams, Name: l.target(), Of: fmt.Sprintf("the delayed event %q", o.id)}
 	return append(rights, core.Found(stream)...), err
 }

@@ -32,7 +32,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.StopBackfill, "stop_backfill", kept(decodeStop), checkStop, m.stopBackfill).Spares().Since(feature.StopBackfill).
 			Audits(func(o stopOp) core.Act { return act("stopped", o.name) }).
 			Needs(func(o stopOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).
+		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).SinceFor(levelOfLater).
 			Needs(func(o laterOp) []core.Right { return core.Appends(o.stream, o.event) }),
 		core.Op(ops.CancelLater, "cancel_later", kept(decodeCancel), checkCancel, m.cancelLater).Spares().SinceFor(levelOfCancel).
 			NeedsIn(cancelsLater),

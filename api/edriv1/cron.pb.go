@@ -976,10 +976,15 @@ func (x *StopBackfill) GetBatch() uint64 {
 // AppendLater appends an event at a time, in nanoseconds since 1970, or at once where
 // that has passed. The same event again is a duplicate, as long as it waits.
 type AppendLater struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	Event         *CloudEvent            `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Event  *CloudEvent            `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	At     int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
+	// Each due time makes another event, which is appended with the id ID@TIME. TIME is in RFC 3339.
+	// It needs feature level 7.
+	IdPerTime bool `protobuf:"varint,4,opt,name=id_per_time,json=idPerTime,proto3" json:"id_per_time,omitempty"`
+	// Replaces at with the cluster's time plus this many nanoseconds. It needs feature level 7.
+	Delay         int64 `protobuf:"varint,5,opt,name=delay,proto3" json:"delay,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1035,11 +1040,27 @@ func (x *AppendLater) GetAt() int64 {
 	return 0
 }
 
-// CancelLater takes back an event that waits to be appended.
+func (x *AppendLater) GetIdPerTime() bool {
+	if x != nil {
+		return x.IdPerTime
+	}
+	return false
+}
+
+func (x *AppendLater) GetDelay() int64 {
+	if x != nil {
+		return x.Delay
+	}
+	return 0
+}
+
+// CancelLater takes back the events with this source and id that wait to be appended.
 type CancelLater struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Source string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	Id     string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Succeed even if no such event waits. It needs feature level 7.
+	MissingOk     bool `protobuf:"varint,3,opt,name=missing_ok,json=missingOk,proto3" json:"missing_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1086,6 +1107,13 @@ func (x *CancelLater) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *CancelLater) GetMissingOk() bool {
+	if x != nil {
+		return x.MissingOk
+	}
+	return false
 }
 
 type ScheduleChanged struct {
@@ -1377,14 +1405,18 @@ const file_edriv1_cron_proto_rawDesc = "" +
 	"\aoverlap\x18\x04 \x01(\x0e2\x1d.edri.v1.ScheduleSpec.OverlapR\aoverlap\"8\n" +
 	"\fStopBackfill\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05batch\x18\x02 \x01(\x04R\x05batch\"`\n" +
+	"\x05batch\x18\x02 \x01(\x04R\x05batch\"\x96\x01\n" +
 	"\vAppendLater\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12)\n" +
 	"\x05event\x18\x02 \x01(\v2\x13.edri.v1.CloudEventR\x05event\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\"5\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x1e\n" +
+	"\vid_per_time\x18\x04 \x01(\bR\tidPerTime\x12\x14\n" +
+	"\x05delay\x18\x05 \x01(\x03R\x05delay\"T\n" +
 	"\vCancelLater\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\"O\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1d\n" +
+	"\n" +
+	"missing_ok\x18\x03 \x01(\bR\tmissingOk\"O\n" +
 	"\x0fScheduleChanged\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\x04R\vincarnation\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\"S\n" +

@@ -840,7 +840,9 @@ type UpdateRun struct {
 	Input    string `protobuf:"bytes,5,opt,name=input,proto3" json:"input,omitempty"`
 	// If another run has taken over from the run with this number, as after continue-as-new, act on
 	// the last such run. Needs feature level 7.
-	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
+	Follow bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
+	// Fail with id_conflict if update_id belongs to an update with another name. It needs feature level 7.
+	SameName      bool `protobuf:"varint,20,opt,name=same_name,json=sameName,proto3" json:"same_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -913,6 +915,13 @@ func (x *UpdateRun) GetInput() string {
 func (x *UpdateRun) GetFollow() bool {
 	if x != nil {
 		return x.Follow
+	}
+	return false
+}
+
+func (x *UpdateRun) GetSameName() bool {
+	if x != nil {
+		return x.SameName
 	}
 	return false
 }
@@ -3643,14 +3652,15 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12*\n" +
 	"\x06signal\x18\x03 \x01(\v2\x12.edri.v1.RunSignalR\x06signal\x12\x16\n" +
-	"\x06follow\x18\x0f \x01(\bR\x06follow\"\x92\x01\n" +
+	"\x06follow\x18\x0f \x01(\bR\x06follow\"\xaf\x01\n" +
 	"\tUpdateRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1b\n" +
 	"\tupdate_id\x18\x03 \x01(\tR\bupdateId\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x14\n" +
 	"\x05input\x18\x05 \x01(\tR\x05input\x12\x16\n" +
-	"\x06follow\x18\x0f \x01(\bR\x06follow\"c\n" +
+	"\x06follow\x18\x0f \x01(\bR\x06follow\x12\x1b\n" +
+	"\tsame_name\x18\x14 \x01(\bR\bsameName\"c\n" +
 	"\tCancelRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +

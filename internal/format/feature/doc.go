@@ -293,6 +293,14 @@ const (
 	SameWorkflow = 7
 	// FollowRuns lets a signal, an update or a cancel reach the successor of the run that it names.
 	FollowRuns = 7
+	// DelayedOptions adds id_per_time and delay to a delayed event, and missing_ok to its cancellation.
+	DelayedOptions = 7
+	// UpdateNames makes a run remember the names of its updates, so that it can refuse an id with another name.
+	UpdateNames = 7
+	// StartOnce lets a handler or step repeat the start of an ended run whose id may not be used again.
+	StartOnce = 7
+	// FailingRequests lists a request that is retried among the failing steps of its run.
+	FailingRequests = 7
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
 	// worker sets the other limits.
 	DeclaredLimits = 7

@@ -101,13 +101,15 @@ func cancelDelayed(ctx context.Context, a *app.App, q client.DelayedQuery) error
 	}
 	defer c.Close()
 	canceled := 0
+	var last event.Event // the events with one id are listed in a row, and one call cancels them all
 	for d, err := range c.DelayedEvents(ctx, q) {
-		if err == nil {
+		if err == nil && (d.Event.Source != last.Source || d.Event.ID != last.ID) {
 			err = c.CancelLater(ctx, d.Event.Source, d.Event.ID)
 		}
 		switch {
 		case err == nil:
 			canceled++
+			last = d.Event
 		case event.CodeOf(err) == event.CodeNotFound:
 			a.WarnOperator(fmt.Sprintf("event %s no longer waits; it may be in stream %s now", d.Event.ID, d.Stream))
 		default:
