@@ -125,6 +125,9 @@ func (w *workStream) handle(ctx context.Context, frame []byte) error {
 	if err := f.Err(); err != nil {
 		return invalid(err)
 	}
+	if len(frame) == 0 {
+		w.session.AnswerKeepAlive()
+	}
 	w.session.Heard(int(min(credits, 1<<20)))
 	return w.submit(ctx, advances)
 }

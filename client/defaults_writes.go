@@ -22,11 +22,14 @@ const (
 	opCheck                       // a condition or an idempotency key, which is no change
 	opStartOrReuse                // a start with ConflictUse, and without SameWorkflow
 	opToNumberedRun               // a signal or a cancel that names its run by number
+	opNamedLater                  // a delayed event whose id the program has chosen
 )
 
-// The numbers of the fields Append.fail_if_duplicate and StartRun.same_workflow, and of follow in SignalRun and CancelRun.
+// The numbers of the fields Append.fail_if_duplicate, AppendLater.id_per_time and StartRun.same_workflow, and of
+// follow in SignalRun and CancelRun.
 const (
 	failIfDuplicateField = 5
+	idPerTimeField       = 4
 	sameWorkflowField    = 17
 	followField          = 15
 )
@@ -75,6 +78,8 @@ func (c *Client) completeOps(ctx context.Context, ops []Op, each bool) []Op {
 			ops[i].err = err
 		case o.kind == opAppend && !each:
 			ops[i] = o.withFlag(failIfDuplicateField)
+		case o.kind == opNamedLater:
+			ops[i] = o.withFlag(idPerTimeField)
 		case o.kind == opStartOrReuse:
 			ops[i] = o.withFlag(sameWorkflowField)
 		case o.kind == opToNumberedRun:
@@ -86,8 +91,16 @@ func (c *Client) completeOps(ctx context.Context, ops []Op, each bool) []Op {
 
 // completeEffects is like completeOps, for a handler's effects. There, a start with a signal uses an open run.
 func (c *Client) completeEffects(ctx context.Context, e managers.Effects) managers.Effects {
-	if len(e.Runs) == 0 || c.defaults(ctx) < defaults.V07 {
+	if c.defaults(ctx) < defaults.V07 {
 		return e
+	}
+	if slices.ContainsFunc(e.Appends, managers.Append.IsDelayed) {
+		e.Appends = slices.Clone(e.Appends)
+		for i, a := range e.Appends {
+			if a.Event.ID != "" && !a.GeneratedID {
+				e.Appends[i].IDPerTime = true
+			}
+		}
 	}
 	e.Runs = slices.Clone(e.Runs)
 	for i, run := range e.Runs {

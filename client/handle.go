@@ -130,7 +130,7 @@ func (m *member) encodeTunnelEffects(e *managers.Effects) ([][]byte, error) {
 // encodeEffects returns the operations that are committed with a handler's acknowledgement. They are encoded as the
 // protobuf field Commit.ops.
 func encodeEffects(d *delivery, s managers.Settlement) ([]byte, error) {
-	if s.Verb != managers.Ack || len(s.Effects.Checks)+len(s.Effects.Appends)+len(s.Effects.Keys)+len(s.Effects.Runs) == 0 && s.Effects.Response == nil {
+	if s.Verb != managers.Ack || s.Effects.Len() == 0 && s.Effects.Response == nil {
 		return nil, nil
 	}
 	effects, err := runwire.EncodeEffects(&s.Effects)

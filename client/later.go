@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -22,6 +23,8 @@ const (
 // AppendLater makes the cluster append an event to a stream at the given time, or at once if that time has passed. The
 // stream's revision is not checked. The boolean result is true if the same event was already scheduled. An event
 // without an ID gets a new one, so a second call adds a second event.
+//
+// With the defaults of 0.7, each due time makes another event: an event with an ID is appended as ID@TIME.
 func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, at time.Time) (duplicate bool, err error) {
 	if spans.On() {
 		end := startSending(ctx, "send", spans.Producer, &e)
@@ -31,6 +34,7 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 	if err != nil {
 		return false, err
 	}
+	request.IdPerTime = e.ID != "" && c.defaults(ctx) >= defaults.V07
 	unsure := false
 	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
 		response, err := schedulesAppendLater.call(ctx, n, request)
@@ -48,6 +52,9 @@ func AppendLaterOp(stream string, e event.Event, at time.Time) Op {
 	m, err := laterMessage(stream, e, at)
 	if err != nil {
 		return Op{err: err}
+	}
+	if e.ID != "" {
+		return keyOp(ops.AppendLater, m).as(opNamedLater)
 	}
 	return keyOp(ops.AppendLater, m)
 }
@@ -68,10 +75,10 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 	return m, nil
 }
 
-// CancelLater cancels an event that AppendLater has scheduled. The error is not_found if no such event is waiting; it
-// may have been appended already.
+// CancelLater cancels the delayed events with a source and id. If no such event is waiting, it may have been appended
+// already. That is no error with the defaults of 0.7, and otherwise not_found.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
-	request := &edriv1.CancelLater{Source: source, Id: id}
+	request := &edriv1.CancelLater{Source: source, Id: id, MissingOk: c.defaults(ctx) >= defaults.V07}
 	_, err := invoke(ctx, c.once, schedulesCancelLater, request)
 	return err
 }

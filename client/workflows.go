@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
@@ -151,12 +152,14 @@ func (c *Client) DeleteRun(ctx context.Context, run RunID) error {
 }
 
 // UpdateRun asks a run's code to change something, and returns its answer. If the update is refused
-// or fails, the error is a *workflows.Error. Calls with the same id count as one update.
+// or fails, the error is a *workflows.Error. Calls with the same id count as one update. With the defaults of 0.7,
+// an id that belongs to an update with another name fails with id_conflict.
 func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, input []byte) ([]byte, error) {
 	if id == "" {
 		id = uuid.Must(uuid.NewV7()).String()
 	}
 	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
+	request.SameName = c.defaults(ctx) >= defaults.V07
 	var m *edriv1.UpdateOutcome
 	err := c.repeatAt(ctx, c.servers.any, lasting, func(ctx context.Context, n *server) error {
 		response, err := workflowsUpdate.call(ctx, n, request)

@@ -88,10 +88,15 @@ func (s *workSession) drained() bool {
 	return s.late != nil && len(s.queue) == 0 && s.late.Stop()
 }
 
-// take appends the next frame to dst. An empty frame tells the leader that the worker is alive.
+// take appends the next frame to dst. An empty frame tells the leader that the worker is alive, and the leader
+// answers it.
 func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.alive {
+		s.alive = false
+		return dst, true
+	}
 	n := 0
 	for ; n < len(s.queue) && (n == 0 || len(dst)+len(s.queue[n]) <= maxFrame); n++ {
 		dst = append(dst, s.queue[n]...)
@@ -100,8 +105,7 @@ func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 	if s.queue = s.queue[n:]; len(s.queue) == 0 {
 		s.queue = nil
 	}
-	ok, s.alive = s.alive || len(dst) > 0, false
-	return dst, ok
+	return dst, len(dst) > 0
 }
 
 // Receive implements workflows.Session.
@@ -122,7 +126,7 @@ func (s *workSession) accept(frame []byte) error {
 		return event.Errorf(event.CodeUnavailable, "decode what the leader says: %v", err)
 	}
 	if len(messages) == 0 {
-		return nil
+		return s.put([]workflows.Message{{}})
 	}
 	s.client.wrote(s.server) // a step may read the effects of the step before it
 	return s.put(messages)

@@ -31,7 +31,7 @@ func TestFramesOfAWorkersSessionAreBounded(t *testing.T) {
 	if !bytes.Equal(got, want) {
 		t.Error("the frames are not what was queued")
 	}
-	for i, n := range []int{maxFrame, 1, 3 * maxFrame, 7 + maxFrame/2, maxFrame/2 + 9} {
+	for i, n := range []int{0, maxFrame, 1, 3 * maxFrame, 7 + maxFrame/2, maxFrame/2 + 9} {
 		if i >= len(sizes) || sizes[i] != n {
 			t.Fatalf("frames of %v, %d of %d", sizes, i, n)
 		}

@@ -163,7 +163,9 @@ type Settlement struct {
 // Several goroutines may call the methods at once. Direct use of the fields is not synchronized.
 type Effects struct {
 	// Checks must hold before the other effects.
-	Checks  []StreamCheck
+	Checks []StreamCheck
+	// Cancels take back delayed events, before the appends.
+	Cancels []DelayedID
 	Appends []Append
 	// Keys are changed in their order, after the appends.
 	Keys []KeyChange
@@ -186,4 +188,12 @@ type Append struct {
 	Event    event.Event
 	// At delays the append until then; zero: no delay. Expected must be event.ExpectAny.
 	At time.Time
+	// Delay, if positive, replaces At with a time after the commit, by the cluster's clock. It needs feature level 7.
+	Delay time.Duration
+	// IDPerTime makes each due time of a delayed event another event, which is appended with the id ID@TIME. The
+	// defaults of 0.7 set it if the program has chosen the id.
+	IDPerTime bool
+	// GeneratedID says that edri has derived the id from the handler's work. If that work is repeated, its delayed
+	// event must stay a duplicate, although its due time differs.
+	GeneratedID bool
 }

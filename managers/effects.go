@@ -92,6 +92,11 @@ func (e *Effects) Err() error {
 	return e.err
 }
 
+// Len returns the number of effects, without the response.
+func (e *Effects) Len() int {
+	return len(e.Checks) + len(e.Cancels) + len(e.Appends) + len(e.Keys) + len(e.Runs)
+}
+
 // refusal is Err, and also covers the values that have lost data, if the defaults refuse that.
 func (e *Effects) refusal(version defaults.Version) error {
 	err := e.err
@@ -157,11 +162,18 @@ func (o origin) complete(e Effects) (Effects, error) {
 	if e.Response != nil && !o.delivery.isRequest() {
 		return Effects{}, errNoRequest
 	}
-	done := Effects{Checks: e.Checks}
+	cancels, err := o.completeCancels(e.Cancels)
+	if err != nil {
+		return Effects{}, err
+	}
+	done := Effects{Checks: e.Checks, Cancels: cancels}
 	if len(e.Appends) > 0 {
 		done.Appends = make([]Append, len(e.Appends))
 	}
 	for i, a := range e.Appends {
+		if a.IsDelayed() && a.Event.ID == "" {
+			a.GeneratedID = true
+		}
 		o.fill(&a.Event, strconv.Itoa(i))
 		if err := a.Event.Validate(); err != nil {
 			return Effects{}, park(fmt.Errorf("effect %d: %w", i, err))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // The protocol between this process and a worker process is described, for those who
@@ -164,6 +165,9 @@ type workerAppend struct {
 	// CheckOnly makes the item a StreamCheck. An older host would ignore a step's list of checks, but
 	// refuses an append without an event.
 	CheckOnly bool `json:"checkOnly"`
+	// Cancel makes the item a DelayedID, in this list for the same reason.
+	Cancel  *workerCancel `json:"cancel"`
+	DelayMs foreign.Ms    `json:"delayMs"`
 }
 
 // workerEnd is a nak, a park or a skip.

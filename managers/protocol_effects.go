@@ -15,20 +15,9 @@ import (
 func (a *workerAck) effects(o origin) (Effects, error) {
 	var e Effects
 	for i, w := range a.Append {
-		if w.CheckOnly {
-			if err := w.check(&e); err != nil {
-				return e, fmt.Errorf("effect %d: %w", i, err)
-			}
-			continue
-		}
-		decoded, err := decodeEffect(w.Event, o, fmt.Sprint(len(e.Appends)), "")
-		if err == nil {
-			err = checkNames(w.Stream)
-		}
-		if err != nil {
+		if err := w.addTo(&e, o); err != nil {
 			return e, fmt.Errorf("effect %d: %w", i, err)
 		}
-		e.Appends = append(e.Appends, Append{Stream: string(w.Stream), Expected: w.Expected.orAny(), Event: decoded, At: w.At})
 	}
 	if err := cmp.Or(a.keyEffects(&e), a.runEffects(&e)); err != nil {
 		return e, err
@@ -48,6 +37,25 @@ func (a *workerAck) effects(o origin) (Effects, error) {
 		e.Response = &decoded
 	}
 	return e, nil
+}
+
+// addTo adds an item of the list append to the effects.
+func (w *workerAppend) addTo(e *Effects, o origin) error {
+	switch {
+	case w.Cancel != nil:
+		return w.cancel(e)
+	case w.CheckOnly:
+		return w.check(e)
+	}
+	index := fmt.Sprint(len(e.Appends))
+	decoded, err := decodeEffect(w.Event, o, index, "")
+	if err != nil {
+		return err
+	}
+	a := Append{Stream: string(w.Stream), Expected: w.Expected.orAny(), Event: decoded, At: w.At, Delay: w.DelayMs.Duration()}
+	a.GeneratedID = a.IsDelayed() && decoded.ID == o.id(index)
+	e.Appends = append(e.Appends, a)
+	return checkNames(w.Stream)
 }
 
 func decodeEffect(raw json.RawMessage, o origin, index, typ string) (event.Event, error) {

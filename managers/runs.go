@@ -32,6 +32,9 @@ type RunChange struct {
 	PassSignal bool
 	// SameWorkflow refuses a start with a signal if the existing run belongs to another workflow. The defaults of 0.7 set it.
 	SameWorkflow bool
+	// Once starts nothing if the workflow already has a run with the ID, even an ended run. It stands for ConflictUse,
+	// ReuseNever and SameWorkflow. A Signal for an ended run is refused. It needs feature level 7.
+	Once bool
 }
 
 // CheckPassSignal refuses PassSignal if the other fields would lose the signal or its work. Workers call it before
@@ -99,6 +102,7 @@ type workerStart struct {
 	Attributes lossless.Attributes `json:"attributes"`
 	Priority   int                 `json:"priority"`
 	Signal     *workerSignal       `json:"signal"`
+	Once       bool                `json:"once"`
 }
 
 type workerSignal struct {
@@ -110,7 +114,7 @@ type workerSignal struct {
 // runEffects appends the starts and signals of an ack.
 func (a *workerAck) runEffects(e *Effects) error {
 	for i, w := range a.Start {
-		c := RunChange{ID: string(w.ID), Workflow: string(w.Workflow), Input: w.Input, Attributes: w.Attributes, Priority: w.Priority}
+		c := RunChange{ID: string(w.ID), Workflow: string(w.Workflow), Input: w.Input, Attributes: w.Attributes, Priority: w.Priority, Once: w.Once}
 		if w.Signal != nil {
 			c.Signal, c.SignalInput = string(w.Signal.Name), w.Signal.Input
 		}

@@ -33,7 +33,7 @@ type served struct {
 // complete returns effects for frames.End, or nil if there are none.
 func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	e, err := origin{s.source, s.delivery, commitName(place, &e), defaults.Of(s.run.serving.life)}.complete(e)
-	if err != nil || e.operations() == 0 {
+	if err != nil || e.Len() == 0 {
 		return nil, err
 	}
 	return func() ([][]byte, error) { return s.encode(&e) }, nil
@@ -140,7 +140,7 @@ func (r *run) serve(s *served, h tunnelHandler) {
 		if err != nil {
 			last = Effects{}
 		}
-		if int64(last.operations()) > s.effects.Load() {
+		if int64(last.Len()) > s.effects.Load() {
 			s.checkSummary()
 		}
 		var effects frames.Effects

@@ -51,7 +51,7 @@ func (s *served) checkEffects() {
 	if !s.end.Kept() {
 		return
 	}
-	n := int64(s.last.operations())
+	n := int64(s.last.Len())
 	grown := s.effects.Swap(n) < n
 	if s.counted.Swap(true) && grown && !s.warned.Swap(true) {
 		s.warn(warnings.TunnelLosesEffects, "a retry would lose the effects that the handler adds to EffectsFrom for a message, because it does not "+

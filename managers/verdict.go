@@ -19,7 +19,7 @@ const maxReasonBytes = 8 << 10
 var ErrSkip = errors.New("done without effect")
 
 // Reject wraps an error so that a handler's event goes to the dead letters at once, with err as the
-// reason.
+// reason. With the defaults of 0.7, it also ends the attempts of a workflow's step.
 func Reject(err error) error { return &verdict{verb: Park, err: orUnknown(err), declared: true} }
 
 // park is Reject for a failure that the handler may not expect, such as data that cannot be decoded.
@@ -34,7 +34,8 @@ func levelOf(err error) slog.Level {
 }
 
 // RetryAfter wraps an error so that the event is redelivered after wait, instead of the
-// subscription's backoff. The limit max_deliver still applies.
+// subscription's backoff. The limit max_deliver still applies. With the defaults of 0.7, it also sets the wait
+// before the next attempt of a workflow's step.
 func RetryAfter(err error, wait time.Duration) error {
 	return &verdict{verb: Nak, delay: wait, err: orUnknown(err)}
 }
@@ -49,6 +50,9 @@ type verdict struct {
 
 func (v *verdict) Error() string { return v.err.Error() }
 func (v *verdict) Unwrap() error { return v.err }
+
+// Settlement lets package workflows apply the verdict to a step.
+func (v *verdict) Settlement() Settlement { return Settlement{Verb: v.verb, Delay: max(0, v.delay)} }
 
 // orUnknown is err, or an error where a handler has none to tell: that it rejects must
 // not get lost.
@@ -66,7 +70,7 @@ func settlementOf(ctx context.Context, err error) Settlement {
 	}
 	s := Settlement{Verb: Nak}
 	if v, ok := errors.AsType[*verdict](err); ok {
-		s.Verb, s.Delay = v.verb, max(0, v.delay)
+		s = v.Settlement()
 	} else if _, ok := errors.AsType[lossless.Refused](err); ok {
 		s.Verb = Park
 	}

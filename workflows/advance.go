@@ -3,6 +3,7 @@ package workflows
 import (
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -279,6 +280,9 @@ func (r *live) giveResult(res *result, a *Advance) {
 func failStep(rec *StepRecord, o *op, res *result) Command {
 	options := &o.step.options
 	wait, again := options.Retry.again(o.countedAttempts(res), rec.Error, rand.Float64)
+	if res.err.retryIn > 0 {
+		wait = min(max(res.err.retryIn, time.Millisecond), maxTimer)
+	}
 	if res.suspect == suspectBlamed {
 		wait = o.suspicion.blameWait()
 	}
@@ -367,6 +371,8 @@ func (r *live) startAndCancelSteps() (again bool) {
 		case t != nil && o.canceled:
 			t.interrupt(o)
 		case t != nil, r.attach(o):
+		case o.lost && r.refusedOnce:
+			// The cluster has refused the commit with the step's result. The run stays paused, and shows that cause.
 		case o.lost:
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))
 			again = true

@@ -3,6 +3,7 @@ package workflows
 import (
 	"encoding/json"
 	"errors"
+	"time"
 )
 
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
@@ -16,6 +17,8 @@ type Error struct {
 	Details json.RawMessage `json:"details,omitempty"`
 	// Final says that the operation must not be retried.
 	Final bool `json:"final,omitempty"`
+	// Wrapped lists the errors from NewError that the failed code has wrapped or joined, so that errors.Is finds them.
+	Wrapped []WrappedError `json:"wrapped,omitempty"`
 
 	// signal is the name of the signal that could not be decoded. It is empty for all other errors.
 	signal string `json:"-"`
@@ -23,6 +26,12 @@ type Error struct {
 	stack string `json:"-"`
 	// original is set if a coroutine has returned an error of another type.
 	original *originalError `json:"-"`
+	// toWrap becomes Wrapped when the error is recorded; see toRecorded.
+	toWrap []WrappedError `json:"-"`
+	// parent is the run whose child has failed with this error, if that run must record a match in Wrapped.
+	parent *machine `json:"-"`
+	// retryIn replaces the backoff before a step's next attempt, if it is positive.
+	retryIn time.Duration `json:"-"`
 }
 
 // Types of errors of edri itself.
@@ -53,9 +62,10 @@ func (e *Error) Error() string {
 }
 
 // Is reports whether target is an Error of the same type, so that errors.Is works with
-// &Error{Type: "..."}. For the error of a coroutine (see Go), it also tests the error that the coroutine returned.
+// &Error{Type: "..."}. It also tests the errors in Wrapped. For the error of a coroutine (see Go), it
+// tests the error that the coroutine returned.
 func (e *Error) Is(target error) bool {
-	if e.matches(target) {
+	if e.matches(target) || e.wraps(target) {
 		return true
 	}
 	return e != nil && e.original != nil && errors.Is(e.original.err, target) && e.original.isVisible()

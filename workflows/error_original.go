@@ -36,13 +36,15 @@ func (e *Error) As(target any) bool {
 	return errors.As(e.original.err, trial) && e.original.isVisible() && errors.As(e.original.err, target)
 }
 
-// isVisible reports whether the caller may see a match. A replay must take the branch that the run took before.
-func (o *originalError) isVisible() bool {
-	m := o.m
+func (o *originalError) isVisible() bool { return o.m.showsMatch(changeErrors) }
+
+// showsMatch reports whether the caller may see a match of errors that a change has added. A replay must take the
+// branch that the run took before.
+func (m *machine) showsMatch(change string) bool {
 	if m.co.closing.Load() || !onCoroutine() || m.enter().readOnly {
 		return true
 	}
-	return m.adopts(changeErrors)
+	return m.adopts(change)
 }
 
 // wrapsFailure reports whether err is or wraps the failure of an operation. Unlike errors.Is, it never records

@@ -84,6 +84,7 @@ func asError(err error) *Error {
 		}
 		made := *e
 		made.Message = err.Error()
+		made.toWrap = appendWrapped(nil, err)
 		return &made
 	}
 	made := &Error{Type: typeName(err), Message: err.Error(), stack: stackOfError(err)}

@@ -71,6 +71,7 @@ func (m *machine) compensate(err error) error {
 		return err
 	}
 	made := *toError(err)
+	made.toWrap = appendWrapped(nil, err)
 	made.Message = fmt.Sprintf("%s; compensation: %v", made.Message, errors.Join(failed...))
 	return &made
 }
@@ -125,7 +126,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 		m.noteUnsentEnd(err)
 		fallthrough
 	case err != nil:
-		e := toError(err)
+		e := toRecorded(err)
 		kind, record = KindFailed, EndRecord{Error: e}
 		end = &End{Status: Failed, Err: e}
 		if m.cancelled && e.Type == ErrorCanceled {

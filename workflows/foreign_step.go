@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -29,6 +30,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	a := t.foreign
 	a.Name, a.EffectID, a.Input, a.Heartbeat = t.step.name, EffectID(ctx), input, t.before
 	a.Memo = t.memo
+	a.CutOff = t.cutOffLimit()
 	a.MaxAttempts = t.step.options.Retry.failsAfter(ErrorInvalid)
 	a.TraceParent, a.TraceState = t.trace.Parent, t.trace.State
 	if t.r.run.Rules >= replayrules.Lossless {
@@ -48,6 +50,8 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		return nil, err
 	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
 		return nil, ctx.Err()
+	case r.Error != nil && r.CutOff:
+		return nil, timeoutError(timeoutHeartbeat)
 	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
 		// The SDK was connected to another host process before. That host interrupted the attempt for a
 		// timeout, and was lost before it committed the failure.
@@ -57,6 +61,9 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil:
 		failure := errorOf(r.Error)
 		failure.stack = cut(r.Stack, maxStepStack)
+		if r.RetryMs != nil {
+			failure.retryIn = max(r.RetryMs.Duration(), time.Millisecond)
+		}
 		return nil, failure
 	case r.HasEffects():
 		effects, err := managers.DecodeForeignEffects(r, sourceOf(t.r.run.Type))

@@ -138,10 +138,10 @@ func (m *machine) reject(u UpdateReceived) *Error {
 // look calls f in read-only mode: f must neither change the run nor wait.
 func (m *machine) look(f func() error) *Error {
 	if m.code != nil {
-		return toError(f())
+		return toRecorded(f())
 	}
 	var err *Error
-	panicked, _ := m.co.look(func() { err = toError(f()) }) // the error's methods may panic too
+	panicked, _ := m.co.look(func() { err = toRecorded(f()) }) // the error's methods may panic too
 	if m.co.stuck {
 		if m.halt == nil {
 			m.stuck()
@@ -178,7 +178,7 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 		if ok {
 			result, err = handler.handle(Context{m.root}, u.Input)
 		}
-		failure := toError(err)
+		failure := toRecorded(err)
 		m.co.leaveIfAbandoned()
 		if failure != nil && failure.Type == ErrorCanceled && m.branches.stopping && !m.cancelled {
 			return // answerOpenUpdates answers the update when the run ends

@@ -211,6 +211,15 @@ type StepResolved struct {
 type TimerRecord struct {
 	Seq uint64 `json:"seq"`
 	For string `json:"for"`
+	// Failed is set if the timer is the wait before a request's next attempt.
+	Failed *FailedRequest `json:"failed,omitempty"`
+}
+
+// FailedRequest describes the failed attempt of a request.
+type FailedRequest struct {
+	Name    string `json:"name"`
+	Attempt int    `json:"attempt"`
+	Error   string `json:"error"`
 }
 
 // RequestRecord describes one attempt of a request.

@@ -49,10 +49,11 @@ type host struct {
 	// is replayed before each input.
 	alwaysReplays bool
 
-	gate  *foreign.Gate // can hold back new steps of an SDK in another language; nil for a worker in Go
-	clock clock
-	turns *turnPool // the goroutines that process runs and queries
-	tasks sync.WaitGroup
+	gate    *foreign.Gate // can hold back new steps of an SDK in another language; nil for a worker in Go
+	clock   clock
+	contact contact
+	turns   *turnPool // the goroutines that process runs and queries
+	tasks   sync.WaitGroup
 
 	base context.Context // the context for work that continues while the worker shuts down
 	stop context.CancelCauseFunc
@@ -170,6 +171,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 				}
 				return
 			}
+			h.contact.heard(s)
 			for i := range messages {
 				if now := messages[i].Now; !now.IsZero() {
 					h.clock.set(now)
@@ -182,6 +184,8 @@ func (h *host) serve(ctx context.Context, s Session) {
 	defer tick.Stop()
 	if _, ok := s.(nearby); ok {
 		tick.Stop()
+	} else {
+		h.send(Reply{Alive: true}) // running steps need the answer soon; see task_cutoff.go
 	}
 	for {
 		select {

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Message goes from the leader to a worker; one of the fields is set.
+// Message goes from the leader to a worker; one of the fields is set. An empty Message answers Reply.Alive.
 type Message struct {
 	Assign   *Assign
 	Entries  *Entries

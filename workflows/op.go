@@ -107,6 +107,9 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	if o.kind == opStep && o.state == opAsked {
 		o.m.underway--
 	}
+	if o.kind == opChild {
+		err = o.m.childError(err)
+	}
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
 	if err != nil {

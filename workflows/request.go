@@ -21,6 +21,9 @@ const DefaultRequestTimeout = 30 * time.Second
 // RFC 9457. If the problem has its own type, the error has that type instead. Details holds the problem.
 const ErrorProblem = "edri.problem"
 
+// maxRequestErrorBytes limits FailedRequest.Error. The history has the whole response.
+const maxRequestErrorBytes = 1 << 10
+
 // Request is a step that another program does. The workflow sends a request event, and a manager
 // that handles its type answers it. In and Out are encoded as JSON.
 type Request[In, Out any] struct {
@@ -181,7 +184,8 @@ func (m *machine) failRequest(o *op, err *Error) {
 		return
 	}
 	o.leaveAsked(opBackoff)
-	m.emitOpen(o, KindTimerSet, appendTimer(nil, o.seq, wait), SetTimer{o.seq, wait})
+	failed := &FailedRequest{Name: o.name, Attempt: o.attempt, Error: cut(err.Error(), maxRequestErrorBytes)}
+	m.emitOpen(o, KindTimerSet, mustMarshal(TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), SetTimer{o.seq, wait})
 }
 
 // jitter returns a pseudo-random number in [0, 1) for the operation's current attempt. Each replay gets the

@@ -6,19 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime/debug"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
@@ -29,19 +24,6 @@ var (
 	errGone         = errors.New("the run is not the worker's any more")
 	errStepCanceled = errors.New("the step is canceled")
 )
-
-// The names of a step's timeouts, as they appear in the details of an ErrorTimeout.
-const (
-	timeoutScheduleToStart = "schedule_to_start"
-	timeoutStartToClose    = "start_to_close"
-	timeoutScheduleToClose = "schedule_to_close"
-	timeoutHeartbeat       = "heartbeat"
-)
-
-// timeoutError is the cause of a context that has timed out. Its value is the name of the timeout.
-type timeoutError string
-
-func (e timeoutError) Error() string { return "timeout: " + string(e) }
 
 // task is an attempt of a step on a worker. It waits until the worker has room, runs the step function, and
 // reports one result to the run.
@@ -105,21 +87,6 @@ type result struct {
 	lasting      bool             // the cluster has refused the effects, and a retry cannot help
 	suspect      string           // set if the step may have crashed a worker; see StepRecord.Suspect
 	foreign      *foreign.Attempt // the SDK's attempt that has ended, or nil
-}
-
-func (r *result) hasEffects() bool { return hasEffects(&r.effects) }
-
-func hasEffects(e *managers.Effects) bool {
-	return len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) > 0
-}
-
-// refuse turns the result into a failure, because its effects cannot be committed.
-func (r *result) refuse(err *event.Error) {
-	details := refusalDetails{err.Code, err.Message}
-	r.out, r.effects = nil, managers.Effects{}
-	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
-	r.lasting = isPermanentRefusal(err)
-	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
 }
 
 // resultOf returns a result for the step's current attempt, without running the step.
@@ -206,7 +173,7 @@ func (t *task) run() {
 	out, err := t.call(context.WithValue(ctx, taskKey{}, t))
 	if err == nil {
 		t.warnIfShutDown()
-		err = t.complete()
+		err = cmp.Or(t.checkNesting(out), t.complete())
 	}
 	err = t.stopAtRefusal(err)
 	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(err, ctx.Err()) {
@@ -218,47 +185,6 @@ func (t *task) run() {
 	t.freeSlot() // first, so that the leader learns with the result that the worker has room again
 	if !t.report(out, err) && err == nil {
 		t.succeededLate()
-	}
-}
-
-// limited returns the context for the step function, with the step's timeouts. When a timeout expires, the
-// attempt fails even if the function does not return.
-func (t *task) limited() (context.Context, func()) {
-	o := &t.step.options
-	if o.StartToClose <= 0 && o.ScheduleToClose <= 0 && o.Heartbeat <= 0 {
-		return t.ctx, func() {}
-	}
-	var releases []func()
-	ctx := t.ctx
-	limit := func(d time.Duration, which string) {
-		limited, cancel := context.WithTimeoutCause(ctx, d-t.age, timeoutError(which))
-		ctx, releases = limited, append(releases, cancel)
-	}
-	if o.StartToClose > 0 {
-		limit(o.StartToClose, timeoutStartToClose)
-	}
-	if o.ScheduleToClose > 0 {
-		limit(t.asked.Add(o.ScheduleToClose).Sub(t.began), timeoutScheduleToClose)
-	}
-	if o.Heartbeat > 0 {
-		silent, cancel := context.WithCancelCause(ctx)
-		timer := time.AfterFunc(o.Heartbeat, func() { cancel(timeoutError(timeoutHeartbeat)) })
-		t.mu.Lock()
-		t.beat = timer
-		t.mu.Unlock()
-		ctx, releases = silent, append(releases, func() { timer.Stop(); cancel(nil) })
-	}
-	stop := context.AfterFunc(ctx, func() {
-		if cause := context.Cause(ctx); errors.As(cause, new(timeoutError)) {
-			t.report(nil, cause)
-			t.abandon(stopTime)
-		}
-	})
-	return ctx, func() {
-		stop()
-		for _, release := range releases {
-			release()
-		}
 	}
 }
 
@@ -286,77 +212,6 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 		return nil, refusedResult{invalid("%v", broken)}
 	}
 	return out, err
-}
-
-// complete prepares a successful step's commit. It stores the step's output, fills in defaults such as
-// event ids in the effects, and checks the effects.
-func (t *task) complete() error {
-	if err := t.finishOutput(); err != nil {
-		return err
-	}
-	e := &t.effects
-	if err := cmp.Or(e.Err(), t.refusedEffect()); err != nil {
-		return invalidEffects("effects", err)
-	}
-	if e.Response != nil {
-		return invalid("effects: a step has no request to respond to")
-	}
-	for _, check := range e.Checks {
-		// Refuse a check of the run's own history: its failure would look like another worker's commit.
-		if check.Stream == HistoryStream(t.r.run.ID) {
-			return invalid("effects: a step cannot check the history of its own run")
-		}
-	}
-	for i := range e.Appends {
-		made := &e.Appends[i].Event
-		if made.ID == "" {
-			made.ID = t.ids.event(strconv.Itoa(i))
-		}
-		if made.Source == "" {
-			made.Source = sourceOf(t.r.run.Type)
-		}
-		if _, own := made.Extensions[event.AttrCorrelation]; !own && t.r.run.Correlation != "" {
-			made.Extensions = maps.Clone(made.Extensions)
-			if made.Extensions == nil {
-				made.Extensions = make(map[string]event.Value, 1)
-			}
-			made.Extensions[event.AttrCorrelation] = event.String(t.r.run.Correlation)
-		}
-		t.trace.Fill(made)
-		if err := made.Validate(); err != nil {
-			return invalidEffects(fmt.Sprint("effect ", i), err)
-		}
-	}
-	for i := range e.Runs {
-		if err := e.Runs[i].CheckPassSignal(); err != nil {
-			return invalidEffects("effects", err)
-		}
-		if c := &e.Runs[i]; c.Workflow != "" {
-			t.completeStart(c, i)
-		}
-	}
-	for i, k := range e.Keys {
-		if k.Key == "" {
-			return invalid("key of change %d: is missing", i)
-		}
-	}
-	return nil
-}
-
-// completeStart sets the default cause, ID and correlation of a run that the step's effects start.
-func (t *task) completeStart(c *managers.RunChange, index int) {
-	if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
-		chosenID := c.ID
-		if c.PassSignal { // two such starts with one id can make two runs, which need different causes
-			chosenID = ""
-		}
-		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
-	}
-	if c.Signal != "" && t.r.run.defaults() >= defaults.V07 {
-		c.SameWorkflow = true
-	}
-	c.ID = cmp.Or(c.ID, t.ids.run(index))
-	c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
 }
 
 // report passes the attempt's result to the run, unless a result was reported before.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/managers"
 )
 
 // failure returns the error to record for a failed attempt. It returns nil if the attempt does not count, because
@@ -26,12 +27,33 @@ func (t *task) failure(err error) *Error {
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil
 	}
-	e := toError(err).withLoss(defaults.Of(t.ctx))
+	e := toRecorded(err).withLoss(defaults.Of(t.ctx))
+	if v, ok := errors.AsType[verdict](err); ok && defaults.Of(t.ctx) >= defaults.V07 {
+		e = e.withVerdict(v)
+	}
 	listed := t.step.options.Retry.NonRetryable
 	if !slices.Contains(listed, e.Type) && hasListedType(err, listed) {
 		return toError(Final(e))
 	}
 	return e
+}
+
+// verdict is an error from managers.Reject or managers.RetryAfter.
+type verdict interface {
+	error
+	Unwrap() error
+	Settlement() managers.Settlement
+}
+
+// withVerdict returns a step's error, changed to end the step's attempts or to set the wait before the next attempt.
+func (e *Error) withVerdict(v verdict) *Error {
+	made, s := *e, v.Settlement()
+	if made.Type == goTypeName(v) {
+		made.Type = typeName(v.Unwrap())
+	}
+	made.Final = made.Final || s.Verb == managers.Park
+	made.retryIn = s.Delay
+	return made.bounded()
 }
 
 // levelOf returns the log level of a failed attempt. An error that the step has declared as final, such as a declined

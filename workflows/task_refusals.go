@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -50,4 +51,36 @@ func (t *task) stopAtRefusal(err error) error {
 		return refusedResult{Final(err)}
 	}
 	return Final(err)
+}
+
+// maxResultNesting is how deeply a step's result may nest. The cluster allows 500 levels, and the step's record is one.
+const maxResultNesting = 499
+
+// checkNesting pauses the run at a step whose result the cluster would refuse as nested too deeply.
+func (t *task) checkNesting(result json.RawMessage) error {
+	if len(result) <= 2*maxResultNesting || nesting(result) <= maxResultNesting {
+		return nil
+	}
+	return refusedResult{invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
+		t.step.name, nesting(result), maxResultNesting)}
+}
+
+// nesting returns the greatest depth of arrays and objects in valid JSON.
+func nesting(data []byte) (deepest int) {
+	depth, inString := 0, false
+	for i := 0; i < len(data); i++ {
+		switch c := data[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case inString:
+		case c == '[' || c == '{':
+			depth++
+			deepest = max(deepest, depth)
+		case c == ']' || c == '}':
+			depth--
+		}
+	}
+	return deepest
 }

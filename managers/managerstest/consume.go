@@ -208,7 +208,7 @@ func (m *member) settle(s *subscription, p *pending, held *lease, settlement man
 func (c *Cluster) ackLocked(p *pending, effects managers.Effects) error {
 	var appends, delayed []managers.Append
 	for _, a := range effects.Appends {
-		if a.At.IsZero() {
+		if !a.IsDelayed() {
 			appends = append(appends, a)
 		} else {
 			delayed = append(delayed, a)
@@ -232,6 +232,9 @@ func (c *Cluster) ackLocked(p *pending, effects managers.Effects) error {
 		return err
 	}
 	c.changeKeysLocked(effects.Keys)
+	c.delayed = slices.DeleteFunc(c.delayed, func(a managers.Append) bool {
+		return slices.Contains(effects.Cancels, managers.DelayedID{Source: a.Event.Source, ID: a.Event.ID})
+	})
 	c.runs, c.delayed = append(c.runs, effects.Runs...), append(c.delayed, delayed...)
 	if answers {
 		delete(c.requests, p.position)

@@ -193,6 +193,14 @@ func (s *Session) Heard(credits int) {
 	}
 }
 
+// AnswerKeepAlive sends the worker an empty message, which shows that it still reaches the leader. Only workers that
+// know the defaults of 0.7 expect that message.
+func (s *Session) AnswerKeepAlive() {
+	if s.rules >= replayrules.Defaults07 {
+		s.tell(workflows.Message{})
+	}
+}
+
 // Release returns a run from the worker to the leader.
 func (s *Session) Release(number uint64) {
 	d := s.dispatcher

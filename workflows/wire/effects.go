@@ -16,10 +16,10 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// EncodeEffects encodes each effect as one element of Commit.ops. The order is: checks, appends, key changes, and
-// then starts and signals.
+// EncodeEffects encodes each effect as one element of Commit.ops. The order is: checks, cancellations, appends, key
+// changes, and then starts and signals.
 func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
-	count := len(effects.Checks) + len(effects.Appends) + len(effects.Keys) + len(effects.Runs)
+	count := effects.Len()
 	encoded := make([][]byte, 0, count)
 	for len(encoded) < count {
 		op, err := encodeEffect(effects, len(encoded))
@@ -39,6 +39,11 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return EncodeStreamCheck(effects.Checks[i])
 	}
 	i -= len(effects.Checks)
+	if i < len(effects.Cancels) {
+		c := effects.Cancels[i]
+		return EncodeOp(ops.CancelLater, &edriv1.CancelLater{Source: c.Source, Id: c.ID, MissingOk: true})
+	}
+	i -= len(effects.Cancels)
 	if n := len(effects.Appends) + len(effects.Keys); i >= n {
 		return encodeRunChange(&effects.Runs[i-n])
 	}
@@ -55,10 +60,12 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.At.IsZero() {
+	if !a.IsDelayed() {
 		return EncodeAppend(a.Stream, a.Expected, &e)
 	}
-	later, err := laterMessage(&managers.Append{Stream: a.Stream, Expected: a.Expected, Event: e, At: a.At})
+	named := *a
+	named.Event = e
+	later, err := laterMessage(&named)
 	if err != nil {
 		return nil, err
 	}
@@ -69,11 +76,17 @@ func laterMessage(a *managers.Append) (*edriv1.AppendLater, error) {
 	if a.Expected != event.ExpectAny {
 		return nil, event.Errorf(event.CodeInvalid, "expected: a delayed event takes no condition on its stream")
 	}
-	if year := a.At.UTC().Year(); year < 1970 || year > 2199 {
+	if year := a.At.UTC().Year(); a.Delay <= 0 && (year < 1970 || year > 2199) {
 		return nil, event.Errorf(event.CodeInvalid, "at: is not within 1970 and 2199")
 	}
 	e, err := eventMessage(&a.Event)
-	return &edriv1.AppendLater{Stream: a.Stream, Event: e, At: a.At.UnixNano()}, err
+	m := &edriv1.AppendLater{Stream: a.Stream, Event: e, IdPerTime: a.IDPerTime}
+	if a.Delay > 0 {
+		m.Delay = int64(a.Delay)
+	} else {
+		m.At = a.At.UnixNano()
+	}
+	return m, err
 }
 
 func encodeRunChange(c *managers.RunChange) ([]byte, error) {
@@ -90,6 +103,9 @@ func encodeRunChange(c *managers.RunChange) ([]byte, error) {
 	}
 	if signal != nil {
 		start.Conflict = workflows.ConflictUse
+	}
+	if c.Once {
+		start.Conflict, start.Reuse, start.SameWorkflow = workflows.ConflictUse, workflows.ReuseNever, true
 	}
 	m, err := startMessage(start)
 	if err != nil {

@@ -101,6 +101,8 @@ func appendItem(dst []byte, m *workflows.Message) []byte {
 			body = intwire.AppendMessage(body, 2, intwire.AppendUint(intwire.AppendBytes(nil, 1, of.Type), 2, uint64(of.Version)))
 		}
 		item = intwire.AppendMessage(nil, 7, body)
+	default:
+		return dst // the frame itself answers a keep-alive message
 	}
 	return intwire.AppendMessage(dst, 1, item)
 }

@@ -86,6 +86,7 @@ func (c *Cluster) UpdateRun(ctx context.Context, run workflows.RunID, id, name s
 	}
 	r, err := c.execute(ctx, ops.UpdateRun, &edriv1.UpdateRun{
 		Id: run.ID, Number: run.Number, Follow: c.follows(ctx, run), UpdateId: id, Name: name, Input: string(input),
+		SameName: defaults.OfCall(ctx, c) >= defaults.V07,
 	})
 	if err != nil {
 		return nil, err

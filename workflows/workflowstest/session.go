@@ -66,6 +66,9 @@ func (s *workerSession) Send(r workflows.Reply) {
 		return
 	}
 	s.Heard(r.Credits)
+	if r.Alive {
+		s.AnswerKeepAlive()
+	}
 	if r.Advance != nil {
 		c.advanceLocked(s, r.Advance)
 	}

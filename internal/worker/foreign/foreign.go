@@ -82,6 +82,8 @@ type Attempt struct {
 	Heartbeat json.RawMessage // details of earlier attempts
 	// MaxAttempts is the number of attempts after which the call's retry policy fails a step with edri.invalid; 0: never.
 	MaxAttempts int
+	// CutOff is how long the attempt may run while the SDK hears no host; 0: without a limit.
+	CutOff time.Duration
 	// Rules are the run's replay rules, or 0 before replayrules.Lossless.
 	Rules uint32
 	// TraceParent and TraceState name the parent of the SDK's span.

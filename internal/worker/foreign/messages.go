@@ -214,6 +214,10 @@ type Result struct {
 	Signal json.RawMessage `json:"signal"`
 	// Pause says that Error refuses the result of a function that may have had effects.
 	Pause bool `json:"pause"`
+	// RetryMs replaces the backoff after Error.
+	RetryMs *Ms `json:"retryMs"`
+	// CutOff says that the SDK has stopped the attempt after Attempt.CutOff.
+	CutOff bool `json:"cutOff"`
 }
 
 // HasEffects reports whether the result has a list of effects.

@@ -212,6 +212,7 @@ type stepMessage struct {
 	Attach    bool            `json:"attach,omitempty"`
 	Rules     uint32          `json:"rules,omitempty"`
 	Defaults  string          `json:"defaults,omitempty"`
+	CutOffMs  int64           `json:"cutOffMs,omitempty"`
 
 	MaxAttempts int    `json:"maxAttempts"`
 	TraceParent string `json:"traceparent,omitempty"`
@@ -267,7 +268,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 	c.send("step", &stepMessage{
 		ID: id, Key: k.key, Name: a.Name, Attempt: a.Number, EffectID: a.EffectID, Run: r.id, Workflow: r.workflow.Type,
 		Input: a.Input, Ref: a.Ref, Memo: a.Memo, Heartbeat: a.Heartbeat, Attach: attach, Rules: a.Rules,
-		Defaults:    replayrules.DefaultsOf(a.Rules).String(),
+		Defaults: replayrules.DefaultsOf(a.Rules).String(), CutOffMs: a.CutOff.Milliseconds(),
 		MaxAttempts: a.MaxAttempts, TraceParent: a.TraceParent, TraceState: a.TraceState, Origin: a.Origin,
 	})
 	return id, k

@@ -71,6 +71,7 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 			return nil, err
 		}
 	}
+	x.noteEndedRequests(r)
 	if len(o.Carry) > 0 {
 		if err := x.carry(r, o.Carry, o.CarryFrom); err != nil {
 			return nil, err
@@ -102,7 +103,7 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	if err := x.recordWith(r, string(o.Kind), o.Time, rows.Clone(o.Data), callsAttribute(o)); err != nil {
 		return err
 	}
-	if err := x.noteStep(r, o); err != nil {
+	if err := cmp.Or(x.noteStep(r, o), x.noteRequest(r, string(o.Kind), o.Data)); err != nil {
 		return err
 	}
 	if kind := string(o.Kind); r.Marked(rows.MarkNewKinds) && (kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed) {
@@ -150,6 +151,9 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 		if err := failures.DropFailing(x.tx, r, jsonread.NumberOf(e.Data, "seq")); err != nil {
 			return err
 		}
+	}
+	if err := x.noteRequest(r, string(e.Kind), e.Data); err != nil {
+		return err
 	}
 	return x.recordAs(actorOf(x.tx, &e), r, string(e.Kind), e.Time, e.Data, callsAttribute(o))
 }

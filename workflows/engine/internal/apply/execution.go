@@ -61,6 +61,8 @@ type execution struct {
 	permits queues.Permits
 	waits   waits.Matcher
 	calls   calls.Table
+	// endedRequests has the requests whose attempts have ended in this commit; see request_failing.go.
+	endedRequests []uint64
 }
 
 func newExecution(m *Machine, tx *core.Tx) *execution {

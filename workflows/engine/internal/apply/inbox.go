@@ -69,10 +69,10 @@ func (x *execution) update(o runop.Update) ([]byte, error) {
 	}
 	key := rows.UpdateKey(r.Number, o.UpdateID)
 	if row, err := x.tx.Get(key); row != nil || err != nil {
-		return changed(r), err
+		return changed(r), cmp.Or(err, checkUpdateName(x.tx, r.Number, &o))
 	}
 	if number, err := answeredBefore(x.tx, r, o.UpdateID); number != 0 || err != nil {
-		return changed(&rows.Run{Number: number}), err
+		return changed(&rows.Run{Number: number}), cmp.Or(err, checkUpdateName(x.tx, number, &o))
 	}
 	if r, err = x.running(o.Target); err != nil {
 		return nil, err
@@ -88,16 +88,32 @@ func (x *execution) update(o runop.Update) ([]byte, error) {
 	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindUpdate, data.Done()); err != nil {
 		return nil, err
 	}
-	openUpdate(x.tx, r, o.UpdateID)
+	openUpdate(x.tx, r, o.UpdateID, string(o.Name))
 	return changed(r), nil
 }
 
+// checkUpdateName applies the option same_name to an update whose id a run has already received.
+func checkUpdateName(tx *core.Tx, number uint64, o *runop.Update) error {
+	row, err := tx.Get(rows.UpdateKey(number, o.UpdateID))
+	if !o.SameName || row == nil || err != nil {
+		return err
+	}
+	first, err := rows.ParseUpdate(row)
+	if err != nil || first.Name == "" || first.Name == string(o.Name) {
+		return err
+	}
+	return event.Errorf(event.CodeIDConflict, "update %s has the id %q, which belongs to the update %s: give each update its own id", o.Name, o.UpdateID, first.Name)
+}
+
 // openUpdate records that an update is waiting for its answer.
-func openUpdate(tx *core.Tx, r *rows.Run, id []byte) {
+func openUpdate(tx *core.Tx, r *rows.Run, id []byte, name string) {
+	if tx.Feature() < feature.UpdateNames {
+		name = ""
+	}
 	r.Dirty = true
 	r.Set(rows.FlagUpdated, true)
 	r.Updates++
-	tx.Put(rows.UpdateKey(r.Number, id), (&rows.Update{}).Append(nil))
+	tx.Put(rows.UpdateKey(r.Number, id), (&rows.Update{Name: name}).Append(nil))
 }
 
 // answerUpdate stores the answer to an update, unless the update is unknown or already has an answer.
@@ -113,7 +129,7 @@ func answerUpdate(tx *core.Tx, r *rows.Run, id []byte, o rows.Outcome) error {
 	}
 	r.Dirty = true
 	r.Answers += o.Size()
-	tx.Put(key, (&rows.Update{Done: true, Outcome: o}).Append(nil))
+	tx.Put(key, (&rows.Update{Done: true, Name: u.Name, Outcome: o}).Append(nil))
 	tx.Note(note.Update{Number: r.Number})
 	return nil
 }

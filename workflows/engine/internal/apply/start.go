@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
@@ -48,6 +50,8 @@ type origin struct {
 	refused error
 	// accepted is true if the cluster has already acknowledged this start. Even a full queue must then accept the run.
 	accepted bool
+	// once is true if the start returns an ended run whose id may not be used again, instead of failing.
+	once bool
 }
 
 // prefetchStart prefetches the two rows that a start looks up by the run's id. All other rows use the run's number.
@@ -61,19 +65,29 @@ func (x *execution) startOp(o runop.Start) ([]byte, error) {
 	if err := x.startAfterFailure(&o); err != nil {
 		return nil, err
 	}
-	r, byThis, err := x.start(o, origin{granted: x.tx.Granted()})
+	r, byThis, err := x.start(o, origin{granted: x.tx.Granted(), once: startsOnce(x.tx, &o)})
 	if err != nil {
 		return nil, err
 	}
 	if byThis && r.Marked(rows.MarkUnfinished) {
 		return startedWithWarning(r.Number, true, failures.CompensatedWarning), nil
 	}
-	if !byThis && x.tx.Feature() >= feature.KeepFailures {
+	if !byThis && r.Status == rows.StatusRunning && x.tx.Feature() >= feature.KeepFailures {
 		if warning := warningOfUse(&o, r); warning != "" {
 			return startedWithWarning(r.Number, false, warning), nil
 		}
 	}
 	return started(r.Number, byThis), nil
+}
+
+// workOps are the operations with which the effects of a handler or a step are committed.
+var workOps = []uint32{ops.Settle, ops.AdvanceRun, ops.WriteTunnel, ops.CloseTunnel}
+
+// startsOnce reports whether a start is an effect that only needs its run to exist. Unlike a client, a handler or
+// step cannot catch a refusal, and would be retried in vain. A start with a signal needs an open run.
+func startsOnce(tx *core.Tx, o *runop.Start) bool {
+	return o.Conflict == runop.ConflictUse && o.Signal == nil && tx.Feature() >= feature.StartOnce &&
+		slices.ContainsFunc(workOps, func(op uint32) bool { return tx.Beside(op) != nil })
 }
 
 // warningOfUse returns a warning if a start gets an open run that will not do the requested work.
@@ -163,6 +177,9 @@ func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.R
 	}
 	if other.Status != rows.StatusRunning {
 		if o.Reuse == runop.ReuseNever || o.Reuse == runop.ReuseIfFailed && other.Status == rows.StatusCompleted {
+			if from.once && string(other.Type) == string(o.Type) {
+				return true, nil
+			}
 			return false, event.Errorf(event.CodeExists, "run %s has ended, %s, and its id is not to be used again", other.Name(), other.Status)
 		}
 		return false, nil

@@ -39,7 +39,7 @@ func (m *Machine) table() []core.Row {
 			}).
 			NeedsAfter(rights.SignalsStarted[runop.SignalRun]),
 		core.Op(ops.UpdateRun, "update_run", runop.DecodeUpdate, runop.CheckUpdate, execute(m, byID(core.Signal, (*execution).update))).
-			SinceFor(runop.LevelOfTarget[runop.Update]).
+			SinceFor(runop.LevelOfUpdate).
 			NeedsIn(func(v *core.View, o runop.Update) ([]core.Right, error) {
 				return rights.OnRun(core.Signal, v, o.Target)
 			}).

@@ -142,16 +142,22 @@ func ParseEntry(row []byte) (Entry, error) {
 	return e, b.Done(ErrCorrupt, "entry of a run")
 }
 
-// Update is the row of an update. The stored layout is: version | state | texts: result, error, both JSON.
+// Update is the row of an update. The stored layout is: version | state | texts: result, error, both JSON | text
+// name, if it is known.
 type Update struct {
 	Done bool
+	Name string // empty if the update came before feature.UpdateNames
 	Outcome
 }
 
 // Append appends the encoded row to dst.
 func (u *Update) Append(dst []byte) []byte {
 	dst = append(dst, Version, BoolByte(u.Done))
-	return wire.AppendText(wire.AppendText(dst, u.Result), u.Failure)
+	dst = wire.AppendText(wire.AppendText(dst, u.Result), u.Failure)
+	if u.Name != "" {
+		dst = wire.AppendText(dst, u.Name)
+	}
+	return dst
 }
 
 // ParseUpdate decodes the row of an update. The result shares memory with row.
@@ -159,6 +165,9 @@ func ParseUpdate(row []byte) (Update, error) {
 	b := wire.ReadRow(row)
 	b.Version(Version)
 	u := Update{Done: b.Byte() != 0, Outcome: Outcome{Result: b.Text(), Failure: b.Text()}}
+	if b.More() {
+		u.Name = string(b.Text())
+	}
 	return u, b.Done(ErrCorrupt, "update of a run")
 }
 

@@ -48,6 +48,14 @@ func LevelOfStart(o Start) uint32 {
 	return feature.First
 }
 
+// LevelOfUpdate returns the feature level that an edri.v1.UpdateRun needs.
+func LevelOfUpdate(o Update) uint32 {
+	if o.SameName {
+		return feature.UpdateNames
+	}
+	return LevelOfTarget(o)
+}
+
 // LevelOfAdvance returns the feature level that an edri.v1.AdvanceRun needs.
 func LevelOfAdvance(o Advance) uint32 {
 	level := uint32(feature.First)

@@ -54,6 +54,7 @@ type SignalRun struct {
 type Update struct {
 	rows.Target
 	UpdateID, Name, Input []byte
+	SameName              bool
 }
 
 // Pause is the decoded protobuf message edri.v1.PauseRun.
@@ -189,6 +190,11 @@ func DecodeUpdate(b []byte) (Update, error) {
 		case o.Field(&f), o.FollowField(&f):
 		case f.Number == 3:
 			f.SetBytes(&o.UpdateID)
+		case f.Number == 20:
+			f.SetBool(&o.SameName)
+			if !o.SameName { // an older node could not decode the field
+				f.Failf("same_name: is given as false")
+			}
 		case f.Number == 4:
 			f.SetBytes(&o.Name)
 		case f.Number == 5:

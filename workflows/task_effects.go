@@ -1,0 +1,103 @@
+package workflows
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"strconv"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/managers"
+)
+
+func (r *result) hasEffects() bool { return hasEffects(&r.effects) }
+
+func hasEffects(e *managers.Effects) bool { return e.Len() > 0 }
+
+// refuse turns the result into a failure, because its effects cannot be committed.
+func (r *result) refuse(err *event.Error) {
+	details := refusalDetails{err.Code, err.Message}
+	r.out, r.effects = nil, managers.Effects{}
+	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
+	r.lasting = isPermanentRefusal(err)
+	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
+}
+
+// complete prepares a successful step's commit. It stores the step's output, fills in defaults such as
+// event ids in the effects, and checks the effects.
+func (t *task) complete() error {
+	if err := t.finishOutput(); err != nil {
+		return err
+	}
+	e := &t.effects
+	if err := cmp.Or(e.Err(), t.refusedEffect()); err != nil {
+		return invalidEffects("effects", err)
+	}
+	if e.Response != nil {
+		return invalid("effects: a step has no request to respond to")
+	}
+	for _, check := range e.Checks {
+		// Refuse a check of the run's own history: its failure would look like another worker's commit.
+		if check.Stream == HistoryStream(t.r.run.ID) {
+			return invalid("effects: a step cannot check the history of its own run")
+		}
+	}
+	for i := range e.Cancels {
+		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, sourceOf(t.r.run.Type))
+	}
+	for i := range e.Appends {
+		made := &e.Appends[i].Event
+		if made.ID == "" {
+			made.ID = t.ids.event(strconv.Itoa(i))
+		} else if t.r.run.defaults() >= defaults.V07 {
+			e.Appends[i].IDPerTime = true
+		}
+		if made.Source == "" {
+			made.Source = sourceOf(t.r.run.Type)
+		}
+		if _, own := made.Extensions[event.AttrCorrelation]; !own && t.r.run.Correlation != "" {
+			made.Extensions = maps.Clone(made.Extensions)
+			if made.Extensions == nil {
+				made.Extensions = make(map[string]event.Value, 1)
+			}
+			made.Extensions[event.AttrCorrelation] = event.String(t.r.run.Correlation)
+		}
+		t.trace.Fill(made)
+		if err := made.Validate(); err != nil {
+			return invalidEffects(fmt.Sprint("effect ", i), err)
+		}
+	}
+	for i := range e.Runs {
+		if err := e.Runs[i].CheckPassSignal(); err != nil {
+			return invalidEffects("effects", err)
+		}
+		if c := &e.Runs[i]; c.Workflow != "" {
+			t.completeStart(c, i)
+		}
+	}
+	for i, k := range e.Keys {
+		if k.Key == "" {
+			return invalid("key of change %d: is missing", i)
+		}
+	}
+	return nil
+}
+
+// completeStart sets the default cause, ID and correlation of a run that the step's effects start.
+func (t *task) completeStart(c *managers.RunChange, index int) {
+	if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
+		chosenID := c.ID
+		if c.PassSignal { // two such starts with one id can make two runs, which need different causes
+			chosenID = ""
+		}
+		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
+	}
+	if c.Signal != "" && t.r.run.defaults() >= defaults.V07 {
+		c.SameWorkflow = true
+	}
+	c.ID = cmp.Or(c.ID, t.ids.run(index))
+	c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
+}

@@ -1,0 +1,146 @@
+package workflows_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/workflows/internal/hooks"
+	"github.com/edri-io/edri/workflows/workflowstest"
+)
+
+func TestAStepFollowsRejectAndRetryAfter(t *testing.T) {
+	step := workflows.NewStep("debit", func(ctx context.Context, _ any) (any, error) {
+		if workflows.Attempt(ctx) == 1 {
+			return nil, managers.RetryAfter(errors.New("busy"), time.Hour)
+		}
+		return nil, fmt.Errorf("attempt %d: %w", workflows.Attempt(ctx), managers.Reject(errors.New("closed")))
+	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 3, Jitter: workflows.NoJitter}})
+	withBothDefaults(t, func(w *world, declared bool) {
+		began := time.Now()
+		w.start("flow", "r", nil)
+		got := fmt.Sprint(w.wait("r").Err, time.Since(began).Round(time.Second))
+		if want := map[bool]string{false: "managers.verdict: attempt 3: closed 3s", true: "error: attempt 2: closed 1h0m0s"}[declared]; got != want {
+			w.Errorf("got %q, want %q", got, want)
+		}
+	}, workflows.Define("flow", 1, step.Do))
+}
+
+// silentLine loses a worker's messages while cut is set, without ending its session.
+type silentLine struct {
+	*workflowstest.Cluster
+	workflows.Session
+	cut *atomic.Bool
+}
+
+func (l silentLine) Work(ctx context.Context, w workflows.Worker) (_ workflows.Session, err error) {
+	l.Session, err = l.Cluster.Work(ctx, w)
+	return l, err
+}
+
+func (l silentLine) Send(r workflows.Reply) {
+	if !l.cut.Load() {
+		l.Session.Send(r)
+	}
+}
+
+func TestAStepStopsIfItsWorkerIsCutOff(t *testing.T) {
+	for _, c := range []struct {
+		defaults  string
+		heartbeat time.Duration
+		stops     bool
+	}{{"0.7", 10 * time.Second, true}, {"0.7", 0, false}, {"", 10 * time.Second, false}} {
+		var cut, stopped atomic.Bool
+		step := workflows.NewStep("copy", func(ctx context.Context, _ any) (_ any, err error) {
+			for err == nil {
+				err = errors.Join(workflows.Heartbeat(ctx, nil), timing.Sleep(ctx, time.Second))
+			}
+			stopped.Store(true)
+			return nil, err
+		}, workflows.StepOptions{Heartbeat: c.heartbeat})
+		w := &world{flows: []workflows.Defined{workflows.Define("flow", 1, step.Do)}, cfg: workflows.Config{Defaults: c.defaults}}
+		w.wrap = func(workflows.Cluster) workflows.Cluster { return silentLine{Cluster: w.Cluster, cut: &cut} }
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			inThisWorld(t, w, func(w *world) {
+				w.start("flow", "r", nil)
+				for _, outage := range []time.Duration{7 * time.Second, 11 * time.Second} {
+					time.Sleep(time.Minute)
+					cut.Store(true)
+					time.Sleep(outage)
+					if got := stopped.Load(); got != (c.stops && outage > c.heartbeat) {
+						w.Errorf("%+v: after an outage of %v, stopped is %v", c, outage, got)
+					}
+					cut.Store(false)
+				}
+			})
+		})
+	}
+}
+
+func TestDeepValuesPauseTheRunWithTheirCause(t *testing.T) {
+	nested := func(n int) json.RawMessage { return []byte(strings.Repeat("[", n) + `"\"[["` + strings.Repeat("]", n)) }
+	step := workflows.NewStep("parse", func(_ context.Context, n int) (json.RawMessage, error) { return nested(n), nil },
+		workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
+	inWorld(t, func(w *world) {
+		w.start("flow", "fits", []int{499, 1})
+		completed[any](w, "fits")
+		for want, levels := range map[string][]int{"nest 500 levels deep": {500, 1}, "nest deeper than 500": {1, 600}} {
+			w.start("flow", want, levels)
+			time.Sleep(time.Minute)
+			if _, got := w.blockedBy(want); !strings.Contains(got, want) || strings.Contains(fmt.Sprint(w.kinds(want)), " failed") {
+				w.Errorf("got %s and %v, want a pause with %q", got, w.kinds(want), want)
+			}
+		}
+	}, workflows.Define("flow", 1, func(ctx workflows.Context, levels []int) (json.RawMessage, error) {
+		_, err := step.Do(ctx, levels[0])
+		return nested(levels[1]), err
+	}))
+}
+
+func TestAFailingRequestIsListedLikeAStep(t *testing.T) {
+	tax := workflows.NewRequest[any, any]("tax", workflows.RequestOptions{Timeout: time.Hour, Retry: workflows.Retry{
+		Initial: time.Hour, Factor: 1, Jitter: workflows.NoJitter, Attempts: 4,
+	}})
+	flow := workflows.Define("flow", 1, func(ctx workflows.Context, minutes time.Duration) (any, error) {
+		limited, cancel := workflows.WithTimeout(ctx, minutes*time.Minute)
+		defer cancel()
+		_, _ = tax.Do(limited, nil)
+		return nil, workflows.Sleep(ctx, 100*time.Hour)
+	})
+	for end, minutes := range map[string]int{"answered": 1000, "exhausted": 1000, "canceled in a backoff": 230, "canceled in an attempt": 270} {
+		t.Run(end, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				wantListed := func(want string) {
+					synctest.Wait()
+					v := hooks.Of(w.Cluster).Node.View()
+					defer v.Close()
+					run, err := engine.RunOf(v, "r", 0)
+					w.succeeds(err)
+					if got, err := engine.FailingSteps(v, run.Number, 9); err != nil || fmt.Sprint(got) != want {
+						w.Errorf("%s: got %v, %v; want %s", end, got, err, want)
+					}
+				}
+				w.start("flow", "r", minutes)
+				wantListed("[]")
+				time.Sleep(210 * time.Minute)
+				wantListed("[{2 tax 2 edri.timeout: request}]")
+				if end == "answered" {
+					w.Handle("tax", func(event.Event) (any, error) { return 7, nil })
+				}
+				time.Sleep(5 * time.Hour)
+				wantListed("[]")
+			}, flow)
+		})
+	}
+}
