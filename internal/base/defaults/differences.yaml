@@ -136,6 +136,45 @@
     - client/defaults_test.go TestDefaultsOfStarts
     - workflows/defaults_test.go TestConflictUseJoinsAnotherWorkflowOnlyWithoutTheDeclaration
 
+- subject: Errors of steps
+  version: "0.7"
+  before: A step that raises a handler's `Reject` or `Retry` is retried by its policy, as after any other error.
+  after: "`Reject` ends the step's attempts, and `Retry` sets the wait before the next attempt. In Go, they are `managers.Reject` and `managers.RetryAfter`."
+  check: Look for code that your steps share with handlers.
+  tests:
+    - sdk/conformance/scenarios/errors.yaml reject-ends-attempts
+    - workflows/task_rules_test.go TestAStepFollowsRejectAndRetryAfter
+
+- subject: Delayed events
+  version: "0.7"
+  before: A delayed event that reuses an id is refused or dropped. Canceling an event that has come fails the commit with `not_found`.
+  after: Each due time makes [another event](../schedules.md#delayed-events), so an event with your own id is appended as `ID@TIME`. Canceling an event that has come is no error.
+  check: Look for code that reads a delayed event's id, or that relies on `not_found`. In a call that you may repeat, give a time instead of a delay.
+  tests:
+    - sdk/python/tests/flow/test_work_rules.py test_delayed_events
+    - sdk/typescript/test/defaults.mjs row("delayed events"
+    - client/defaults_work_test.go TestDefaultsOfDelayedEvents
+
+- subject: Updates
+  version: "0.7"
+  before: An update that reuses an id gets the first update's answer, even if its name differs.
+  after: An update that reuses an id with another name fails with `id_conflict`.
+  check: Give each update its own id.
+  tests:
+    - sdk/python/tests/flow/test_work_rules.py test_updates
+    - sdk/typescript/test/defaults.mjs row("updates"
+    - client/defaults_work_test.go TestDefaultsOfUpdates
+
+- subject: Heartbeats
+  version: "0.7"
+  before: A step keeps running while its worker is cut off, although another worker may have taken it over.
+  after: A step is told to stop if its worker has not reached the cluster for the step's heartbeat timeout, and for at least 3 seconds.
+  check: Choose a heartbeat timeout above the outages that the step should outlast.
+  tests:
+    - sdk/python/tests/flow/test_work_rules.py test_a_step_stops_if_its_worker_hears_no_node
+    - sdk/typescript/test/defaults.mjs row("a worker that hears no node"
+    - workflows/task_rules_test.go TestAStepStopsIfItsWorkerIsCutOff
+
 - subject: Pydantic
   version: "0.7"
   before: All fields of a model arrive as set, so `exclude_unset` does not leave any out.

@@ -15,3 +15,66 @@
   do: [{signal: go, input: waited}]
   result: waited
   history: [signal.received go, completed]
+
+- name: reject-ends-attempts
+  defaults: "0.7"
+  workflow: verdicts
+  input: reject
+  result: false
+  history: [step.failed verdict, completed]
+  modes: [plain, replay]
+
+- name: reject-is-retried
+  defaults: "0.6"
+  workflow: verdicts
+  input: reject
+  result: false
+  history: [step.failed verdict, timer.fired, step.failed verdict, timer.fired, step.failed verdict, completed]
+  modes: [plain, replay]
+
+- name: retry-sets-delay
+  defaults: "0.7"
+  workflow: verdicts
+  input: retry
+  result: true
+  history: [step.failed verdict, timer.fired, step.failed verdict, timer.fired, step.failed verdict, completed]
+  modes: [plain, replay]
+
+- name: retry-keeps-backoff
+  defaults: "0.6"
+  workflow: verdicts
+  input: retry
+  result: false
+  history: [step.failed verdict, timer.fired, step.failed verdict, timer.fired, step.failed verdict, completed]
+  modes: [plain, replay]
+
+- name: step-cancels-delayed-event
+  workflow: reminders
+  input: [1, 0, 2, -3, 0]
+  ledger: [2]
+  anyHistory: true
+  modes: [plain, replay]
+
+- name: another-due-time-is-another-event
+  defaults: "0.7"
+  workflow: reminders
+  input: [1, -2, 2, 3, -4, 4, 5, 0, -6]
+  ledger: [1, 2, 3]
+  anyHistory: true
+  modes: [plain, replay]
+
+- name: reused-id-is-dropped
+  defaults: "0.6"
+  workflow: reminders
+  input: [1, -2, 2, -3]
+  ledger: [1]
+  anyHistory: true
+  modes: [plain, replay]
+
+- name: deep-result-pauses-at-its-step
+  workflow: nested
+  input: 500
+  status: paused
+  pause: "result of step nest: arrays and objects nest 500 levels deep"
+  anyHistory: true
+  modes: [plain, replay]

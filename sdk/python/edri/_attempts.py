@@ -6,6 +6,7 @@ import asyncio
 import contextvars
 import inspect
 import logging
+import math
 import threading
 import time
 from collections import deque
@@ -18,14 +19,14 @@ from . import _traces
 from ._corrections import with_rules
 from ._defaults import UNDECLARED, Following, follow
 from ._define import Step
-from ._effects import warn_of_handler_outcome
+from ._effects import Reject, Retry, retry_delay, warn_of_handler_outcome
 from ._errors import Failure
 from ._failure import describe, encode_failure
 from ._function import Function
 from ._json import encode_as, to_json
 from ._middleware import UNKNOWN_MEMO, Middleware, Work, await_within, call_within, known_memo
 from ._mismatch import Unsendable, refusal_in, refusing
-from ._ops import Append, AppendLater, CheckStream, Delete, Put, Signal, Start
+from ._ops import Append, AppendLater, CancelLater, CheckStream, Delete, Put, Signal, Start
 from ._options import checked
 from ._output_writer import OutputSender, OutputWriter
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
@@ -88,6 +89,8 @@ class Attempt:
         self._result: bytes | None = None  # the fields of the result
         self._asker: tuple[Outbox, int] | None = None
         self._is_among_few = False
+        self._cut_off_after: float = step.get("cutOffMs", math.inf) / 1000
+        self._is_cut_off = False
 
     @property
     def effect_id(self) -> str:
@@ -104,7 +107,7 @@ class Attempt:
         """The memo of the run, or None."""
         return known_memo(self._memo)
 
-    def commit(self, *effects: Append | AppendLater | CheckStream | Put | Delete | Start | Signal) -> None:
+    def commit(self, *effects: Append | AppendLater | CancelLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
         with Following(self._declaration), refusing():
             encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
@@ -232,17 +235,21 @@ class Attempt:
         stack = describe(stack_of_error(error))
         if isinstance(error, self._raises):
             error = as_failure(error, self._raises)
-        pause = ""
+        options = ',"cutOff":true' if self._is_cut_off and isinstance(error, asyncio.CancelledError) else ""
+        if isinstance(error, (Reject, Retry)) and self._declaration.has("0.7"):
+            if (delay := retry_delay(error)) is not None:
+                options = f',"retryMs":{int(delay) / 1e6}'
+            error = Failure(type(error).__name__, describe(error), final=isinstance(error, Reject))
         if not isinstance(error, Failure) and (refusal := refusal_in(error)):
             error = Failure("edri.invalid", f"step {self._name}: {describe(refusal)}", final=True)
-            pause = ',"pause":true' if self._retries_for_ever else ""  # the code of such a step expects no failure
+            options = ',"pause":true' if self._retries_for_ever else ""  # the code of such a step expects no failure
         if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             level = logging.INFO if type(error).__name__ in self._non_retryable else logging.WARNING
             logger.log(level, "step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
             warn_of_handler_outcome(self._name, error)
-        return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{pause}'.encode()
+        return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{options}'.encode()
 
     def _finish(self, result: bytes) -> None:
         with self._lock:
@@ -264,6 +271,8 @@ class Attempts(Part):
         self._tasks: dict[Attempt, asyncio.Task[None]] = {}  # the loop keeps only weak references
         self._unstarted: deque[tuple[Attempt, Callable[[], Any], contextvars.Context]] = deque()
         self._waking = False
+        self._heard = 0  # Wire.heard at the last tick
+        self._silence = 0.0  # for how many seconds it has not changed
         # Only the link's thread changes these.
         self._kept: dict[str, Attempt] = {}
         self._asked: dict[int, tuple[str, Attempt]] = {}  # by the ids of this connection
@@ -294,6 +303,15 @@ class Attempts(Part):
 
     def disconnected(self) -> None:
         self._asked, self._ids = {}, {}
+
+    def tick(self, seconds: float) -> None:
+        """Stops the attempts that another worker may have taken over, because no host has been heard for too long."""
+        self._silence = self._silence + seconds if self._wire.heard == self._heard else 0
+        self._heard = self._wire.heard
+        for kept in list(self._kept.values()):
+            if self._silence >= kept._cut_off_after and not self._wire.debugging and not kept.canceled.is_set():
+                kept._is_cut_off = True
+                kept._cancel()
 
     def idle(self) -> bool:
         return self._wire.finished or not self._kept

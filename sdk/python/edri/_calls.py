@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import uuid
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
-from dataclasses import replace
 from datetime import datetime
 
 from . import _traces
@@ -12,7 +10,7 @@ from ._commit_many import SharingSessions
 from ._digest import digest
 from ._errors import Error, Problem
 from ._json import to_json
-from ._ops import Append, Appended, AppendLater, CancelLater, Check, CheckStream, Op, encode_op
+from ._ops import Append, Appended, AppendLater, Check, CheckStream, Op, encode_op
 from ._options import checked, or_any
 from ._reader import read_batches, read_events
 from ._seconds import Seconds, in_seconds
@@ -25,7 +23,6 @@ from ._values import (
     Expected,
     Message,
     Recorded,
-    as_event,
     decode_recorded,
     encode_data,
     encode_event,
@@ -113,17 +110,16 @@ class EventCalls(Base):
         self, stream: str, event: AnyEvent, *, at: datetime | None = None, delay: Seconds | None = None
     ) -> str:
         """Appends an event at a time, or after a delay. Returns the event's id, for cancel_later."""
-        named = as_event(event)
-        named = replace(named, id=named.id or str(uuid.uuid4()))
-        await self._execute(AppendLater(stream, named, at, in_seconds(delay)))
-        return named.id
+        op = encode_op(AppendLater(stream, event, at, in_seconds(delay)), self._source)
+        await self._execute(op)
+        return str(op["appendLater"]["event"]["id"])
 
     async def cancel_later(self, id: str, *, source: str = "") -> bool:
         """Takes back a delayed event, and reports whether it was still waiting.
 
         source: The source of the delayed event. The default is the client's source.
         """
-        return await self._remove(CancelLater(id, source))
+        return await self._remove({"cancelLater": {"source": source or self._source, "id": id}})
 
     def read(
         self,

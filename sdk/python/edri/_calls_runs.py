@@ -12,6 +12,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, cast, overload
 
 from ._calls import Base
+from ._defaults import current
 from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op
@@ -194,7 +195,10 @@ class RunCalls(Base):
         input: The argument of the update handler.
         """
         request = {**encode_followed(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
+        if current().has("0.7"):
+            request["sameName"] = True
         tries = Tries(self._transport.timeout)
+        tries.if_unanswered = f"run {request['id']} has not answered update {name} yet: its handler may be slow, or it has no worker"
         return _answer(await self._transport.ask("Workflows/Update", request, tries, _WAIT_SECONDS), returns)
 
     async def cancel(self, run: Run | str, reason: str = "") -> None:

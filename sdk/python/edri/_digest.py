@@ -27,9 +27,10 @@ def digest(ops: Sequence[Op], source: str) -> str:
         encoded = encode_op(replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
         if isinstance(op, AppendLater) and op.at is None:
             encoded["appendLater"]["at"] = nanoseconds(op.delay)
-        for fields in encoded.values():
-            fields.pop("sameWorkflow", None)
-            fields.pop("follow", None)
+            encoded["appendLater"].pop("delay", None)
+        [fields] = encoded.values()
+        for option in "sameWorkflow", "follow", "idPerTime", "missingOk":
+            fields.pop(option, None)
         sha.update(to_json(_filled(encoded)).encode())
     return base64.b64encode(sha.digest()).decode()
 

@@ -18,12 +18,12 @@ from ._ids import Keys
 from ._json import to_json
 from ._losses import fingerprint, warn_about
 from ._mismatch import Unsendable, refusal_in, refusing
-from ._ops import Append, CheckStream, Op, Respond, Start, encode_op
+from ._ops import Append, AppendLater, CheckStream, Op, Respond, Start, encode_op
 from ._options import checked
 from ._places import is_in_runtime
 from ._seconds import Seconds
 from ._transport import logger
-from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
+from ._values import PROBLEM_TYPE, Event, Message, Recorded, as_event, encode_event, nanoseconds
 from ._warnings import meet
 
 _MAX_REASON_BYTES = 8 << 10
@@ -50,12 +50,12 @@ class Delivery:
 
 
 class Reject(Exception):
-    """Raised by a handler: a retry cannot help, so the event goes to the dead letters."""
+    """A retry cannot help: a handler's event goes to the dead letters, and a step fails (with the defaults of 0.7)."""
 
 
 @checked
 class Retry(Exception):
-    """Raised by a handler: deliver the event again after this delay, instead of the backoff."""
+    """Try a handler, or a step with the defaults of 0.7, again after this delay instead of the backoff."""
 
     def __init__(self, reason: object, delay: Seconds | None) -> None:
         super().__init__(reason)
@@ -148,7 +148,10 @@ class Effects:
                 defaults["cause"] = f"{self._id}/{index}"
             start = encode_op(replace(effect, id=defaults["id"]), self._source)["startRun"]
             return {"startRun": {**defaults, **start}}
-        return encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)
+        op = encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)
+        if isinstance(effect, AppendLater) and not as_event(effect.event).id:
+            op["appendLater"].pop("idPerTime", None)  # a repeated delivery has a later due time, but is the same work
+        return op
 
     def _may_respond(self) -> bool:
         return self._cause.attributes.get("edrikind") == "request"
@@ -200,13 +203,17 @@ def encode_failure(error: BaseException) -> Message:
     if isinstance(error, Failed):
         return error.settlement
     reason = "; caused by ".join(_describe(error)).encode(errors="replace")[:_MAX_REASON_BYTES]
-    delay = None
-    if isinstance(error, Retry):
-        with suppress(TypeError, ValueError, OverflowError):  # it is no finite number: the backoff applies
-            delay = nanoseconds(max(error.delay, 0))
     is_refused = not isinstance(error, Retry) and refusal_in(error) is not None
     verb = "PARK" if isinstance(error, Reject) or is_refused else "NAK"
-    return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
+    return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": retry_delay(error)}
+
+
+def retry_delay(error: BaseException) -> str | None:
+    """Returns the delay of a Retry in nanoseconds."""
+    if isinstance(error, Retry):
+        with suppress(TypeError, ValueError, OverflowError):  # it is no finite number: the backoff applies
+            return nanoseconds(max(error.delay, 0))
+    return None
 
 
 def warn_of_handler_outcome(step: str, outcome: object) -> None:

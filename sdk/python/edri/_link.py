@@ -215,8 +215,11 @@ class Link:
 
     def _read(self, connection: WebSocket, on_hello: Callable[[], None]) -> bool:
         pieces: list[bytes] = []
+        welcomes = self._welcomes
         while True:
             pieces.append(connection.receive())
+            if self._welcomes > welcomes:
+                self._wire.heard += 1
             if b"\n" not in pieces[-1]:
                 continue
             *lines, rest = b"".join(pieces).split(b"\n")
@@ -254,6 +257,7 @@ class Link:
         for part in self._parts:
             part.welcomed()
         self._welcomes += 1
+        self._wire.heard += 1
         self.connected.set()
 
 

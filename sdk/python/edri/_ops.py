@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -10,6 +9,7 @@ from datetime import datetime
 from typing import Any, Literal, Union
 
 from ._defaults import current
+from ._delayed import cancel_options, encode_later
 from ._json import encode_input, to_json
 from ._options import checked
 from ._run_names import encode_followed, encode_run
@@ -24,7 +24,6 @@ from ._values import (
     Run,
     encode_data,
     encode_event,
-    encode_time,
     nanoseconds,
 )
 
@@ -53,7 +52,7 @@ class AppendLater:
 @checked
 @dataclass(frozen=True)
 class CancelLater:
-    """Takes back a delayed event, or fails with "not_found". The default source is the writer's own."""
+    """Takes back the delayed events with an id. The default source is the writer's own."""
 
     id: str
     source: str = ""
@@ -174,9 +173,9 @@ def encode_op(op: Op, source: str) -> Message:
         key = {"bucket": op.bucket, "key": op.key, "revision": op.expected}
         return {"deleteKey" if isinstance(op, Delete) else "compareKey": key}
     if isinstance(op, AppendLater):
-        return {"appendLater": {"stream": op.stream, "event": encode_event(op.event, source), "at": encode_due(op)}}
+        return {"appendLater": encode_later(op, source)}
     if isinstance(op, CancelLater):
-        return {"cancelLater": {"source": op.source or source, "id": op.id}}
+        return {"cancelLater": {"source": op.source or source, "id": op.id, **cancel_options()}}
     if isinstance(op, Start):
         root = "effect/" if op.cause else ""  # effect ids begin with the run's id up to its first slash
         return {"startRun": {**encode_start(op), "id": op.id or f"{root}{uuid.uuid4()}"}}
@@ -213,9 +212,3 @@ def start_input(op: Start) -> str:
     """Another version of the workflow may have another annotation."""
     same = not op.version or op.version == getattr(op.workflow, "version", 0)
     return encode_input(op.workflow if same else "", op.input)
-
-
-def encode_due(op: AppendLater) -> str | None:
-    if (op.at is None) == (op.delay is None):
-        raise ValueError("a delayed event needs either at or delay")
-    return encode_time(op.at) if op.delay is None else nanoseconds(time.time() + op.delay)

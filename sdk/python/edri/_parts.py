@@ -107,6 +107,8 @@ class Wire:
         """The features of the current host."""
         self.inputs = Inputs()
         """The large inputs of steps, for the current connection."""
+        self.heard = 0
+        """Grows when data comes from a host that has answered hello."""
         self.finished = False
         """No connection follows."""
         self.debugging = False

@@ -19,6 +19,7 @@ from contextlib import suppress
 from multiprocessing.connection import Connection
 from queue import SimpleQueue
 
+from ._delayed import test_clusters
 from ._effects import Delivery, Failed, encode_failure, is_deliberate
 from ._runners import Code, OnThreads
 from ._values import Message
@@ -80,7 +81,7 @@ class _Child:
             if self._closed:
                 raise RuntimeError("the App has stopped")
             self._pipe, theirs = context.Pipe()
-            process = context.Process(target=_serve, args=(self._code, theirs), name="edri-" + self._name)
+            process = context.Process(target=_serve, args=(self._code, theirs, test_clusters), name="edri-" + self._name)
             with theirs:
                 process.start()
             self._process, self._ready = process, False
@@ -138,7 +139,8 @@ class _Child:
         raise ChildProcessError(f"its process ended with status {self._process.exitcode}")
 
 
-def _serve(pickled: bytes, pipe: Connection) -> None:
+def _serve(pickled: bytes, pipe: Connection, clusters: list[str]) -> None:
+    test_clusters.extend(clusters)
     # Ctrl-C and systemd signal the whole group, but the App decides when running work ends.
     # SIG_IGN would also apply to the programs that a handler starts.
     me = os.getpid()

@@ -25,6 +25,8 @@ class Tries:
         """Why each node failed last. One may refuse connections, while another says that there is no leader."""
         self.renewed = False
         """An attempt was repeated because its token or certificate was replaced meanwhile."""
+        self.if_unanswered = ""
+        """The cause to name if a node has taken the last attempt, and its answer has not come in time."""
         self._deadline = time.monotonic() + timeout
         self.stopping = stopping
         self.failures = 0
@@ -41,6 +43,8 @@ class Tries:
         if pause >= self.left() or self.stopping():
             if isinstance(error, NoToken):
                 raise error
+            if self.if_unanswered and self.in_doubt and isinstance(error.__cause__, TimeoutError):
+                raise Error("unavailable", f"{self.if_unanswered} ({error.message})") from error
             raise Error("unavailable", describe_outage(self.reasons, error.message)) from error
         if self.failures % 10 == 0:
             logger.warning("still retrying after %d attempts: %s", self.failures, error)

@@ -6,9 +6,11 @@ import math
 from collections.abc import Iterable
 from dataclasses import replace
 
+from ._delayed import delay_for_cluster, encode_due
 from ._ops import (
     Append,
     AppendLater,
+    CancelLater,
     CheckStream,
     Conflict,
     Delete,
@@ -16,7 +18,6 @@ from ._ops import (
     Put,
     Signal,
     Start,
-    encode_due,
     encode_op,
     encode_start,
     start_input,
@@ -44,6 +45,10 @@ def worker_effects(ops: Iterable[Op]) -> Message:
                 effect["expected"] = op.expected
             else:
                 effect["at"] = decode_time(encode_due(op) or 0).isoformat()
+                if delay := delay_for_cluster(op.delay):
+                    effect["delayMs"] = delay * 1000
+        elif isinstance(op, CancelLater):
+            kind, effect = "append", {"cancel": {"source": op.source, "id": op.id}}
         elif isinstance(op, CheckStream):
             kind, effect = "append", {"stream": op.stream, "expected": op.expected, "checkOnly": True}
         elif isinstance(op, Put):
@@ -61,17 +66,18 @@ def worker_effects(ops: Iterable[Op]) -> Message:
             kind, effect = "signal", {"id": encode_run(op.run)["id"], "name": op.name, "input": op.input}
         else:
             raise TypeError(
-                f"{op!r} cannot be committed here: use Append, AppendLater, CheckStream, Put, Delete, Start or Signal"
+                f"{op!r} cannot be committed here: use Append, AppendLater, CancelLater, CheckStream, Put, Delete, Start or Signal"
             )
         effects.setdefault(kind, []).append({name: value for name, value in effect.items() if value is not None})
     return effects
 
 
 def _worker_start(op: Start) -> Message:
-    conflict: Conflict = "use" if op.signal else "fail"
+    once = op.reuse == "never"
+    conflict: Conflict = "use" if op.signal or once else "fail"
     plain = Start(op.workflow, op.input, op.id, conflict=conflict, attributes=op.attributes, signal=op.signal)
-    if op != replace(plain, priority=op.priority):
-        raise ValueError('here a start takes only input, id, attributes, priority, and signal with conflict="use"')
+    if op != replace(plain, priority=op.priority, reuse="never" if once else plain.reuse):
+        raise ValueError('here a start takes only input, id, attributes, priority, and conflict="use" with signal or reuse="never"')
     named = {"workflow": encode_start(op)["type"], "id": op.id or None, "priority": op.priority or None}
     signal = op.signal and {"name": op.signal[0], "input": op.signal[1]}
-    return {**named, "input": start_input(op), "attributes": op.attributes, "signal": signal}
+    return {**named, "input": start_input(op), "attributes": op.attributes, "signal": signal, "once": once or None}

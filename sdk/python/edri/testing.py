@@ -19,6 +19,7 @@ from typing import Any, TypeVar, cast
 from ._app import App
 from ._client import Client
 from ._define import Step, Workflow, milliseconds
+from ._delayed import test_clusters
 from ._errors import Error
 from ._options import checked
 from ._seconds import Seconds, in_seconds
@@ -66,6 +67,8 @@ class Cluster:
     def __enter__(self) -> Cluster:  # noqa: PYI034
         with ExitStack() as stack:
             self.url = stack.enter_context(closing(_Process())).url
+            test_clusters.append(self.url)
+            stack.callback(test_clusters.remove, self.url)
             self._server = Server(self.url, None, None)
             declared = self._declaration
             client = Client(self.url, timeout=self._timeout, defaults=declared.version, silence=list(declared.silence))

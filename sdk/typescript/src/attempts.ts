@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Client } from "./client.js";
-import { describe, Failure } from "./errors.js";
+import { describe, Failure, Reject, Retry } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
 import { fromJSON, toJSON } from "./json.js";
 import { followingRun, hasDefaults, type Judge } from "./judge.js";
@@ -42,6 +42,9 @@ class Kept {
   beatTimer?: number;
   /** The next host does not want it. */
   lost = false;
+  /** How long it may run while no host is heard, and whether it was interrupted for that reason. */
+  cutOffMs = Infinity;
+  isCutOff = false;
   #controller?: AbortController;
 
   get controller(): AbortController {
@@ -88,6 +91,7 @@ export class Attempts {
       );
     } else this.#byKey.set(key, kept);
     kept.id = id;
+    kept.cutOffMs = message.cutOffMs ?? Infinity;
     this.#byId.set(id, kept);
     if (!attach) return void this.#run(kept, message);
     if (kept.beat !== undefined) this.#beat(kept);
@@ -109,6 +113,15 @@ export class Attempts {
     for (const kept of this.#byId.values()) kept.id = undefined;
     this.#byId.clear();
     for (const [key, kept] of this.#byKey) if (kept.lost) this.#byKey.delete(key);
+  }
+
+  /** Stops the attempts that another worker may have taken over, because no host has been heard for this time. */
+  silent(ms: number): void {
+    for (const kept of this.#byKey.values()) {
+      if (ms < kept.cutOffMs || kept.controller.signal.aborted) continue;
+      kept.isCutOff = true;
+      kept.interrupt("the worker reaches no node");
+    }
   }
 
   close(): void {
@@ -199,6 +212,10 @@ export class Attempts {
     const { name, attempt: number, run: runId } = message;
     const options = this.#steps.get(name)?.options;
     let error = asFailure(thrown, options?.throws ?? [], (text) => warn(this.judge, "error-field-lost", text, { detail: thrown }));
+    const verdict = hasDefaults({ ...this.judge, defaults: message.defaults }, "0.7") ? error : undefined;
+    if (verdict instanceof Retry || (verdict instanceof Reject && !isUnsendable(verdict))) {
+      error = new Failure(verdict.name, verdict.message, { final: verdict instanceof Reject });
+    }
     const listed = options?.retry?.nonRetryable;
     if (error instanceof Error && error.name === "Error" && listed?.includes(error.constructor.name) && !listed.includes("Error")) {
       const advice = `nonRetryable compares an error's name: set name in class ${error.constructor.name}, or list it in throws`;
@@ -212,6 +229,8 @@ export class Attempts {
       error instanceof Failure ? !String(error.type).startsWith("edri.") : error instanceof Error && listed?.includes(error.name);
     const expected = gaveUp || isDeclared || error === reason;
     kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
+    if (gaveUp && kept.isCutOff) kept.result += ',"cutOff":true';
+    if (verdict instanceof Retry && Number.isFinite(verdict.delayMs)) kept.result += members({ retryMs: verdict.delayMs });
     // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
     const isRefused = error instanceof Failure && error.type === "edri.invalid";
     const maxAttempts = message.maxAttempts ?? encodeRetry(options?.retry)?.attempts; // an older host sends no limit

@@ -7,7 +7,9 @@ import { connectionOf } from "./connection.js";
 import { Consumer } from "./consumer.js";
 import * as definitions from "./definitions.js";
 import { guardDuplicates } from "./duplicates.js";
+import { withDefaultId } from "./delayed.js";
 import { hasCode } from "./errors.js";
+import { existed } from "./existed.js";
 import { uniqueId } from "./guards.js";
 import { register } from "./hosts.js";
 import type { Judge } from "./judge.js";
@@ -128,13 +130,13 @@ export class Client {
   /** Appends an event at a later time. */
   async appendLater(stream: string, event: NewEvent, due: Due): Promise<Later> {
     const name = { source: event.source || this.#source, id: event.id || uniqueId() };
-    const { appendsLater } = await this.#execute({ ...due, op: "appendLater", stream, event: { ...event, ...name } });
+    const { appendsLater } = await this.#execute({ ...due, op: "appendLater", stream, event: withDefaultId(event, name.id) });
     return { ...name, at: wire.decodeTime(appendsLater.at) ?? new Date(0) };
   }
 
   /** Takes a delayed event back, and reports whether it was still waiting. */
   cancelLater({ source, id }: Pick<Later, "source" | "id">): Promise<boolean> {
-    return existed(this.#execute({ op: "cancelLater", source, id }));
+    return existed(this.#batcher.add({ cancelLater: { source, id } }));
   }
 
   /** Yields the matching events, including all that were acknowledged before. */
@@ -472,15 +474,5 @@ export class Client {
       if (hasCode(error, "not_found")) return undefined;
       throw error;
     }
-  }
-}
-
-async function existed(deleting: Promise<unknown>): Promise<boolean> {
-  try {
-    await deleting;
-    return true;
-  } catch (error) {
-    if (hasCode(error, "not_found")) return false;
-    throw error;
   }
 }

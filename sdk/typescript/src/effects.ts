@@ -1,6 +1,7 @@
 // Calls a handler, and turns its outcome into the operations that are committed with the acknowledgement.
 
 import { checkOps } from "./definitions.js";
+import { withDefaultId } from "./delayed.js";
 import { describe, Problem, Reject, Retry } from "./errors.js";
 import { Ids, type Keys } from "./ids.js";
 import { toJSON } from "./json.js";
@@ -107,6 +108,10 @@ export class Effects {
       const { id, cause } = this.ids.ofStart(effect.id, index, encodePassSignal(effect));
       const { startRun } = encodeOp({ ...effect, id }, this.source, this.judge);
       return { startRun: { ...startRun, cause: startRun.cause || cause } };
+    }
+    if (effect.op === "appendLater") {
+      const event = { ...this.#complete(effect.event, String(index)), id: effect.event.id };
+      return encodeOp({ ...effect, event: withDefaultId(event, this.ids.ofEvent(String(index))) }, this.source, this.judge);
     }
     if ("event" in effect) effect = { ...effect, event: this.#complete(effect.event, String(index)) };
     return encodeOp(effect, this.source, this.judge);

@@ -92,12 +92,12 @@ export class Failure extends Error {
   }
 }
 
-/** Thrown by a handler: a retry cannot help, so the event goes to the dead letters. */
+/** A retry cannot help: a handler's event goes to the dead letters, and a step fails (with the defaults of 0.7). */
 export class Reject extends Error {
   override name = "Reject";
 }
 
-/** Thrown by a handler: deliver the event again after this delay, instead of the backoff. */
+/** Try a handler, or a step with the defaults of 0.7, again after this delay instead of the backoff. */
 export class Retry extends Error {
   override name = "Retry";
 

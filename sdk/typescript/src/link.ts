@@ -27,10 +27,15 @@ const notHosts = [400, 404, 405, 415, 426];
 // How Node.js, Bun and Deno say that a thread's file is missing.
 const notLoaded = /cannot find module|module ?not ?found/i;
 
+// How often the link looks for a debugger, and for a silent host.
+const lookMs = 500;
+
 export interface Served {
   hello(): Message;
   receive(kind: string, message: Message, line: string): void;
   disconnected(): void;
+  /** Says for how long no host has been heard. Time in which the thread was blocked does not count. */
+  silent(ms: number): void;
   /** Reports whether a worker that stops still has work for a host. */
   busy(): boolean;
 }
@@ -59,6 +64,7 @@ export class Link {
   #measuresFirst: boolean;
   #thread?: Worker;
   #open = false;
+  #silentMs = 0;
   #lines = "";
   #flushIsDue = false;
   #onMessage: (message: FromThread) => void = () => {};
@@ -116,8 +122,12 @@ export class Link {
     const thread = this.#startThread();
     this.#thread = thread.on("message", (message: FromThread) => this.#onMessage(message));
     const inspector = await import("node:inspector").catch(() => undefined);
-    const look = () => Atomics.store(this.#shared, slots.debugger, Number(!!inspector?.url()));
-    const looking = setInterval(look, 500);
+    const look = () => {
+      Atomics.store(this.#shared, slots.debugger, Number(!!inspector?.url()));
+      worker.silent(this.#silentMs);
+      this.#silentMs += lookMs;
+    };
+    const looking = setInterval(look, lookMs);
     look();
     const ended = new AbortController();
     try {
@@ -296,6 +306,7 @@ export class Link {
         this.#post({});
       }
     }
+    if (ending.worked) this.#silentMs = 0;
     this.#flushSoon(); // so the answers to turns need no further round of the event loop
   }
 

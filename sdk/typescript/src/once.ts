@@ -36,7 +36,7 @@ export async function commitOnce(
 /** Leaves out the parts of an operation that differ in a repeat: new ids, traces, times from the clock, and defaults. */
 function withoutDefaults(op: Op, body: Message): Message {
   if (op.op === "start") return { ...body, id: op.id, sameWorkflow: undefined, traceparent: undefined, tracestate: undefined };
-  if (!("event" in op)) return { ...body, follow: undefined };
+  if (!("event" in op)) return { ...body, follow: undefined, missingOk: undefined };
   const { type, binaryData, attributes } = body.event;
   return { op: op.op, stream: op.stream, type, binaryData, subject: attributes.subject };
 }

@@ -163,7 +163,7 @@ const ops: Kinds<types.Op> = {
   check: { key: is.text, expected: is.integer, ...bucket },
   cancel: { run, reason: nullable(is.text) },
   terminate: { run, reason: nullable(is.text) },
-  cancelLater: { source: is.text, id: is.text, ...{ at: anything } }, // as appendLater returns them
+  cancelLater: { source: text, id: is.text, ...{ at: anything } }, // as appendLater returns them
 };
 
 export const reply = shape<types.Reply>({ status: integer, headers: optional(is.recordOf(written(is.text))), cookies: texts });
@@ -172,10 +172,12 @@ export const operations = listOf(byOp<types.Op>(ops));
 const respond = { data: anything, type: text, http: optional(reply), attributes: eventFields.attributes };
 export const effects = listOf(byOp<types.Effect>({ ...ops, respond }));
 
+const startOnce = { conflict: is.lenient(start.conflict), reuse: is.lenient(start.reuse) };
 export const writes = listOf(
   byOp<Write>({
     ...shared,
-    start: { workflow, input: anything, id: text, attributes: start.attributes, priority: integer, signal: firstSignal },
+    cancelLater: ops.cancelLater,
+    start: { workflow, input: anything, id: text, attributes: start.attributes, priority: integer, signal: firstSignal, ...startOnce },
     signal: { run: is.rule("the id of a run", is.asText), name: is.text, input: anything },
   }),
 );

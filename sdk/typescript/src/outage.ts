@@ -1,9 +1,12 @@
 // The message of a call that no node has served.
 
+import type { Tries } from "./tries.js";
+
 const advice = "If most nodes are down or cannot reach each other, see docs/incidents/no-leader.md";
 
 /** reasons has each node's last failure by URL. That of a node which was not reached begins with its URL. */
-export function describeOutage(reasons: ReadonlyMap<string, string>, last: string): string {
+export function describeOutage({ reasons, inDoubt, ifUnanswered }: Tries, last: string): string {
+  if (ifUnanswered && inDoubt && last.endsWith("no answer in time")) return `${ifUnanswered} (${last})`;
   const answers = [...reasons].map(([url, reason]) => (reason.startsWith(url) ? reason : `${url}: ${reason}`));
   if (![...reasons.values()].includes(last)) answers.push(last);
   const text = `no node could answer in time: ${answers.join("; ")}`;

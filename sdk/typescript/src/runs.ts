@@ -2,10 +2,11 @@
 
 import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
-import { Failure, hasCode, OutcomeUnknown, RunFailed } from "./errors.js";
+import { describe, Failure, hasCode, OutcomeUnknown, RunFailed } from "./errors.js";
 import { encodeFollowed } from "./follow.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON } from "./json.js";
+import { hasDefaults } from "./judge.js";
 import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Attributes, Run, RunState } from "./types.js";
@@ -127,10 +128,12 @@ export async function update<T>(
   { id = uniqueId(), timeoutMs = 30_000 }: UpdateOptions,
 ): Promise<T> {
   checkSent(input, `input of update ${name}`, transport.judge);
-  const request = { ...encodeFollowed(run, transport.judge), updateId: id, name, input: encodeInput(input) };
+  const sameName = hasDefaults(transport.judge, "0.7") || undefined;
+  const request = { ...encodeFollowed(run, transport.judge), updateId: id, name, sameName, input: encodeInput(input) };
   const tries = new Tries(timeoutMs);
+  tries.ifUnanswered = `run ${encodeRun(run).id} has not answered update ${name} yet: its handler may be slow, or it has no worker`;
   const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {
-    throw tries.inDoubt ? new OutcomeUnknown(`update ${id} was sent and may be handled`, { cause }) : cause;
+    throw tries.inDoubt ? new OutcomeUnknown(`update ${id} was sent and may be handled: ${describe(cause)}`, { cause }) : cause;
   });
   return answer(outcome);
 }

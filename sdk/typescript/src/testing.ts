@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { arch, env, platform } from "node:process";
 import type { Arrived } from "./arrived.js";
 import { Client } from "./client.js";
+import { testClusters } from "./delayed.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { EdriError } from "./errors.js";
 import { ownURL } from "./location.js";
@@ -41,7 +42,9 @@ export async function testCluster(options: TestOptions): Promise<TestCluster> {
   const client = new Client({ servers: url, hosts: url, token: null, tls: {}, warn: options.warn });
   const stop = new AbortController();
   let working: Promise<void> = Promise.resolve();
+  testClusters.add(url);
   const close = async () => {
+    testClusters.delete(url);
     stop.abort();
     await working.finally(() => client.close().finally(end));
   };

@@ -127,7 +127,7 @@ export class Transport {
     const pauseMs = 15 * 2 ** Math.min(++tries.failures, 6) * (1 - Math.random() / 2);
     if (pauseMs >= tries.leftMs || tries.stop?.aborted) {
       if (error instanceof NoToken) throw error;
-      throw new EdriError("unavailable", describeOutage(tries.reasons, error.detail));
+      throw new EdriError("unavailable", describeOutage(tries, error.detail));
     }
     if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts`, error);
     else if (tries.failures === 1 && error instanceof NoToken) this.warn(`edri: retrying: ${error.message}`, error);

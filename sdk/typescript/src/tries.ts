@@ -13,6 +13,8 @@ export class Tries {
   refusals = 0;
   /** Why each node failed last. One may refuse connections, while another says that there is no leader. */
   readonly reasons = new Map<string, string>();
+  /** The cause to name if a node has taken the last attempt, and its answer has not come in time. */
+  ifUnanswered = "";
   readonly #deadline: number;
 
   /** After stop, no further attempt begins. */

@@ -119,7 +119,7 @@ export type Op =
   | { op: "checkStream"; stream: string; expected: number | "exists" }
   | { op: "cancel" | "terminate"; run: Run | string; reason?: string }
   | ({ op: "appendLater"; stream: string; event: NewEvent } & Due)
-  | { op: "cancelLater"; source: string; id: string };
+  | { op: "cancelLater"; source?: string; id: string };
 
 export interface Once {
   /** A repeat with this key has no effect, for an hour at least. The same key with other data is "id_conflict". */

@@ -1,13 +1,14 @@
 // The JSON forms of events, keys and operations.
 
 import { Buffer } from "node:buffer";
+import { delayForCluster, dueTime, laterOptions } from "./delayed.js";
 import { describe } from "./errors.js";
 import { encodeFollowed } from "./follow.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import { hasDefaults, type Judge } from "./judge.js";
 import { encodePassSignal } from "./pass-signal.js";
-import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
+import type { Attributes, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 import { checkSent, checkStart, encodeStored } from "./unchanged.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
@@ -53,10 +54,12 @@ export function encodeOp(op: Op, source: string, judge: Judge): Message {
       return { deleteKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "start":
       return { startRun: { ...encodeStart(op, judge), id: runId(op) } };
-    case "appendLater":
-      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source, judge), at: encodeTime(dueTime(op)) } };
+    case "appendLater": {
+      const due = { at: encodeTime(dueTime(op)), delay: nanoseconds(delayForCluster(op)) };
+      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source, judge), ...due, ...laterOptions(op.event, judge) } };
+    }
     case "cancelLater":
-      return { cancelLater: { source: op.source, id: op.id } };
+      return { cancelLater: { source: op.source ?? source, id: op.id, missingOk: hasDefaults(judge, "0.7") || undefined } };
     case "check":
       return { compareKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "checkStream":
@@ -111,11 +114,6 @@ export function encodeTime(time: Date | undefined): string | undefined {
 
 export function decodeTime(nanoseconds: string | undefined): Date | undefined {
   return nanoseconds ? new Date(Number(BigInt(nanoseconds) / 1_000_000n)) : undefined;
-}
-
-export function dueTime({ at, delayMs }: Due): Date {
-  if ((at === undefined) === (delayMs === undefined)) throw new TypeError("a delayed event needs either at or delayMs");
-  return at ?? new Date(Date.now() + (delayMs ?? 0));
 }
 
 export function encodeRun(run: Run | string): Message {

@@ -172,7 +172,8 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   stop.addEventListener("abort", onStop);
   try {
     const busy = () => attempts.held.length > 0;
-    await link.run({ hello: () => ({ ...hello, held: attempts.held }), receive, disconnected, busy }, abort.signal);
+    const silent = (ms: number) => attempts.silent(ms);
+    await link.run({ hello: () => ({ ...hello, held: attempts.held }), receive, disconnected, silent, busy }, abort.signal);
   } finally {
     stop.removeEventListener("abort", onStop);
     clearTimeout(deadline);

@@ -63,8 +63,8 @@ export interface StepDefinition extends StepOptions {
 
 /** An effect of a step, or of a tunnel's commit. */
 export type Write =
-  | Extract<Op, { op: "append" | "appendLater" | "checkStream" | "put" | "delete" }>
-  | ({ op: "start" } & Pick<Start, "workflow" | "input" | "id" | "attributes" | "priority" | "signal">)
+  | Extract<Op, { op: "append" | "appendLater" | "cancelLater" | "checkStream" | "put" | "delete" }>
+  | ({ op: "start"; conflict?: "use"; reuse?: "never" } & Pick<Start, "workflow" | "input" | "id" | "attributes" | "priority" | "signal">)
   | { op: "signal"; run: string; name: string; input?: unknown };
 
 /** One call of a step's function. */

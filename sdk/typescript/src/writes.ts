@@ -1,15 +1,16 @@
 // Effects in the form of the worker protocol.
 
 import { checkOps } from "./definitions.js";
+import { delayForCluster, dueTime } from "./delayed.js";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import { type Judge, throwing } from "./judge.js";
 import * as rules from "./options.js";
-import { checked } from "./rules.js";
+import { checked, doubt } from "./rules.js";
 import type { NewEvent, StartOptions } from "./types.js";
 import { checkSent, checkStart } from "./unchanged.js";
 import { refusing } from "./unsendable.js";
-import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
+import { copyAttributes, encodeData, encodeOp, type Message } from "./wire.js";
 import type { Write } from "./workflow.js";
 
 export class Writes {
@@ -40,7 +41,9 @@ function encode(write: Write, judge: Judge): [string, Message] {
     case "append":
       return ["append", { stream: write.stream, expected: write.expected, event: encodeEvent(write.event, judge) }];
     case "appendLater":
-      return ["append", { stream: write.stream, at: dueTime(write), event: encodeEvent(write.event, judge) }];
+      return ["append", { stream: write.stream, at: dueTime(write), delayMs: delayForCluster(write), event: encodeEvent(write.event, judge) }];
+    case "cancelLater":
+      return ["append", { cancel: { source: write.source, id: write.id } }];
     case "checkStream":
       return ["append", { stream: write.stream, expected: write.expected, checkOnly: true }];
     case "put": {
@@ -55,16 +58,25 @@ function encode(write: Write, judge: Judge): [string, Message] {
       if ((write as StartOptions).passSignal) throw new TypeError("commit does not support passSignal: use ctx.spawn");
       checkStart(write, judge);
       const name = typeof workflow === "string" ? workflow : workflow.name;
-      return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal })) as Message];
+      return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal, once: startsOnce(write, judge) })) as Message];
     }
     case "signal":
       checkSent(write.input, `input of signal ${write.name}`, judge);
       return ["signal", fromJSON(toJSON({ id: write.run, name: write.name, input: write.input })) as Message];
     default:
       throw new TypeError(
-        `${describe(write)} is not an effect: op is append, appendLater, checkStream, put, delete, start or signal`,
+        `${describe(write)} is not an effect: op is append, appendLater, cancelLater, checkStream, put, delete, start or signal`,
       );
   }
+}
+
+/** Here conflict and reuse work only together. A start with a signal always uses an open run. */
+function startsOnce({ conflict, reuse, signal }: StartOptions, judge: Judge): true | undefined {
+  if (conflict === "use" && reuse === "never") return true;
+  if (reuse || (conflict && !(conflict === "use" && signal))) {
+    doubt(judge, 'commit ignores conflict and reuse of a start, unless they are "use" and "never": pass both, or use ctx.spawn');
+  }
+  return undefined;
 }
 
 function encodeEvent(given: NewEvent, judge: Judge): Message {

@@ -1,6 +1,7 @@
 // Each difference of the defaults 0.7, without and with the declaration.
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventType, handler, queue, requestType, Retry, step, tunnelType, workflow } from "edri";
 import { cluster, connect, idle, startProxy, startWorker, unique, until } from "./rig.mjs";
 
@@ -35,6 +36,71 @@ row("buckets", async ({ client, refused, name }) => {
   await watch();
   await client.deleteBucket(name);
   for (const options of [{}, { key: "k" }]) await refused(() => watch(options), { code: "not_found" });
+});
+
+async function idsIn(client, stream) {
+  const ids = [];
+  for await (const { id } of client.read({ stream })) ids.push(id);
+  return ids;
+}
+
+row("delayed events", async ({ defaults, client, name }) => {
+  let later;
+  for (const ms of [1000, 1000, 2000]) {
+    later = await client.appendLater(name, { type: "due", id: name }, { at: new Date(ms) });
+    await cluster.advance(1);
+  }
+  deepEqual(await idsIn(client, name), defaults ? [1, 2].map((second) => `${name}@1970-01-01T00:00:0${second}Z`) : [name]);
+  equal(await client.cancelLater(later), false);
+  const canceling = client.commit([{ op: "cancelLater", ...later }]);
+  await (defaults ? canceling : rejects(canceling, { code: "not_found" }));
+});
+
+row("delays on the test clock, and a run that starts once", async ({ t, defaults, client, name }) => {
+  const Go = eventType(name);
+  const once = workflow(unique(), 1, async () => {});
+  const start = { op: "start", workflow: once, id: name, conflict: "use", reuse: "never" };
+  const later = { op: "appendLater", stream: name, event: { type: "due" }, delayMs: 3_600_000 };
+  const remind = step("remind", { retry: { attempts: 1 } }, (_, attempt) => attempt.commit(later, start));
+  const code = workflow(name, 1, (ctx) => ctx.run(remind));
+  await startWorker(t, { defaults, workflows: [code, once], steps: [remind], handlers: [handler(name).on(Go, () => [later, start])] });
+  await client.commit([start]);
+  await cluster.advance("2h");
+  await cluster.result(await client.start(code));
+  await client.append(unique(), Go());
+  await client.appendLater(name, later.event, { delayMs: later.delayMs });
+  await cluster.advance("30m");
+  deepEqual(await idsIn(client, name), []);
+  await cluster.advance("1h");
+  deepEqual((await idsIn(client, name)).map((id) => id.includes("@")), [false, false, false]);
+  await rejects(client.commit([start]), { code: "exists" });
+});
+
+row("updates", async ({ defaults, client, name }) => {
+  const run = await client.start(workflow(name, 1, async () => {})); // it has no worker
+  const slow = { name: "OutcomeUnknown", message: /has not answered update reserve yet/ };
+  await rejects(client.update(run, "reserve", null, { id: "7", timeoutMs: 500 }), slow);
+  await client.terminate(run);
+  await rejects(client.update(run, "release", null, { id: "7" }), defaults ? { code: "id_conflict" } : { type: "edri.unhandled" });
+});
+
+row("a worker that hears no node", async ({ t, defaults, client, name }) => {
+  const proxy = await startProxy(t);
+  const copy = step("copy", { heartbeat: "3s", retry: { attempts: 1 } }, async (_, attempt) => {
+    proxy.edit = () => "";
+    try {
+      for (let i = 0; i < (defaults ? 600 : 42); i++) {
+        attempt.heartbeat();
+        await sleep(100, undefined, { signal: attempt.signal });
+      }
+      return "done";
+    } finally {
+      proxy.edit = undefined;
+    }
+  });
+  const code = workflow(name, 1, (ctx) => ctx.run(copy).catch((error) => error.type));
+  await startWorker(t, { defaults, servers: proxy.url, workflows: [code], steps: [copy] });
+  equal(await client.wait(await client.start(code)), defaults ? "edri.timeout" : "done");
 });
 
 row("mistakes of a client", async ({ client, refused, name }) => {

@@ -27,7 +27,7 @@ warnings:
 
   - code: handler-error-in-step
     in: [python]
-    meaning: A step raises `Reject` or `Problem`, which do not end its retries.
+    meaning: A step raises `Problem`, or `Reject` without the defaults of 0.7. Neither ends its retries.
     remedy: Raise `edri.Failure` with `final=True`.
 
   - code: error-class-lost
