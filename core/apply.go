@@ -139,6 +139,9 @@ func (c *State) applyCommit(m *commit) (Outcome, error) {
 	if m.first != s.last+1 {
 		return c.outOfSequence(m, s), nil
 	}
+	if m.afterSuccess && !s.lastSucceeded() {
+		return c.refuse(m, event.Errorf(event.CodeUnavailable, "sequence %d of session %d follows a commit that has failed, or whose result is no longer kept", m.first, s.id)), nil
+	}
 	if err := c.outdated(m, s); err != nil {
 		return c.refuseOutdated(m, err), nil
 	}

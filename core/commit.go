@@ -18,6 +18,7 @@ const (
 	fieldEach          = 6
 	fieldOps           = 7
 	fieldUnsearched    = 9
+	fieldAfterSuccess  = 10
 	fieldFingerprints  = 15
 	fieldWaiter        = 16
 	fieldPrincipal     = 17
@@ -38,6 +39,7 @@ type commit struct {
 	acked        uint64
 	each         bool
 	unsearched   uint64 // the sender has searched for duplicates below this position; 0 if it has not searched
+	afterSuccess bool   // the session's previous commit must have succeeded
 	ops          []op
 	appends      int // number of appends in ops
 	fingerprints []byte
@@ -126,6 +128,11 @@ func (c *commit) decodeField(f *wire.Fields) {
 	case fieldUnsearched:
 		if f.WantVarint() {
 			c.unsearched = f.Value
+		}
+	case fieldAfterSuccess:
+		c.afterSuccess = true
+		if f.WantVarint() && f.Value == 0 { // an older node could not decode the field
+			f.Failf("after_success can only be true")
 		}
 	case fieldFingerprints:
 		if f.WantBytes() {

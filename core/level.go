@@ -61,6 +61,9 @@ func (m *Mux) NeededLevel(sealed []byte) uint32 {
 	if c.unsearched != 0 {
 		needed = feature.Unsearched
 	}
+	if c.afterSuccess {
+		needed = feature.AfterSuccess
+	}
 	for _, o := range c.ops {
 		needed = max(needed, m.level(o))
 		if o.number == ops.DeleteProducer {

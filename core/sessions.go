@@ -2,6 +2,8 @@ package core
 
 import (
 	"encoding/binary"
+
+	"github.com/edri-io/edri/event"
 )
 
 const (
@@ -143,6 +145,14 @@ func (s *session) covering(sequence uint64) (keptResult, bool) {
 		b = rest
 	}
 	return keptResult{}, false
+}
+
+// lastSucceeded reports whether the stored result of the session's last commit is a success. So is the answer to a
+// repeated idempotency key, which has the position of the first commit.
+func (s *session) lastSucceeded() bool {
+	r, ok := s.covering(s.last)
+	failure, err := DecodeResultError(r.bytes)
+	return ok && err == nil && (failure == nil || failure.Code == event.CodeExists && failure.Position != 0)
 }
 
 // sessions holds all open client sessions in memory. State.Publish writes their changed rows once for each

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestSessionSequences(t *testing.T) {
@@ -328,5 +329,37 @@ func TestOnlyIdleSessionsExpire(t *testing.T) {
 	}
 	if got := brief(h.one(in(busy, 3))); got != "0:" {
 		t.Errorf("busy session: got %q", got)
+	}
+}
+
+func TestACommitCanDependOnItsPredecessor(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.rise()
+	session := h.openSession()
+	after := func(sequence uint64, id string) *edriv1.Commit {
+		c := in(session, sequence, add("a", id))
+		c.AfterSuccess = true
+		return c
+	}
+	for _, step := range []struct {
+		name   string
+		commit *edriv1.Commit
+		want   string
+	}{
+		{"without a predecessor", after(1, "0"), "unavailable"},
+		{"a success", in(session, 1, add("a", "1")), ""},
+		{"after a success", after(2, "2"), ""},
+		{"a failure", in(session, 3, at(9, add("a", "3"))), "revision_conflict"},
+		{"after a failure", after(4, "4"), "unavailable"},
+		{"a repeat keeps its result", after(2, "2"), ""},
+		{"the sequence is still free", in(session, 4, at(2, add("a", "5"))), ""},
+	} {
+		if got := h.one(step.commit).Error.GetCode(); got != step.want {
+			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
+		}
+	}
+	if got := h.cfg.Machines.NeededLevel(h.seal(after(5, "6"))); got != feature.AfterSuccess {
+		t.Errorf("it needs level %d, want %d", got, feature.AfterSuccess)
 	}
 }

@@ -206,6 +206,9 @@ type Commit struct {
 	// relies on the deduplication window. Where the window begins later, the commit is
 	// refused as compacted and consumes no sequence. 0: no such condition.
 	Unsearched uint64 `protobuf:"varint,9,opt,name=unsearched,proto3" json:"unsearched,omitempty"`
+	// If the session's previous commit has failed, or its result is no longer kept, this commit is refused as
+	// unavailable and consumes no sequence. A repeated idempotency key is no failure. From feature level 7 on.
+	AfterSuccess bool `protobuf:"varint,10,opt,name=after_success,json=afterSuccess,proto3" json:"after_success,omitempty"`
 	// Set by the node where the commit enters, refused from clients: 24 bytes per
 	// append, in order: SHA-256(source, id) cut to 16, then SHA-256(content) cut to 8.
 	Fingerprints []byte `protobuf:"bytes,15,opt,name=fingerprints,proto3" json:"fingerprints,omitempty"`
@@ -312,6 +315,13 @@ func (x *Commit) GetUnsearched() uint64 {
 		return x.Unsearched
 	}
 	return 0
+}
+
+func (x *Commit) GetAfterSuccess() bool {
+	if x != nil {
+		return x.AfterSuccess
+	}
+	return false
 }
 
 func (x *Commit) GetFingerprints() []byte {
@@ -9528,7 +9538,7 @@ var File_edriv1_edri_proto protoreflect.FileDescriptor
 
 const file_edriv1_edri_proto_rawDesc = "" +
 	"\n" +
-	"\x11edriv1/edri.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x0fedriv1/kv.proto\x1a\x11edriv1/cron.proto\x1a\x12edriv1/queue.proto\x1a\x13edriv1/tunnel.proto\x1a\x15edriv1/workflow.proto\"\x9b\x03\n" +
+	"\x11edriv1/edri.proto\x12\aedri.v1\x1a\x18edriv1/cloudevents.proto\x1a\x0fedriv1/kv.proto\x1a\x11edriv1/cron.proto\x1a\x12edriv1/queue.proto\x1a\x13edriv1/tunnel.proto\x1a\x15edriv1/workflow.proto\"\xc0\x03\n" +
 	"\x06Commit\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\fR\x05epoch\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12%\n" +
@@ -9539,7 +9549,9 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x03ops\x18\a \x03(\v2\v.edri.v1.OpR\x03ops\x12\x1e\n" +
 	"\n" +
 	"unsearched\x18\t \x01(\x04R\n" +
-	"unsearched\x12\"\n" +
+	"unsearched\x12#\n" +
+	"\rafter_success\x18\n" +
+	" \x01(\bR\fafterSuccess\x12\"\n" +
 	"\ffingerprints\x18\x0f \x01(\fR\ffingerprints\x12\x16\n" +
 	"\x06waiter\x18\x10 \x01(\x04R\x06waiter\x12\x1c\n" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +

@@ -289,6 +289,8 @@ const (
 	Defaults07 = 7
 	// FailDuplicates lets an append fail if its event is a duplicate.
 	FailDuplicates = 7
+	// AfterSuccess lets a commit depend on the success of its session's previous commit.
+	AfterSuccess = 7
 	// SameWorkflow lets a start refuse to use an open run of another workflow.
 	SameWorkflow = 7
 	// FollowRuns lets a signal, an update or a cancel reach the successor of the run that it names.

@@ -15,7 +15,7 @@ import itertools
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 
-from ._commit_many import SharingSessions
+from ._commit_many import SharingSessions, has_failed
 from ._errors import Error
 from ._order import Round, Write, is_outage, not_sent
 from ._values import Message
@@ -24,6 +24,9 @@ _MAX_OPS = 500
 _MAX_BYTES = 512 << 10
 # For a request with several commits. A session keeps 64 KiB of their results for a retry.
 _MAX_SEPARATE_OPS = 128
+
+# The rounds of the event loop in which a task fails, and its TaskGroup cancels the other tasks.
+_ROUNDS_TO_CANCEL = 3
 
 # No single write is to blame for these.
 _COMMON_FAILURES = {"unavailable", "unauthenticated", "no_space"}
@@ -95,21 +98,24 @@ class Batcher:
                 await self._commit_together(batch[len(batch) // 2 :])
                 return
             outcomes = _for_each(batch, error)
-        for write, outcome in zip(batch, outcomes):
-            write.end(outcome)
+        await _end(batch, outcomes)
 
     async def _commit_separately(self, batch: list[Write]) -> None:
         """Gives each write a commit of its own."""
         window = len(batch)
         while batch:
-            outcomes = await self._send_commits(batch[:window])
+            wanted = list(itertools.takewhile(lambda write: not write.outcome.done(), batch[:window]))
+            if not wanted:
+                batch[0].end({})
+                batch = batch[1:]
+                continue
+            outcomes = await self._send_commits(wanted)
             if not outcomes:
                 await self._commit_without_sharing(batch)
                 return
             if is_outage(outcomes[-1]):
                 outcomes += _for_each(batch[len(outcomes) :], not_sent())
-            for write, outcome in zip(batch, outcomes):
-                write.end(outcome["results"][0] if write.plain and isinstance(outcome, dict) else outcome)
+            await _end(batch, [o["results"][0] if write.plain and isinstance(o, dict) else o for write, o in zip(batch, outcomes)])
             batch = batch[len(outcomes) :]
             window = 2 * len(outcomes)  # a node that refuses many commits does not get the whole rest each time
 
@@ -126,6 +132,17 @@ class Batcher:
         for write in batch:
             apart._enqueue(write)
         await asyncio.wait([write.ended for write in batch])
+
+
+async def _end(batch: list[Write], outcomes: Sequence[Message | Exception]) -> None:
+    """Ends the first writes of a batch. After a failure, its caller can cancel the later writes before they are sent."""
+    if any(map(has_failed, outcomes)):
+        for write, outcome in zip(batch, outcomes):
+            write.answer(outcome)
+        for _ in range(_ROUNDS_TO_CANCEL):
+            await asyncio.sleep(0)
+    for write, outcome in zip(batch, outcomes):
+        write.end(outcome)
 
 
 def _waits_for(write: Write) -> list[asyncio.Future[bool]]:

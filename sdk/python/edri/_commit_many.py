@@ -2,6 +2,8 @@
 
 A request may have several commits with consecutive sequences. The cluster executes none of them before
 its predecessor, so they keep their order. A commit that may have been executed keeps its sequence.
+
+The cluster stops at a commit that fails, because its caller may then cancel the others, as a TaskGroup does.
 """
 
 from __future__ import annotations
@@ -42,6 +44,8 @@ class SharingSessions(Sessions):
             if tries.in_doubt:
                 session.reserved = session.done + len(sent)
             self._release(session, len(outcomes))
+            if outcomes and has_failed(outcomes[-1]):
+                return outcomes
             if tries.in_doubt and len(outcomes) < len(sent):
                 outcomes += await self._resolve(session, sent[len(outcomes) :], tries)
             elif len(outcomes) < len(commits):
@@ -80,6 +84,11 @@ class SharingSessions(Sessions):
                 return [*outcomes, error, *(OutcomeUnknown(*error.args) for _ in commits[len(outcomes) + 1 :])]
             tries = Tries(self._transport.timeout)
         return outcomes
+
+
+def has_failed(outcome: Message | Exception) -> bool:
+    """Reports whether an outcome is an error, other than the answer to a repeated idempotency key."""
+    return isinstance(outcome, Exception) and not (isinstance(outcome, Error) and outcome.code == "exists" and outcome.position)
 
 
 def _is_result(answer: Message) -> bool:

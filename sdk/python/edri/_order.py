@@ -30,6 +30,9 @@ class Write:
     def end(self, outcome: Message | Exception) -> None:
         self.after = []
         self.ended.set_result(is_outage(outcome))
+        self.answer(outcome)
+
+    def answer(self, outcome: Message | Exception) -> None:
         if self.outcome.done():
             return
         if isinstance(outcome, Exception):

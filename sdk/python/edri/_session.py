@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ._transport import with_ops
+from ._values import Message
 
 
 @dataclass
@@ -16,5 +17,7 @@ class Session:
     reserved: int = 0  # the sequences up to this one belong to commits that may have been executed
 
     def encode(self, ops: list[bytes], ahead: int = 0, each: bool = False) -> bytes:
-        turn = {"session": self.id, "sequence": self.done + 1 + ahead, "ackedThrough": self.done}
+        turn: Message = {"session": self.id, "sequence": self.done + 1 + ahead, "ackedThrough": self.done}
+        if ahead:  # an older node refuses even an empty option
+            turn["afterSuccess"] = True
         return with_ops({"epoch": self.epoch, **turn, "each": each}, ops)

@@ -1,6 +1,7 @@
 """Gathered commits share requests. integration/sdk_proxy_test.go explains the faults."""
 
 import asyncio
+import unittest
 from contextlib import suppress
 
 import edri
@@ -47,6 +48,25 @@ class Gather(AsyncCase):
         done = await asyncio.gather(*(self.keyed(client, i) for i in range(400)))
         self.assertEqual(requests(), 8)
         self.assertEqual([d.revision for d in done], list(range(1, 401)))
+        client, requests = await self.counted()
+        repeated = await asyncio.gather(*(self.keyed(client, i) for i in range(400)))
+        self.assertEqual((requests(), all(d.duplicate for d in repeated)), (8, True))
+
+    @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
+    async def test_a_task_group_stops_the_commits_behind_a_conflict(self):
+        name = self.name
+        for plan, conflict, plain in (("", 0, False), ("", 0, True), ("", 1, False), ("", 5, False), ("", 5, True), ("lose", 5, False)):
+            with self.subTest(plan, conflict=conflict, plain=plain):
+                self.name = f"{name}{plan}{conflict}{plain}"
+                client = await self.faulty_async("CommitMany", plan)
+                with suppress(Exception):
+                    async with asyncio.TaskGroup() as group:
+                        for i in range(10):
+                            key = "" if plain and i == conflict else f"{self.name}/{i}"
+                            expected = 99 if i == conflict else edri.ANY
+                            group.create_task(client.append(self.name, self.event(i), expected=expected, idempotency_key=key))
+                await self.keyed(client, 10)
+                self.assertEqual(await self.data(), [*range(conflict), 10])
 
     async def test_mixed_writes_share_requests_also_after_a_refusal(self):
         client, requests = await self.counted()
