@@ -94,6 +94,8 @@ func (e *Effects) Err() error {
 
 // Len returns the number of effects, without the response.
 func (e *Effects) Len() int {
+	effectsMu.Lock()
+	defer effectsMu.Unlock()
 	return len(e.Checks) + len(e.Cancels) + len(e.Appends) + len(e.Keys) + len(e.Runs)
 }
 

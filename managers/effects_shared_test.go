@@ -30,6 +30,9 @@ func TestGoroutinesMayShareEffects(t *testing.T) {
 				e.Put("", "line", i)
 				e.Signal("import", "line", i)
 			}
+			if e.Len() < 3*each {
+				t.Errorf("got %d effects, want at least the goroutine's own %d", e.Len(), 3*each)
+			}
 		})
 	}
 	wg.Wait()

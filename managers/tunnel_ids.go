@@ -16,9 +16,9 @@ func (s *served) place(through uint64, messages int, effects *Effects) string {
 	p, ok := s.end.NextPlace(through, messages)
 	if !ok {
 		if s.end.Kept() && effects.Len() > 0 {
-			s.reporter().Once(s.run.cfg.Subscription.Name).Warn(warnings.TunnelRandomID,
+			s.warn(warnings.TunnelRandomID,
 				"the handler commits before it has read or sent a new message, so a retry or a restore can repeat "+
-					"these writes with new ids; commit after a message, or give the events and runs your own ids", s.run.fields(s.delivery)...)
+					"these writes with new ids; commit after a message, or give the events and runs your own ids")
 		}
 		return rand.Text()
 	}

@@ -15,17 +15,16 @@ type tunnelWatch struct {
 	run      *run
 	counted  atomic.Bool  // effects has been set
 	effects  atomic.Int64 // the number of effects that EffectsFrom held at the last check
-	warned   atomic.Bool  // the warning about these effects was logged
 	received atomic.Bool  // a Receive loop has ended
-	informed atomic.Bool  // the handler has called Commit or Resumed, or the warning about its summary was logged
+	informed atomic.Bool  // the handler has called Commit or Resumed
 
 	committed   atomic.Uint64 // the last message that was marked as read at the previous commit
 	readSeveral atomic.Bool   // a commit has covered more than one new message
-	warnedAhead atomic.Bool   // the warning about reading ahead was logged
 }
 
+// reporter logs each warning once for the subscription, because its cause is in the handler's code.
 func (s *served) reporter() warnings.Reporter {
-	return warnings.Reporter{Logger: s.run.cfg.Logger, Silence: s.run.cfg.Silence}
+	return warnings.Reporter{Logger: s.run.cfg.Logger, Silence: s.run.cfg.Silence}.Once(s.run.cfg.Subscription.Name)
 }
 
 func (s *served) warn(w warnings.Warning, message string) {
@@ -39,12 +38,6 @@ func (s *served) logError(w warnings.Warning, message string) {
 	reporter.Warn(w, message, s.run.fields(s.delivery)...)
 }
 
-func (e *Effects) operations() int {
-	effectsMu.Lock()
-	defer effectsMu.Unlock()
-	return len(e.Checks) + len(e.Appends) + len(e.Keys) + len(e.Runs)
-}
-
 // checkEffects warns if the handler has added to EffectsFrom since the last check. Each attempt repeats the effects
 // from before the first check, so they are safe.
 func (s *served) checkEffects() {
@@ -53,7 +46,7 @@ func (s *served) checkEffects() {
 	}
 	n := int64(s.last.Len())
 	grown := s.effects.Swap(n) < n
-	if s.counted.Swap(true) && grown && !s.warned.Swap(true) {
+	if s.counted.Swap(true) && grown {
 		s.warn(warnings.TunnelLosesEffects, "a retry would lose the effects that the handler adds to EffectsFrom for a message, because it does not "+
 			"receive that message again; pass these effects to Commit")
 	}
@@ -70,7 +63,7 @@ func (s *served) checkMark() {
 
 // checkSummary warns about a handler that answers after its Receive loop, but saw only a part of the messages.
 func (s *served) checkSummary() {
-	if s.received.Load() && s.end.Resumed() && !s.informed.Swap(true) {
+	if s.received.Load() && s.end.Resumed() && !s.informed.Load() {
 		s.warn(warnings.TunnelPartialSummary, "the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts "+
 			"had handled; to collect all messages, read them with Next")
 	}
@@ -94,7 +87,7 @@ func (s *served) checkReadAhead(hasEffects bool) {
 	switch before := s.committed.Swap(read); {
 	case read > before+1:
 		s.readSeveral.Store(true)
-	case read == before && hasEffects && s.readSeveral.Load() && !s.warnedAhead.Swap(true):
+	case read == before && hasEffects && s.readSeveral.Load():
 		s.logError(warnings.TunnelReadsAhead, "the handler seems to read ahead; a commit marks all received messages as handled, so a retry loses "+
 			"the messages that wait in the handler's own queue; read the next message only after the commit")
 	}
