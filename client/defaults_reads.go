@@ -2,10 +2,8 @@ package client
 
 import (
 	"context"
-	"errors"
 	"math"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -13,16 +11,14 @@ import (
 
 // ErrNoBucket is wrapped by the error of a read of keys whose bucket does not exist, with the defaults of 0.7. That
 // error has the code invalid, so that a test for not_found matches only a missing key.
-var ErrNoBucket = errors.New("the bucket does not exist; create it, or correct its name")
+var ErrNoBucket = nobucket.Cause
 
 // keyReadError returns the error that a program gets from a read of a bucket's keys.
 func (c *Client) keyReadError(ctx context.Context, bucket string, err error) error {
 	if !nobucket.Is(err) || c.defaults(ctx) < defaults.V07 {
 		return err
 	}
-	e := event.Errorf(event.CodeInvalid, "read bucket %q", bucket)
-	e.Stream = event.AsError(err).Stream
-	return withCause(e, ErrNoBucket)
+	return nobucket.Refusal(bucket)
 }
 
 // hiddenFlag is a boolean that == ignores, because its two values are 0 and -0. Programs compare an empty list of a

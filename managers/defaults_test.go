@@ -2,6 +2,8 @@ package managers_test
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/managerstest"
 )
@@ -84,6 +87,40 @@ func TestAManagerWaitsForTheLevelOfItsDefaults(t *testing.T) {
 		handled, err := handlesEarlierEvent(t, cfg, declaring{refusals: refusals})
 		if handled != want || err != nil || !strings.Contains(log.String(), "the cluster has level 6") {
 			t.Errorf("after %d refusals: got %v and %v, want %v; log: %s", refusals, handled, err, want, &log)
+		}
+	}
+}
+
+func TestDefaultsOfAnEmptyListOfTypes(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		version string
+		types   []string
+		refused bool
+	}{{"", []string{}, false}, {"0.7", nil, false}, {"0.7", []string{}, true}} {
+		m, err := managers.New("m", managers.Config{Defaults: c.version, Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.HandleProcess(managers.Process{Command: []string{"true"}}, c.types...)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := m.Run(ctx, managerstest.NewCluster()); strings.HasSuffix(fmt.Sprint(err), "[empty-value]") != c.refused {
+			t.Errorf("got %v, want %+v", err, c)
+		}
+	}
+}
+
+func TestDefaultsOfATestClustersBuckets(t *testing.T) {
+	t.Parallel()
+	c := managerstest.NewCluster()
+	c.CreateBucket("stock")
+	for _, version := range []defaults.Version{defaults.Undeclared, defaults.V07} {
+		for bucket, isMissing := range map[string]bool{"default": false, "stock": false, "stokc": version == defaults.V07} {
+			_, err := c.ReadKey(defaults.With(t.Context(), version), bucket, "rice")
+			if errors.Is(err, nobucket.Cause) != isMissing || (event.CodeOf(err) == event.CodeNotFound) == isMissing {
+				t.Errorf("bucket %s with the defaults %q: got %v", bucket, version, err)
+			}
 		}
 	}
 }

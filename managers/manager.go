@@ -76,6 +76,8 @@ type Manager struct {
 	processes []processRoute
 	err       error // the first of Handle and HandleProcess
 	killed    bool  // under living.mu
+
+	hasEmptyList bool // HandleProcess got a list without types
 }
 
 // New returns a manager without handlers.

@@ -48,8 +48,8 @@ type processRoute struct {
 }
 
 // HandleProcess makes a process the handler of the given event types. Without types, it handles all
-// events that have no other handler. Call it before Run. If the registration is invalid, Run
-// returns the error.
+// events that have no other handler. With the defaults of 0.7, an empty list that is not nil is invalid. Call it before
+// Run. If the registration is invalid, Run returns the error.
 func (m *Manager) HandleProcess(p Process, types ...string) {
 	p, err := p.normalised()
 	if err != nil {
@@ -60,6 +60,7 @@ func (m *Manager) HandleProcess(p Process, types ...string) {
 		m.note(event.Errorf(event.CodeInvalid, "two processes have no event types; only one can handle all other types"))
 		return
 	}
+	m.hasEmptyList = m.hasEmptyList || types != nil && len(types) == 0
 	route := processRoute{process: p}
 	for _, typ := range types {
 		if slices.Contains(route.types, typ) || !m.claim(typ) {

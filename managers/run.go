@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
@@ -61,6 +62,9 @@ func (m *Manager) runOn(ctx context.Context, c Cluster) error {
 	version, err := defaults.OfWorker(m.cfg.Defaults, c)
 	if err != nil {
 		return err
+	}
+	if m.hasEmptyList && version >= defaults.V07 {
+		return warnings.Reporter{Defaults: version}.Warn(warnings.EmptyValue, "HandleProcess got an empty list of types; to handle all types, pass no list")
 	}
 	ctx = defaults.With(ctx, version) // the contexts of all handlers derive from this one
 	s, err := m.subscription()

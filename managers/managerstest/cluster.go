@@ -31,6 +31,7 @@ type Cluster struct {
 	givenUp       map[event.Position]string           // of them, and why
 	generation    uint64
 	keys          map[[2]string]managers.Key // by bucket and key
+	buckets       map[string]bool
 	keyChanges    event.Position
 	runs          []managers.RunChange
 	delayed       []managers.Append
@@ -47,6 +48,7 @@ func NewCluster() *Cluster {
 		requests:      make(map[event.Position]chan event.Event),
 		givenUp:       make(map[event.Position]string),
 		keys:          make(map[[2]string]managers.Key),
+		buckets:       map[string]bool{managers.DefaultBucket: true},
 		changed:       make(chan struct{}),
 	}
 }

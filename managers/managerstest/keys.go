@@ -5,15 +5,28 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/managers"
 )
 
 var _ managers.KeyReader = (*Cluster)(nil)
 
-// ReadKey returns a key. Keys never expire here, and their changes are not recorded as events.
-func (c *Cluster) ReadKey(_ context.Context, bucket, key string) (managers.Key, error) {
+// CreateBucket creates an empty bucket. Unlike in a real cluster, a write also creates its bucket.
+func (c *Cluster) CreateBucket(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.buckets[name] = true
+}
+
+// ReadKey returns a key. Keys never expire here, and their changes are not recorded as events. In a handler with the
+// defaults of 0.7, the error for a bucket that does not exist wraps client.ErrNoBucket.
+func (c *Cluster) ReadKey(ctx context.Context, bucket, key string) (managers.Key, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.buckets[bucket] && defaults.Of(ctx) >= defaults.V07 {
+		return managers.Key{}, nobucket.Refusal(bucket)
+	}
 	k, ok := c.keys[[2]string{bucket, key}]
 	if !ok {
 		return managers.Key{}, event.Errorf(event.CodeNotFound, "key %q of bucket %q does not exist", key, bucket)
@@ -35,6 +48,7 @@ func (c *Cluster) changeKeysLocked(changes []managers.KeyChange) {
 	for _, k := range changes {
 		c.keyChanges++
 		place := placeOf(k)
+		c.buckets[place[0]] = true
 		if k.Delete {
 			delete(c.keys, place)
 			continue

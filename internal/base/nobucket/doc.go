@@ -6,6 +6,7 @@ package nobucket
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/edri-io/edri/event"
@@ -18,8 +19,18 @@ func Error(bucket string) *event.Error {
 	return e
 }
 
-// Is reports whether a read of keys has failed because the bucket does not exist. With the defaults of 0.7, the Go
-// client gives that error the code invalid.
+// Cause is client.ErrNoBucket.
+var Cause = errors.New("the bucket does not exist; create it, or correct its name")
+
+// Refusal returns the error that a Go program with the defaults of 0.7 gets instead of Error. Its code is invalid, so
+// that a test for not_found matches only a missing key.
+func Refusal(bucket string) error {
+	e := event.Errorf(event.CodeInvalid, "read bucket %q", bucket)
+	e.Stream = event.KeyStreamPrefix + bucket
+	return fmt.Errorf("%w: %w", e, Cause)
+}
+
+// Is reports whether a read of keys has failed because the bucket does not exist.
 func Is(err error) bool {
 	e, ok := errors.AsType[*event.Error](err)
 	return ok && (e.Code == event.CodeNotFound || e.Code == event.CodeInvalid) && strings.HasPrefix(e.Stream, event.KeyStreamPrefix)
