@@ -90,6 +90,9 @@ class KeyCalls(Base):
         place: Message = {"from": start}
         tries = Tries(math.inf)
         await self._transport.require_level(tries)
+        if bucket != "default" and self._declaration.has("0.7"):  # a node also watches a deleted bucket
+            watched: Message = {"key": key} if key else {"prefix": prefix, "limit": 1}
+            await self._find("Keys/Get" if key else "Keys/List", {"bucket": bucket, **watched})
         while True:
             try:
                 with Attempt(self._transport, tries) as attempt:

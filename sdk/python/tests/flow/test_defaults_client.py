@@ -103,6 +103,11 @@ class Clients(Case):
             self.assertRaisesRegex(edri.Error, "not_found", next, read(bucket=self.name))
         self.new.create_bucket(self.name)
         self.assertTrue(is_empty(self.new))
+        start = self.new.put("k", 1, bucket=self.name)
+        self.new.delete_bucket(self.name)
+        self.assertEqual(next(self.old.watch(bucket=self.name, start=start)).key, "k")
+        for key in edri.ANY, "k":
+            self.assertRaisesRegex(edri.Error, "not_found", next, self.new.watch(key=key, bucket=self.name, start=start))
         self.new.delete_bucket("default")
         self.assertEqual((self.new.get("k"), list(self.new.entries())), (None, []))
 
