@@ -13,7 +13,7 @@ from collections.abc import Hashable, Sequence
 from typing import Any, SupportsIndex
 
 from ._corrections import outside_workflow, refuse_strictly
-from ._defaults import Declaration, Following, Mistake, current
+from ._defaults import UNDECLARED, Declaration, Following, Mistake, current
 from ._interpreter import frame_at
 from ._places import place_of_frame, with_place
 from ._warning_codes import ERROR_FROM, Code
@@ -101,6 +101,7 @@ def meet(value: object) -> None:
 def declaration_of(owner: object, defaults: str | None, silence: Sequence[str]) -> Declaration:
     """Returns the declaration of a new client or App, which also applies to the other options of its constructor."""
     declaration = Declaration(defaults, silence)
+    UNDECLARED.silence |= declaration.silence  # for the values that code builds outside any client or worker
     with Following(declaration):
         meet(owner)
     return declaration

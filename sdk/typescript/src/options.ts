@@ -7,7 +7,7 @@ import * as is from "./rules.js";
 import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
 import type { WorkflowOptions } from "./runs.js";
 import type * as types from "./types.js";
-import { isError } from "./warnings.js";
+import { isError, silencedInProcess } from "./warnings.js";
 import type { WorkOptions } from "./work.js";
 import type { RetryPolicy, StepDefinition, Write } from "./workflow.js";
 
@@ -327,6 +327,7 @@ export const client: Fields<types.ClientOptions> = {
 export function judgeOf(options: types.ClientOptions | undefined, ofClient: Judge = throwing): Judge {
   const defaults = sharedDefaults(is.checked(text, options?.defaults, "the option defaults"), ofClient.defaults);
   const silence = new Set([ofClient.silence ?? [], is.checked(texts, options?.silence, "the option silence") || []].flat());
+  for (const code of silence) silencedInProcess.add(code);
   return { ...ofClient, defaults, silence: [...silence] };
 }
 

@@ -23,12 +23,15 @@ interface WarnOptions {
 const maxWarned = 2000;
 const warned = new Set<string>();
 
+/** The codes that any client or worker silences. They apply to definitions and values that belong to neither. */
+export const silencedInProcess = new Set<string>();
+
 /** Logs a warning with its code, or has the judge refuse a mistake that is an error. */
 export function warn(judge: Judge, code: WarningCode, message: string, options: WarnOptions = {}): void {
   const { strict, quiet, once, withPlace, headline = message, detail } = options;
   if (isError(judge, code, strict)) return judge.refuse(withCode(message, code));
   if (errorFrom[code]) judge.mistakes?.push(withCode(placed(message, deepTypeError(message)), code));
-  if (quiet || judge.silence?.includes(code)) return;
+  if (quiet || (judge.silence ? judge.silence.includes(code) : silencedInProcess.has(code))) return;
   if (once !== undefined) {
     if (warned.has(once) || warned.size >= maxWarned) return;
     warned.add(once);

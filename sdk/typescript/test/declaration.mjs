@@ -1,7 +1,7 @@
 // How clients, workers and runs get their defaults, and how warnings are logged.
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { test } from "node:test";
-import { Client, eventType, handler, queue, Reject, step, workflow } from "edri";
+import { Client, eventType, handler, Problem, queue, Reject, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
 import { cluster, connect, idle, startProxy, startWorker, unique, until } from "./rig.mjs";
 
@@ -120,6 +120,14 @@ test("a warning has a code, which silences the warning but no error", async (t) 
   await startWorker(t, { defaults, workflows: [job], steps: [nothing], warn, silence: ["missing-await"] });
   await cluster.result(await cluster.client.start(job));
   deepEqual(codes, ["literal-star", "empty-value", "unlisted-queue"]);
+});
+
+test("any silence applies to the warnings that belong to no client or worker", (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  new Problem({}, "before");
+  connect(t, { silence: ["malformed-problem"] });
+  new Problem([], "after");
+  equal(mock.callCount(), 1);
 });
 
 test("a declared outcome is not logged", async (t) => {

@@ -12,6 +12,12 @@ from versions import LOSSY, Case, Declined, until, working
 
 
 class Warnings(Case):
+    def setUp(self):
+        super().setUp()
+        silence = patch("edri._defaults.UNDECLARED.silence", frozenset())
+        silence.start()
+        self.addCleanup(silence.stop)
+
     @contextmanager
     def warns(self, *codes):
         with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
@@ -39,6 +45,13 @@ class Warnings(Case):
             use(self.old)
         with self.refused("lossy-value"), edri.Client(defaults="0.7", silence=silence) as declared:
             use(declared)
+
+    def test_any_silence_applies_to_values_that_are_built_outside_a_worker(self):
+        with self.warns("doubtful-option"):
+            edri.RetryPolicy(non_retryable={})
+        edri.App(silence=["doubtful-option"])
+        with self.warns():
+            edri.RetryPolicy(non_retryable={})
 
     def test_an_app_silences_the_warnings_of_its_workflows_steps_and_handlers(self):
         def work(silence):
