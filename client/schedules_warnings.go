@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,7 +23,7 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 	}
 	skips := (s.Action.Request || s.Action.Start != nil) && s.Overlap != OverlapBufferAll && s.Overlap != OverlapAllow
 	if skips && s.CatchUp == CatchUpAll {
-		warn(warnings.CatchUpSkipped, "the overlap policy skips most missed times: use OverlapBufferAll")
+		warn(warnings.CatchUpSkipped, warnings.CatchUpSkipped.Text)
 	}
 	if skips && s.Every != 0 && s.Jitter > s.Every {
 		warn(warnings.JitterSkipsFires, "Jitter is longer than Every, so fires overlap and some are skipped: use OverlapBufferAll")
@@ -32,7 +31,7 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 	switch oldLimit := was.GetSpec().GetLimit(); {
 	case s.Limit == 0:
 	case s.Limit != oldLimit && was.GetFired() > 0:
-		warn(warnings.ScheduleLimitRestarts, "the new Limit does not count the fires so far", "limit", s.Limit, "fired", was.GetFired())
+		warn(warnings.ScheduleLimitRestarts, warnings.ScheduleLimitRestarts.Text, "limit", s.Limit, "fired", was.GetFired())
 	case s.Limit == oldLimit && was.GetLeft() == 0:
 		warn(warnings.ScheduleEnded, "the schedule has reached its Limit")
 	}
@@ -50,7 +49,7 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 // checkCronSteps reports the steps that exceed their field, such as */90 for the minutes.
 func (c *Client) checkCronSteps(ctx context.Context, s ScheduleSpec) error {
 	for _, expression := range append([]string{s.Cron}, s.ExcludeCron...) {
-		fields := slices.DeleteFunc(strings.Fields(expression), func(field string) bool { return strings.Contains(field, "TZ=") })
+		fields := strings.Fields(expression)
 		if len(fields) != 5 && len(fields) != 6 {
 			continue // a descriptor, or an expression that the cluster refuses
 		}

@@ -17,7 +17,7 @@ func TestSurprisingSchedulesAreLogged(t *testing.T) {
 		"":            {Action: request, CatchUp: CatchUpAll, Overlap: OverlapBufferAll},
 		"skips most":  {Action: request, CatchUp: CatchUpAll},
 		"Jitter":      {Action: request, Every: time.Second, Jitter: time.Minute},
-		"new Limit":   {Limit: 3},
+		"new limit":   {Limit: 3},
 		"has reached": {Limit: 2},
 		"has passed":  {End: time.Unix(1, 0)},
 	} {

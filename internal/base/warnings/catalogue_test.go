@@ -184,7 +184,7 @@ export const errorFrom: Partial<Record<WarningCode, string>> = {
 %s};
 
 /** The messages that several languages share. */
-export const texts: Partial<Record<WarningCode, string>> = {
+export const texts = {
 %s};
 `, generated, codes, mistakes, texts)
 }

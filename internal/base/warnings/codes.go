@@ -7,7 +7,7 @@ import "github.com/edri-io/edri/internal/base/defaults"
 var (
 	ActionReplaced          = Warning{Code: "action-replaced"}
 	BucketNotCreated        = Warning{Code: "bucket-not-created"}
-	CatchUpSkipped          = Warning{Code: "catch-up-skipped", Text: "the overlap policy skips most missed times: use the policy that buffers all fires"}
+	CatchUpSkipped          = Warning{Code: "catch-up-skipped", Text: "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)"}
 	ChangedCallInput        = Warning{Code: "changed-call-input"}
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}

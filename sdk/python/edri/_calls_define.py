@@ -18,6 +18,7 @@ from ._subscribe import Selection, Target, subscribe, target_settings
 from ._transport import Tries
 from ._types import Types, type_names, type_of
 from ._values import Event, Message, encode_event, encode_time, nanoseconds
+from ._warning_codes import TEXTS
 from ._warnings import meet, warn
 
 _LINEARIZABLE = {"consistency": "CONSISTENCY_LINEARIZABLE"}
@@ -252,14 +253,11 @@ def _warn_of_schedule(name: str, spec: Message, before: Message) -> None:
     was = before.get("spec", {})
     can_overlap = "start" in spec["action"] or "request" in spec["action"]
     if can_overlap and spec.get("catchUp") == "ALL" and spec.get("overlap") not in ("BUFFER_ALL", "ALLOW"):
-        warn("catch-up-skipped", f'schedule {name}: the overlap policy skips most missed times: add overlap="buffer_all"')
+        warn("catch-up-skipped", f"schedule {name}: {TEXTS['catch-up-skipped']}")
     limit = int(spec.get("limit", 0))
     if limit and limit != int(was.get("limit", 0)):
-        if fired := int(before.get("fired", 0)):
-            warn(
-                "schedule-limit-restarts",
-                f"schedule {name}: the new limit of {limit} does not count the {fired} fires so far",
-            )
+        if int(before.get("fired", 0)):
+            warn("schedule-limit-restarts", f"schedule {name}: new limit of {limit}: {TEXTS['schedule-limit-restarts']}")
     elif limit and not int(before.get("left", 0)):
         warn("schedule-ended", f"schedule {name} does not fire, because it has reached its limit: limit=0 removes the limit")
     if 0 < int(spec.get("end", 0)) < time.time_ns():

@@ -69,7 +69,7 @@ ERROR_FROM: dict[Code, str] = {
 
 # The messages that several languages share.
 TEXTS: dict[Code, str] = {
-    "catch-up-skipped": "the overlap policy skips most missed times: use the policy that buffers all fires",
+    "catch-up-skipped": "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)",
     "cron-step-too-large": "a cron step exceeds its field, so the schedule fires more often: use an interval",
     "schedule-limit-restarts": "the new limit does not count the fires so far",
 }

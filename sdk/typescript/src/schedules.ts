@@ -52,10 +52,10 @@ function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, 
   const { action, catchUp, overlap, limit } = schedule;
   const canOverlap = action.op === "start" || action.op === "request";
   if (canOverlap && catchUp === "all" && overlap !== "buffer_all" && overlap !== "allow") {
-    warnOf(transport, name, "catch-up-skipped", 'the overlap policy skips most missed times: add overlap: "buffer_all"');
+    warnOf(transport, name, "catch-up-skipped", texts["catch-up-skipped"]);
   }
   if (limit && limit !== Number(before.spec?.limit) && Number(before.fired) > 0) {
-    warnOf(transport, name, "schedule-limit-restarts", `the new limit of ${limit} does not count the ${before.fired} fires so far`);
+    warnOf(transport, name, "schedule-limit-restarts", `new limit of ${limit}: ${texts["schedule-limit-restarts"]}`);
   }
 }
 

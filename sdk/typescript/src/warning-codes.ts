@@ -59,8 +59,8 @@ export const errorFrom: Partial<Record<WarningCode, string>> = {
 };
 
 /** The messages that several languages share. */
-export const texts: Partial<Record<WarningCode, string>> = {
-  "catch-up-skipped": "the overlap policy skips most missed times: use the policy that buffers all fires",
+export const texts = {
+  "catch-up-skipped": "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)",
   "cron-step-too-large": "a cron step exceeds its field, so the schedule fires more often: use an interval",
   "schedule-limit-restarts": "the new limit does not count the fires so far",
 };

@@ -11,7 +11,7 @@ warnings:
     in: [go, python, typescript, cli]
     meaning: The schedule fires all missed times at once, so its overlap policy skips most of them.
     remedy: Choose the overlap policy that buffers all fires.
-    text: "the overlap policy skips most missed times: use the policy that buffers all fires"
+    text: "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)"
 
   - code: schedule-limit-restarts
     in: [go, python, typescript, cli]
