@@ -78,7 +78,7 @@ export function hasLostRace(promise: object): boolean {
   return interests.get(promise)?.state === "lost";
 }
 
-/** Wraps a combinator of Promise. A race, unlike Promise.all, gives up its members when it settles. */
+/** Wraps a combinator of Promise. It gives up its members when it rejects. A race also does so when it resolves. */
 export function tracking(real: Combinator, isRace: boolean): Combinator {
   return function (given) {
     if (this !== Promise || !(Symbol.iterator in Object(given))) return real.call(this, given);
@@ -98,8 +98,8 @@ export function tracking(real: Combinator, isRace: boolean): Combinator {
     };
     return derive(members, interest, () => {
       const promises = members.map((member) => Promise.resolve(member));
-      // It needs a race of its own: a callback on the code's race would hide an unhandled rejection.
-      if (isRace) (real.call(this, promises) as Promise<unknown>).then(giveUp, giveUp);
+      // It needs a promise of its own: a callback on the code's promise would hide an unhandled rejection.
+      (real.call(this, promises) as Promise<unknown>).then(isRace ? giveUp : undefined, giveUp);
       return real.call(this, promises) as object;
     });
   };

@@ -245,6 +245,7 @@ row("signals in races", async ({ t, defaults, client, name }) => {
     chain: (ctx) => lose(ctx, ctx.receive("s").then(String).catch(String).finally(String)),
     nested: (ctx) => lose(ctx, Promise.race([Promise.all([ctx.receiveAny(["s"])])])),
     batch: (ctx) => lose(ctx, ctx.receiveBatch("s")),
+    failedAll: (ctx) => Promise.all([ctx.receive("s"), ctx.receive("never", { timeout: 1 })]).catch(String),
     neverAwaited: (ctx) => void ctx.receive("s"),
     silenced(ctx) {
       const wait = ctx.receive("s");
