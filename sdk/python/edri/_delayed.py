@@ -1,18 +1,37 @@
-"""Encodes delayed events."""
+"""The operations on delayed events."""
 
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
+from datetime import datetime
 
 from ._defaults import current
-from ._values import Message, as_event, encode_event, encode_time, nanoseconds
-
-if TYPE_CHECKING:
-    from ._ops import AppendLater
+from ._options import checked
+from ._values import AnyEvent, Message, as_event, encode_event, encode_time, nanoseconds
 
 test_clusters: list[str] = []
 """The URLs of the test clusters that this process has open. Their clocks jump, so they must count a delay themselves."""
+
+
+@checked
+@dataclass(frozen=True)
+class AppendLater:
+    """Appends an event at a time, or after a delay. Give the event an id if you may want to cancel it."""
+
+    stream: str
+    event: AnyEvent
+    at: datetime | None = None
+    delay: float | None = None
+
+
+@checked
+@dataclass(frozen=True)
+class CancelLater:
+    """Takes back the delayed events with an id. The default source is the writer's own."""
+
+    id: str
+    source: str = ""
 
 
 def delay_for_cluster(delay: float | None) -> float | None:

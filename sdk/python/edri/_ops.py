@@ -5,10 +5,11 @@ from __future__ import annotations
 import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
 from typing import Any, Literal, Union
 
 from ._defaults import current
+from ._delayed import AppendLater as AppendLater
+from ._delayed import CancelLater as CancelLater
 from ._delayed import cancel_options, encode_later
 from ._json import encode_input, to_json
 from ._options import checked
@@ -36,26 +37,6 @@ class Append:
     stream: str
     event: AnyEvent
     expected: Expected = None
-
-
-@checked
-@dataclass(frozen=True)
-class AppendLater:
-    """Appends an event at a time, or after a delay. Give the event an id if you may want to cancel it."""
-
-    stream: str
-    event: AnyEvent
-    at: datetime | None = None
-    delay: float | None = None
-
-
-@checked
-@dataclass(frozen=True)
-class CancelLater:
-    """Takes back the delayed events with an id. The default source is the writer's own."""
-
-    id: str
-    source: str = ""
 
 
 @checked

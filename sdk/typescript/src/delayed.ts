@@ -2,7 +2,6 @@
 
 import { hasDefaults, type Judge } from "./judge.js";
 import type { Due, NewEvent } from "./types.js";
-import type { Message } from "./wire.js";
 
 /** The URLs of the test clusters that this process has open. Their clocks jump, so they must count a delay themselves. */
 export const testClusters = new Set<string>();
@@ -29,6 +28,6 @@ export function withDefaultId(event: NewEvent, id: string): NewEvent {
 }
 
 /** Returns the options of an edri.v1.AppendLater that depend on the defaults. */
-export function laterOptions(event: NewEvent, judge: Judge): Message {
+export function laterOptions(event: NewEvent, judge: Judge): { idPerTime?: true } {
   return event.id && !generated.has(event) && hasDefaults(judge, "0.7") ? { idPerTime: true } : {};
 }
