@@ -10,7 +10,7 @@ import (
 
 // guideSites runs the chapters of the guide that need a site of their own.
 func guideSites(t *testing.T, f fragments) {
-	routes := func(name string) string { return strings.TrimPrefix(f.take(t, name), "# site.yaml\nroutes:\n") }
+	routes := func(name string) string { return strings.TrimPrefix(f.take(t, name), siteHead) }
 	files := map[string]string{
 		"site.yaml":          "routes:\n  GET /order: {page: order.html, with: {order: key desk/order}}\n" + routes("Pagination: yaml") + routes("JSON reads: yaml"),
 		"pages/tickets.html": f.take(t, "Pagination: html"),
@@ -44,7 +44,7 @@ func guideSites(t *testing.T, f fragments) {
 func guideNotes(t *testing.T, f fragments) {
 	files := map[string]string{
 		"site.yaml": f.take(t, "Error pages: yaml") + f.take(t, "Field errors: yaml") +
-			strings.TrimPrefix(f.take(t, "Flash messages: yaml"), "# site.yaml\nroutes:\n") + "  GET /notes: {page: notes.html}\n",
+			strings.TrimPrefix(f.take(t, "Flash messages: yaml"), siteHead) + "  GET /notes: {page: notes.html}\n",
 		"types.yaml":         "set: s\ntypes: {note.written: {data: {required: [by], properties: {by: {}, zip: {type: string, pattern: '^[0-9]{5}$'}, text: {type: string, maxLength: 3}}}}}",
 		"pages/notes.html":   f.take(t, "Flash messages: html"),
 		"pages/missing.html": "Nothing here",
@@ -80,3 +80,6 @@ func guideLogin(t *testing.T, f fragments) {
 		s.do(t, "GET", "/", "", ann...).want(t, 303)
 	})
 }
+
+// siteHead is the text before the routes, in a fragment that has only routes.
+const siteHead = "# site.yaml\ndefaults: \"0.7\"\nroutes:\n"

@@ -28,7 +28,7 @@ func TestFragmentsOfTheSocketsGuideWork(t *testing.T) {
 	}
 	routes := "routes:\n"
 	for _, chapter := range []string{"WebSockets", "Uploads", "Tunnels"} {
-		routes += strings.TrimPrefix(f.take(t, chapter+": yaml"), "# site.yaml\nroutes:\n")
+		routes += strings.TrimPrefix(f.take(t, chapter+": yaml"), siteHead)
 	}
 	g := s.another(t, siteOf(t, map[string]string{"site.yaml": routes, "types.yaml": string(types)}), gateway.Options{})
 	socket, messages := f.take(t, "WebSockets: js"), f.take(t, "WebSockets: json")
