@@ -10,10 +10,12 @@ import (
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows/engine"
+	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func init() {
 	unary(edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit.audited("edri.control.set"))
+	unary(edriv1connect.WorkflowsAnswerProcedure, oneOp[edriv1.AnswerChanges](ops.AnswerChanges, (*edriv1.OpResult).GetWorkflowDefined), byCommit.audited("edri.control.set"))
 	unaryAtLeader(edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered.unaudited(onlyReads))
 	unaryAtLeader(edriv1connect.WorkflowsMoveRunsProcedure, decoded((*service).moveRuns),
 		on(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow).audited(typeRunsMoved))
@@ -57,6 +59,9 @@ func (s *service) listVersions(ctx context.Context, f *wire.Frame[edriv1.ListVer
 				Version: version.Version, Workers: uint32(version.Workers), Running: version.Running,
 				Waiting: uint64(version.Waiting), Unbegun: uint64(version.Unbegun),
 			})
+		}
+		for _, a := range w.Answers {
+			of.Answers = append(of.Answers, &edriv1.KeptAnswer{Answer: runwire.AnswerMessage(a), Until: a.Until.UnixNano()})
 		}
 		response.Workflows = append(response.Workflows, of)
 	}

@@ -2,15 +2,19 @@ package client
 
 import (
 	"context"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
 	workflowsListVersions unary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse] = edriv1connect.WorkflowsListVersionsProcedure
 	workflowsSetVersion   unary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]       = edriv1connect.WorkflowsSetVersionProcedure
+	workflowsAnswer       unary[edriv1.AnswerChanges, edriv1.WorkflowDefined]            = edriv1connect.WorkflowsAnswerProcedure
 	workflowsMoveRuns     unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]         = edriv1connect.WorkflowsMoveRunsProcedure
 )
 
@@ -26,6 +30,8 @@ type WorkflowVersions struct {
 	// More is true if the counts in VersionUse.Running are incomplete. They cover only the latest 100,000 runs of all
 	// workflows.
 	More bool
+	// Answers has the answers of AnswerChanges, oldest first.
+	Answers []workflows.ChangeAnswer
 }
 
 // VersionUse counts the workers and runs of one version of a workflow.
@@ -63,6 +69,9 @@ func (c *Client) listVersions(ctx context.Context, request *edriv1.ListVersionsR
 	list := make([]WorkflowVersions, len(m.Workflows))
 	for i, w := range m.Workflows {
 		list[i] = WorkflowVersions{Workflow: w.Name, NewRuns: w.NewRuns, Set: w.Set, More: m.More}
+		for _, kept := range w.Answers {
+			list[i].Answers = append(list[i].Answers, runwire.AnswerOf(kept))
+		}
 		for _, v := range w.Versions {
 			list[i].Versions = append(list[i].Versions, VersionUse{
 				Version: v.Version, Workers: int(v.Workers), Running: v.Running, Waiting: v.Waiting, Unbegun: v.Unbegun,
@@ -88,4 +97,12 @@ func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32)
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}
 	response, err := invoke(ctx, c.repeat, workflowsMoveRuns, request)
 	return response.GetMoved(), err
+}
+
+// AnswerChanges says how the runs of a workflow treat unfinished calls that new code changes, renames or drops. The
+// answers cover the calls that have begun, and the calls that begin within deployWithin (0 means one hour). A run
+// that is already paused for such a call continues after RetryRun.
+func (c *Client) AnswerChanges(ctx context.Context, workflow string, deployWithin time.Duration, answers ...workflows.ChangeAnswer) error {
+	_, err := invoke(ctx, c.repeat, workflowsAnswer, runwire.AnswersMessage(workflow, deployWithin, answers))
+	return err
 }

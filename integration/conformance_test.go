@@ -18,6 +18,9 @@ import (
 // runs at most once, an update, a cancel and compensations.
 const quickScenarios = "^(once|effects|queries-and-updates|canceled-step-succeeds)$"
 
+// deployScenarios replay a run with other code. The mode replay is stricter than a deploy, so they need the mode plain.
+const deployScenarios = ".-(work|pauses|goes-on)$"
+
 // verdict is a line of `edri workflow conform -o jsonl`.
 type verdict struct {
 	Mode, Scenario, Error string
@@ -48,6 +51,7 @@ func conform(t *testing.T, env []string, program ...string) {
 		{"--mode", "plain,replay"},
 		{"--mode", "cut,kill", "--only", quickScenarios, "--faults", "2"},
 		{"--defaults", "0.7", "--mode", "replay"},
+		{"--defaults", "0.7", "--mode", "plain", "--only", deployScenarios},
 		{"--defaults", "0.7", "--mode", "cut,kill", "--only", quickScenarios, "--faults", "1"},
 	}
 	if soak() {

@@ -39,6 +39,7 @@ var samples = map[protoreflect.Name]string{
 	"AppendLater":          `{"stream":"s","at":4102444800000000000,"event":` + sampleEvent + `}`,
 	"CancelLater":          `{"source":"/s","id":"1"}`,
 	"DefineWorkflow":       `{"name":"w","version":1}`,
+	"AnswerChanges":        `{"workflow":"w","answers":[{"name":"s","work":"SAME"}]}`,
 	"SetWorkflowVersion":   `{"name":"w"}`,
 	"StartRun":             `{"id":"new","type":"w","version":1}`,
 	"SignalRun":            `{"id":"r","signal":{"name":"n"}}`,

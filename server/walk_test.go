@@ -79,7 +79,7 @@ var allowed = []struct{ role, follows, may string }{
 		Types: Apply
 		Files: Read
 		Schedules: Create Update Delete Pause Trigger Backfill StopBackfill
-		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
+		Workflows: Define SetVersion Answer MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
 		Repairs: Preview
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
 		Op: change_pending retry_step dismiss_run dismiss_forgotten_failures start_bulk_repair stop_bulk_repair
@@ -89,7 +89,7 @@ var allowed = []struct{ role, follows, may string }{
 		Tunnels: Attach Close
 		Op: attach_tunnel close_tunnel
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill
-		Op: define_workflow set_workflow_version advance_run complete_step
+		Op: define_workflow set_workflow_version answer_changes advance_run complete_step
 		Op: cancel_run terminate_run pause_run retry_run reset_run delete_run`},
 	{role: access.Operator, follows: "any", may: `
 		Cluster: RemoveMember ReplaceMember Resume GetRetention SetRetention SetRetentionRule PurgeStream Erase
@@ -118,12 +118,12 @@ const onCall = `
 	Deletions: LinkBacklog
 	Queues: Get Pause
 	Op: pause_queue
-	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
+	Workflows: Get Query Wait WaitMany SetVersion Answer MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
 	Repairs: Preview
 	Tunnels: Get Close
 	Op: close_tunnel change_pending retry_step dismiss_run dismiss_forgotten_failures start_bulk_repair stop_bulk_repair
 	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill
-	Op: set_workflow_version complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
+	Op: set_workflow_version answer_changes complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
 	Paths: GET/metrics`
 
 // overLinks has the rights that the other side of a link shares with writers.

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
 )
@@ -63,6 +65,9 @@ func (r *live) advance() *Advance {
 	if !more || r.draining {
 		r.recordIDs(a)
 		r.noteChangedInputs(a)
+	}
+	if last := lastEventOf(a.Records); more && last != nil && m.defaults() >= defaults.V07 {
+		last.addWords(ids.MoreFollows)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.forgetBatch()
@@ -231,6 +236,9 @@ func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 
 func (r *live) giveEntry(e *Entry) {
 	record := Record{Entry: e.Number, Kind: e.Kind, Time: e.Time, Data: e.Data}
+	if e.Kind == KindWorkerLost && r.lossIsStale() {
+		record.Reject = &Error{Type: ErrorWorkerLost, Message: "the worker was lost before the step began"}
+	}
 	r.m.give(input{kind: e.Kind, time: e.Time, data: e.Data, record: &record})
 }
 
@@ -331,7 +339,7 @@ func (r *live) reportHalt(a *Advance) {
 		})
 		return
 	}
-	a.Busy, a.Block = true, &Block{Reason: f.reason, Details: mustMarshal(f.details)}
+	a.Busy, a.Block = true, &Block{Reason: f.reason, Details: f.encodeDetails()}
 }
 
 // insistOnEnd sets End.Insist, which ends the run although its inbox has unread inputs. It does so if the

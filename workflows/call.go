@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // call is the state of one call of the workflow's code. In a call, the code gets a group of inputs and runs until
@@ -65,6 +66,9 @@ func (m *machine) give(in input) {
 		m.out = slices.Insert(m.out, c.to, *in.record) // before the records that the inputs cause
 		c.to++
 		m.fed = c.to
+		if in.record.Reject != nil {
+			return
+		}
 	}
 	switch in.kind {
 	case KindUpdate:
@@ -109,6 +113,7 @@ func (m *machine) callCode() {
 	for m.code == nil && !m.halted() && m.arrivals.next() {
 		m.turn()
 	}
+	m.endIfReleased()
 	for _, l := range m.call.late {
 		if !m.giveLate(l) && l.record >= 0 {
 			kept = l.record // leave this input and all later inputs unconsumed
@@ -214,12 +219,15 @@ func (m *machine) noteCall(inputs int, held bool) {
 		// If this worker crashes, the next worker must ask for the same steps. But steps start at once if there is
 		// nothing to commit. So force a commit with a KindCalled record if the steps may depend on the time or on
 		// signals.
-		if note != (CallRecord{}) || c.saw && len(m.out) == 0 {
+		if note != (CallRecord{}) || len(m.out) == 0 && (c.saw || m.waitsAtOnce()) {
 			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)
 			inputs++
 			m.fed = max(m.fed, inputs)
 			c.notes++
+		}
+		if !held {
+			m.recordTaken(m.out[c.from:inputs])
 		}
 	}
 	if m.halt != nil {
@@ -228,6 +236,12 @@ func (m *machine) noteCall(inputs int, held bool) {
 	if !held {
 		m.events += c.notes
 	}
+}
+
+// waitsAtOnce reports whether the code of a run with the defaults of 0.7 waits right after its start or a reset. The
+// history must show that the code has come so far; see machine.hasPassed.
+func (m *machine) waitsAtOnce() bool {
+	return m.call.begins && m.underway == 0 && m.defaults() >= defaults.V07
 }
 
 // holdCall records the inputs so far without running the workflow's code. The code gets them later,

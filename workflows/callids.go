@@ -6,15 +6,18 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
-// Each of these is a "call", and its effect id is made from its hash.
+// Each of these is a "call", and its effect id is made from its hash. With the defaults of 0.7, a wait for an event is
+// a call too, so that a replay compares its match.
 //
 //  1. A call that the history records keeps its hash, even if new code changes its input. For the
-//     exception, see callinputs_astray.go.
+//     exception, see deploy_answers.go.
 //  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
 //  3. After a reset, all unfinished calls get hashes from the reset's key.
 //
@@ -35,6 +38,8 @@ type callIDs struct {
 	unrecorded []uint64
 	// highest is the sequence number of the last call, such as a step, that the replayed history records.
 	highest uint64
+	// names has the names of the steps that the history spells out, by their checksum.
+	names map[uint32]string
 }
 
 type callID struct {
@@ -43,6 +48,8 @@ type callID struct {
 	value uint32         // lets a replay detect a renamed step; see ids.RecordedCall.Value
 	input uint64         // checksum of the call's input; see ids.InputSum
 	at    event.Revision // revision of the replayed event that records the call, or 0
+	// beganMs is the time of that event, in milliseconds since 1970.
+	beganMs int64
 }
 
 // callData distinguishes a call, such as a step or a request, from the run's other calls of the same kind and name.
@@ -58,7 +65,7 @@ func (d *callData) id() callID {
 
 // callKinds names the kinds of calls. The names go into the hashes from which effect ids are made, so they
 // must never change.
-var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
+var callKinds = [...]string{opStep: changes.Step, opRequest: changes.Request, opEvent: changes.Event, opChild: changes.Child, opSend: "send"}
 
 // identify gives a call, such as a step, the hash from which its effect id is made. The last arguments are any id,
 // stream or subject that the workflow's code chose for the call.
@@ -69,8 +76,11 @@ func (m *machine) identify(o *op, input []byte, chosen ...string) {
 
 // identifyByDigest is like identify, for a caller that already has the results of ids.CallDigest.
 func (m *machine) identifyByDigest(o *op, digest ids.Hash, value uint32) {
-	m.unfinished.made = append(m.unfinished.made, o.seq)
 	o.data = &callData{ids.NameSum(o.name), value, digest}
+	if m.answers.held[o.seq] {
+		return // machine.release identifies the call, when the hashes of all earlier calls are known
+	}
+	m.unfinished.made = append(m.unfinished.made, o.seq)
 	m.findShifted(o)
 	m.askInput(o)
 	m.ids.give(o)
@@ -82,8 +92,12 @@ func (m *machine) hashOf(o *op) ids.Hash { return m.ids.bySeq[o.seq].hash }
 // hashed reports whether the run's effect ids are made from hashes. Otherwise they are made from counters.
 func (m *machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
 
-// hasPassed reports whether the history records a call, such as a step, that the workflow's code has not reached yet.
-func (m *machine) hasPassed() bool { return m.seq < m.ids.highest }
+// hasPassed reports whether the run has been beyond the place that its code has reached, although the replay expects
+// no further record. Either the history records a later call, such as a step, or it shows that the code has run with
+// these inputs until it waited.
+func (m *machine) hasPassed() bool {
+	return m.seq < m.ids.highest || m.call.replays != 0 && m.replay.rests && m.defaults() >= defaults.V07
+}
 
 func (c *callIDs) give(o *op) {
 	name, digest := o.data.name, o.data.digest
@@ -113,13 +127,29 @@ func (c *callIDs) give(o *op) {
 }
 
 func (c *callIDs) set(seq uint64, id callID) {
+	c.reserve(id.hash)
+	c.bySeq[seq] = id
+}
+
+// reserve keeps all further calls from getting a hash.
+func (c *callIDs) reserve(hash ids.Hash) {
 	if c.bySeq == nil {
 		c.bySeq = map[uint64]callID{}
 		c.taken = map[ids.Hash]bool{}
 		c.counts = map[ids.Hash]uint64{}
 	}
-	c.bySeq[seq] = id
-	c.taken[id.hash] = true
+	c.taken[hash] = true
+}
+
+// spell notes a step's name, and reports whether it was unknown.
+func (c *callIDs) spell(name string) bool {
+	if c.names == nil {
+		c.names = map[uint32]string{}
+	}
+	sum := ids.NameSum(name)
+	_, known := c.names[sum]
+	c.names[sum] = name
+	return !known
 }
 
 func (c *callIDs) forget(seq uint64) {
@@ -164,10 +194,16 @@ func keyOr(key, number string, at int64) ids.Hash {
 // and the operations that the input causes. These operations then already use the reset's new key.
 func (m *machine) readIDs(kind string, e *event.Recorded) {
 	c := &m.ids
+	for _, name := range ids.NamesOf(&e.Event) {
+		c.spell(name)
+	}
 	for call := range ids.CallsOf(&e.Event) {
-		id := callID{call.Hash, call.Name, call.Value, call.Input, e.Revision}
+		id := callID{call.Hash, call.Name, call.Value, call.Input, e.Revision, beganMs(e)}
+		if !m.answerID(call.Seq, &id) {
+			continue
+		}
 		m.inputs.read(call.Seq, id)
-		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == call.Name {
+		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == id.name {
 			old := c.bySeq[call.Seq]
 			c.set(call.Seq, id)
 			switch {
@@ -201,9 +237,9 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 		return
 	}
 	m.unfinished.recorded = nil
-	*c = callIDs{key: keyOr(reset.Key, reset.From, e.Time.UnixNano())}
+	*c = callIDs{key: keyOr(reset.Key, reset.From, e.Time.UnixNano()), names: c.names}
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
-		if o := m.ops[seq]; o.data != nil {
+		if o := m.ops[seq]; o.data != nil && o.state != opHeld {
 			c.give(o)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 )
@@ -12,6 +13,10 @@ import (
 // recordIDsAfter is how long a step may run while the hash of its effect id is not in the history. The
 // worker then makes a commit just to record the hash.
 const recordIDsAfter = time.Second
+
+// maxCallBytes limits the words about calls in one event. It leaves room for the counts of signals. The hashes of
+// ids.MaxRecordedCalls calls always fit.
+const maxCallBytes = 72_000
 
 // idRecording tracks when the worker must write the hashes of a run's new effect ids to the history.
 type idRecording struct {
@@ -32,24 +37,63 @@ func (r *live) recordIDs(a *Advance) {
 		return
 	}
 	place := carrierOf(a.Records)
-	if place < 0 && !r.recording.due && !r.h.alwaysReplays && !(r.draining && len(r.tasks) > 0) {
+	if place < 0 && !r.recording.due && !m.answers.due && !r.h.alwaysReplays && !(r.draining && len(r.tasks) > 0) {
 		return
 	}
 	r.recording.stop()
-	for calls := range slices.Chunk(m.takeUnrecorded(r.recording.begun), ids.MaxRecordedCalls) {
-		switch {
-		case place < 0:
-			place = 0
-			fallthrough
-		case a.Records[place].CallIDs != "":
+	m.answers.due = false
+	for i, words := range m.formatCalls(m.takeUnrecorded(r.recording.begun)) {
+		if place < 0 || i > 0 {
+			place = max(place, 0)
 			a.Records = slices.Insert(a.Records, place, Record{Kind: KindIDsRecorded, Time: r.h.clock.now(), Data: []byte("{}")})
 		}
-		a.Records[place].CallIDs = ids.FormatCalls(calls)
+		a.Records[place].addWords(words)
 	}
 	if place >= 0 && m.announcesCounts() {
 		carrier := &a.Records[place]
 		carrier.CallIDs = strings.TrimSpace(ids.CountsUndecoded + " " + carrier.CallIDs)
 	}
+}
+
+// formatCalls returns the words that record calls, in parts that each fit one event.
+//
+// With the defaults of 0.7, it also spells out the name of each open step once, because a person's answer about a
+// dropped step needs that name.
+func (m *machine) formatCalls(calls []ids.RecordedCall) (parts []string) {
+	for some := range slices.Chunk(calls, ids.MaxRecordedCalls) {
+		parts = append(parts, ids.FormatCalls(some))
+	}
+	for _, call := range calls {
+		o := m.ops[call.Seq]
+		if o == nil || o.kind != opStep || m.defaults() < defaults.V07 || !m.ids.spell(o.name) {
+			continue
+		}
+		word := ids.NameWord(o.name)
+		if last := &parts[len(parts)-1]; len(*last)+len(word) < maxCallBytes {
+			*last += " " + word
+		} else {
+			parts = append(parts, word)
+		}
+	}
+	return parts
+}
+
+// addWords adds words to the event's attribute callids.
+func (r *Record) addWords(words string) {
+	if r.CallIDs != "" {
+		words = r.CallIDs + " " + words
+	}
+	r.CallIDs = words
+}
+
+// lastEventOf returns the last record that becomes an event, or nil.
+func lastEventOf(records []Record) *Record {
+	for i := len(records) - 1; i >= 0; i-- {
+		if records[i].Reject == nil {
+			return &records[i]
+		}
+	}
+	return nil
 }
 
 // carrierOf returns the index of the history record that should carry the hashes of new effect ids. That is the last

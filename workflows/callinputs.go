@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/feature"
 )
@@ -18,11 +19,12 @@ const (
 	// the history records. That fails only tests and checks, and the run continues.
 	InputChanged = "changed"
 	// InputMoved says that the input of a call, such as a step, has changed, and that the workflow's code
-	// passes the recorded input to another call. The run is paused.
+	// passes the recorded input to another call. It also says that the code takes another number of signals than the
+	// history records. The run is paused.
 	InputMoved = "moved"
 	// InputAstray says that an unfinished step or other call may get a new effect id after a change of the code, or
 	// that other work may get the call's id. The run is paused until the workflow's code matches the history again,
-	// or a retry accepts RiskRepeat.
+	// or a ChangeAnswer covers the call. Without the defaults of 0.7, a retry must accept RiskRepeat instead.
 	InputAstray = "astray"
 )
 
@@ -45,6 +47,17 @@ type callInputs struct {
 	noted     []string // the names of the calls for which the history has a KindInputChanged event
 
 	protection protection
+}
+
+// protection is the state that a replay needs to detect that an effect id no longer belongs to the same work.
+type protection struct {
+	// This flag enables the check that each effect id still belongs to the same work. It is false in replays that
+	// only answer a query or test a retry, because they start no work.
+	on bool
+	// This set has the numbers of the failed steps and other calls, which a retry may start again. It is nil unless
+	// the history of a failed run is checked.
+	failed map[uint64]bool
+	acceptance
 }
 
 type askedCall struct {
@@ -98,13 +111,30 @@ func (m *machine) compareInputs() {
 	}
 	missing := m.findMissing()
 	astray := m.findAstray()
-	d := cmp.Or(c.findMoved(c.takeAsked()), astray)
+	d := cmp.Or(c.findMoved(c.takeAsked()), m.misplacedSignal(), astray)
 	if c.strict {
 		d = cmp.Or(d, missing, c.firstChange())
 	}
 	if d != nil {
 		m.fail(&fault{reason: reasonDivergence, details: d, err: d, keepsInputs: true})
 	}
+}
+
+// findAstray describes the first unfinished call, such as a step, whose effect id may no longer belong to the same work.
+func (m *machine) findAstray() *Divergence {
+	switch p := &m.inputs.protection; {
+	case !p.on:
+		return nil
+	case m.defaults() < defaults.V07:
+		return m.guessAstray()
+	case m.endAt != 0 && p.failed == nil:
+		return nil
+	}
+	return m.findChangedCalls()
+}
+
+func (m *machine) hasResult(call askedCall) bool {
+	return m.ops[call.seq] == nil && !m.inputs.protection.failed[call.seq]
 }
 
 // findMissing returns the first recorded call, such as a step, that the code has not made. Only a replay

@@ -15,7 +15,8 @@ type changedWait struct {
 
 // compareWait remembers a wait whose data differs from the next record in the history.
 func (r *replay) compareWait(o *op, kind string, data []byte) {
-	if o.kind != opTimer && o.kind != opEvent || len(r.expected) == 0 {
+	// With the defaults of 0.7, a wait for an event has data, and is compared like any other call.
+	if o.kind != opTimer && o.kind != opEvent || o.data != nil || len(r.expected) == 0 {
 		return
 	}
 	if was := r.expected[0].data; !bytes.Equal(was, data) && r.recorded(kind, o.seq) {

@@ -35,6 +35,8 @@ type CheckResult struct {
 	// Astray says that Error is about an effect id that may no longer belong to the same work: InputAstray or
 	// InputMoved.
 	Astray bool `json:"astray,omitempty"`
+	// Answered says that the run would be paused without a ChangeAnswer that the cluster has.
+	Answered bool `json:"answered,omitempty"`
 }
 
 const (
@@ -99,7 +101,7 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 			return err
 		}
 		files++
-		failed := checkFile(path, code)
+		answered, failed := checkFile(path, code)
 		if errors.Is(failed, errNoCode) {
 			return nil
 		}
@@ -107,7 +109,7 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 		if err != nil {
 			return err
 		}
-		result := CheckResult{File: file}
+		result := CheckResult{File: file, Answered: answered}
 		if failed != nil {
 			result.Error = failed.Error()
 			d, ok := errors.AsType[*Divergence](failed)

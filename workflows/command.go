@@ -69,8 +69,8 @@ type Record struct {
 	// Entry is the number of the queued input, such as a signal, that this record consumes. It is 0 if the worker
 	// made the event itself. Inputs are consumed in order, without gaps.
 	Entry uint64
-	// Reject refuses the consumed input, which is an update or an expired permit of a queue. The history
-	// does not record a refused input.
+	// Reject refuses the consumed input: an update, an expired permit of a queue, or an outdated notice of a lost
+	// worker. The history does not record a refused input.
 	Reject *Error
 
 	Kind string

@@ -112,6 +112,7 @@
 // paused, with both operations in the details, and nothing is committed.
 //
 // callinputs.go compares the inputs of the operations, and undecoded.go finds values that new code cannot decode.
+// signal_taken.go compares how many signals the code takes. deploy_questions.go finds changed unfinished calls.
 // arrival.go keeps timers in order with the other inputs.
 //
 // The code may also be in another language, behind a socket: see foreign.go and package internal/worker/host.

@@ -9,28 +9,39 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// readResets reads the resets in a history, and notes which earlier failures they discard. Call it before
-// the replay, because the workflow's code must not see these failures.
-func (m *machine) readResets(history iter.Seq2[event.Recorded, error]) error {
+// readRepairs reads the events of a history that change the meaning of earlier events: resets, which discard failures,
+// and answers about changed calls. Call it before the replay.
+func (m *machine) readRepairs(history iter.Seq2[event.Recorded, error]) error {
 	for e, err := range history {
 		if err != nil {
 			return fmt.Errorf("read resets of run %s: %w", m.run.ID, err)
 		}
-		if strings.TrimPrefix(e.Type, HistoryPrefix) != KindReset {
-			continue
+		switch strings.TrimPrefix(e.Type, HistoryPrefix) {
+		case KindReset:
+			err = m.readReset(&e)
+		case KindChangesAnswered:
+			err = m.readAnswers(&e)
 		}
-		var reset ResetRecord
-		if err := json.Unmarshal(e.Data, &reset); err != nil {
-			return fmt.Errorf("read history of run %s: revision %d: decode reset: %w", m.run.ID, e.Revision, err)
+		if err != nil {
+			return err
 		}
-		for _, failed := range reset.Failures {
-			if m.replay.undone == nil {
-				m.replay.undone = map[event.Revision]event.Revision{}
-			}
-			m.replay.undone[failed] = 1
-			if reset.Retry {
-				m.replay.undone[failed] = e.Revision
-			}
+	}
+	return nil
+}
+
+// readReset notes which earlier failures a reset discards. The workflow's code must not see these failures.
+func (m *machine) readReset(e *event.Recorded) error {
+	var reset ResetRecord
+	if err := json.Unmarshal(e.Data, &reset); err != nil {
+		return fmt.Errorf("read history of run %s: revision %d: decode reset: %w", m.run.ID, e.Revision, err)
+	}
+	for _, failed := range reset.Failures {
+		if m.replay.undone == nil {
+			m.replay.undone = map[event.Revision]event.Revision{}
+		}
+		m.replay.undone[failed] = 1
+		if reset.Retry {
+			m.replay.undone[failed] = e.Revision
 		}
 	}
 	return nil
@@ -71,10 +82,9 @@ func (o *op) restartsLater() bool {
 	return r.expects() && !r.recorded(KindStepStarted, o.seq) && !r.recorded(KindPermitAsked, o.seq)
 }
 
-// loadResets finds a run's resets before a replay, and passes them to machine.readResets. A reset follows discarded
-// events, so it always starts a new range of Run.History. Therefore loadResets reads only the first event of each
-// later range.
-func (h *host) loadResets(m *machine, run *Run) error {
+// loadRepairs finds the events for machine.readRepairs. Each of them starts a new range of Run.History, so loadRepairs
+// reads only the first event of each later range.
+func (h *host) loadRepairs(m *machine, run *Run) error {
 	if len(run.History) < 2 {
 		return nil
 	}
@@ -82,5 +92,5 @@ func (h *host) loadResets(m *machine, run *Run) error {
 	for _, part := range run.History[1:] {
 		begins = append(begins, Range{From: part.From, To: part.From, Since: part.Since})
 	}
-	return m.readResets(h.cluster.History(h.base, run.ID, begins))
+	return m.readRepairs(h.cluster.History(h.base, run.ID, begins))
 }

@@ -106,6 +106,9 @@ func (m *machine) hasCompensated() bool { return m.undoing && m.seq > m.beforeUn
 
 // finish ends the run.
 func (m *machine) finish(result json.RawMessage, err error, next *continued) {
+	if m.holdEnd(func() { m.finish(result, err, next) }) {
+		return
+	}
 	end := &End{Status: Completed, Result: result}
 	kind, record := KindCompleted, EndRecord{Result: result}
 	switch {

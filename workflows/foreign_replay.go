@@ -70,8 +70,9 @@ func (c *foreignCode) restart() *foreignCode {
 	m := c.m
 	c.copy.Drop()
 	inputs := callInputs{strict: m.inputs.strict, protection: m.inputs.protection}
+	answers := newAnswers(m.answers.bySeq)
 	*m = machine{def: m.def, run: m.run, co: newCoroutines(0), ops: make(map[uint64]*op), replay: replay{undone: m.replay.undone, rules: m.replay.rules}, inputs: inputs}
-	m.root = &scope{m: m}
+	m.root, m.answers = &scope{m: m}, answers
 	m.code = newForeignCode(m, m.def.worker.Open())
 	return m.code
 }

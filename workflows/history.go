@@ -41,6 +41,8 @@ const (
 	// for it. The cluster answers in the same commit that executes the Send command.
 	KindSendCompleted = "send.completed" // the data has the numbers of the operation (seq) and the other run (run)
 	KindSendFailed    = "send.failed"    // the data has the operation's number (seq) and the error
+	// KindCallDropped says that the cluster has ended a call, because a person has answered that new code does other work.
+	KindCallDropped = "call.dropped" // the data is the call's number (type Seq)
 	// KindReset marks the point of a reset in the new run's history. There the workflow's code asks again for the
 	// operations that it was waiting for. The cluster writes this event directly to the history.
 	KindReset = "reset" // the event's data has type ResetRecord
@@ -88,6 +90,11 @@ const (
 	// KindMoved says that the run begins with another version of its code than it was started with.
 	KindMoved = "moved" // the event's data has type MoveRecord
 )
+
+// KindChangesAnswered says how a replay treats the unfinished calls that new code has changed; see ChangeAnswer. The
+// cluster writes this event directly to the history. Its data lists the calls, each with seq, kind and name. A call
+// that is the same work also has its new name, in the field becomes.
+const KindChangesAnswered = "changes.answered"
 
 // Started is the data of a run's first event.
 type Started struct {
@@ -282,7 +289,7 @@ type CallRecord struct {
 // InputChange says that steps or other calls with this name got different inputs in a replay than in the
 // original execution. The run has continued anyway.
 type InputChange struct {
-	Kind  string `json:"kind"` // the kind of the calls: "step", "request", "child" or "send"
+	Kind  string `json:"kind"` // the kind of the calls: "step", "request", "child", "event" or "send"
 	Name  string `json:"name,omitempty"`
 	First uint64 `json:"first"` // the number of the first such call
 }

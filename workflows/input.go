@@ -36,7 +36,7 @@ func classOf(kind string) class {
 	case KindStarted, KindSignal, KindUpdate, KindTimerFired, KindResponse, KindRequestExpired,
 		KindEvent, KindChildCompleted, KindChildFailed, KindCancelRequested, KindWorkerLost,
 		KindRetryRequested, KindStepResolved, KindStepHeartbeat, KindStepCompleted, KindStepFailed, KindReset,
-		KindPermitGranted, KindPermitRefused, KindSendCompleted, KindSendFailed:
+		KindPermitGranted, KindPermitRefused, KindSendCompleted, KindSendFailed, KindCallDropped:
 		return classInput
 	case KindStepStarted, KindTimerSet, KindTimerCanceled, KindRequestSent, KindRequestDropped,
 		KindEventAwaited, KindEventDropped, KindChildStarted, KindChildCanceled, KindUpdateCompleted,
@@ -51,7 +51,7 @@ func classOf(kind string) class {
 
 // apply updates the run's state with an input. It does not run the workflow's code; the caller does that afterwards.
 func (m *machine) apply(in input) {
-	if m.replay.undone[in.at] != 0 && m.holdForRetry(in) {
+	if m.applyToDropped(in) || m.replay.undone[in.at] != 0 && m.holdForRetry(in) {
 		return
 	}
 	switch in.kind {
@@ -93,6 +93,7 @@ func (m *machine) apply(in input) {
 		decodeInput(m, in, func(r StepResolved) { m.applyResolved(in, r) })
 	case KindReset:
 		m.replay.reset = in.at
+		m.taken.cut(in.at)
 		decodeInput(m, in, func(r ResetRecord) {
 			m.cutIDs(in.at, &r)
 			m.applyReset(in.at, &r)

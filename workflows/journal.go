@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // Match selects events of the journal.
@@ -42,10 +43,12 @@ func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
 		o.resolve(nil, refusal(err))
 		return &Future[event.Recorded]{o}
 	}
-	data := mustMarshal(AwaitRecord{
-		Seq: o.seq, Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After,
-	})
-	m.emitOpen(o, KindEventAwaited, data, AwaitEvent{
+	record := AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
+	if m.defaults() >= defaults.V07 {
+		m.identify(o, mustMarshal(record))
+	}
+	record.Seq = o.seq
+	m.emitOpen(o, KindEventAwaited, mustMarshal(record), AwaitEvent{
 		Seq: o.seq, Type: match.Type, StreamPrefix: match.StreamPrefix, Filter: match.Filter, Match: maps.Clone(match.Values), After: match.After,
 	})
 	return &Future[event.Recorded]{o}

@@ -278,7 +278,7 @@ func (r *live) load() bool {
 	if r.run.Advance > 0 {
 		r.h.stats.replays.Add(1)
 	}
-	err := r.h.loadResets(m, &r.run)
+	err := r.h.loadRepairs(m, &r.run)
 	if err == nil {
 		err = m.replayAll(r.history(), r.h.clock.now())
 	}

@@ -60,6 +60,8 @@ type machine struct {
 	stepLimit   stepLimit
 	ids         callIDs
 	inputs      callInputs
+	answers     answers
+	taken       takenSignals
 	decoding    decoding
 	arrivals    arrivals
 	oversize    oversize
@@ -104,6 +106,14 @@ type fault struct {
 	// keepsInputs makes the worker commit the records that fault.kept counts, even if the workflow's code differs
 	// from its history. After such a difference, the worker normally commits nothing.
 	keepsInputs bool
+}
+
+// encodeDetails returns the Block.Details.
+func (f *fault) encodeDetails() []byte {
+	if d, ok := f.details.(*Divergence); ok {
+		return mustMarshal(d.details())
+	}
+	return mustMarshal(f.details)
 }
 
 func newMachine(def *definition, run Run, limit time.Duration) *machine {

@@ -97,6 +97,7 @@ const (
 	opBlocked
 	opQueued
 	opPermit
+	opHeld // see deploy_answers.go
 )
 
 // resolve ends an operation with a result or an error.
@@ -143,7 +144,7 @@ func (o *op) cancel(why *Error) {
 	case o.state == opBackoff:
 		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
 		o.resolve(nil, why)
-	case o.state == opBlocked, o.state == opQueued:
+	case o.state == opBlocked, o.state == opQueued, o.state == opHeld:
 		o.resolve(nil, why)
 	case o.state == opPermit:
 		m.dropPermit(o)

@@ -85,8 +85,7 @@ func (r *live) advanced(a *Advanced) {
 		}
 	}
 	if sent.Block != nil {
-		r.h.stats.blocked.Add(1)
-		r.h.cfg.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", sent.Block.Reason, "details", string(sent.Block.Details))
+		r.logBlock(sent.Block)
 		r.draining = true // running steps may finish
 	}
 	if r.trace != nil && (sent.Block != nil || endOf(sent) != nil) {
@@ -101,6 +100,19 @@ func (r *live) advanced(a *Advanced) {
 	case sent.Block != nil && r.m.halt != nil:
 		r.release("the code cannot go on")
 	}
+}
+
+func (r *live) logBlock(b *Block) {
+	if r.m != nil && r.m.halt != nil {
+		if d, ok := r.m.halt.details.(*Divergence); ok && d.question != nil {
+			// The worker does not know whether the cluster had an answer.
+			r.h.cfg.Logger.Warn("the code has changed an unfinished call, so the run is paused unless an answer covers the change",
+				"run", r.run.ID, "workflow", r.run.Type, "recorded", d.Recorded, "asked", d.Asked, "remedy", d.Remedy)
+			return
+		}
+	}
+	r.h.stats.blocked.Add(1)
+	r.h.cfg.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", b.Reason, "details", string(b.Details))
 }
 
 // clearAdvance forgets the run's pending commit, whether the commit has succeeded or not.

@@ -68,7 +68,7 @@ func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *
 	h.countWhileStuck(m)
 	defer h.closeMachine(m)
 	h.stats.replays.Add(1)
-	if err := h.loadResets(m, &m.run); err != nil {
+	if err := h.loadRepairs(m, &m.run); err != nil {
 		return nil, toError(err)
 	}
 	if err := m.replayAll(h.cluster.History(h.base, q.Run.ID, q.Run.History), now); err != nil {

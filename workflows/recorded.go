@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/format/changes"
 )
 
 // ReadHistory reads a history as `edri workflow history ID -o jsonl` writes it: events in
@@ -66,7 +68,7 @@ func CheckRecorded(dir string, code ...Defined) (files int, err error) {
 			return err
 		}
 		files++
-		if err := checkFile(path, code); err != nil {
+		if _, err := checkFile(path, code); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", path, err))
 		}
 		return nil
@@ -77,19 +79,20 @@ func CheckRecorded(dir string, code ...Defined) (files int, err error) {
 	return files, errors.Join(errs...)
 }
 
-func checkFile(path string, code []Defined) error {
+// checkFile replays the history in a file. It reports whether the run needs the answers in the file's folder.
+func checkFile(path string, code []Defined) (answered bool, _ error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer f.Close()
 	history, err := ReadHistory(f)
 	if err != nil {
-		return err
+		return false, err
 	}
 	var began Started
 	if len(history) == 0 || history[0].Type != HistoryPrefix+KindStarted || json.Unmarshal(history[0].Data, &began) != nil {
-		return errors.New("is not the history of a run; export one with 'edri workflow history ID -o jsonl'")
+		return false, errors.New("is not the history of a run; export one with 'edri workflow history ID -o jsonl'")
 	}
 	for _, e := range history {
 		var moved MoveRecord
@@ -99,10 +102,54 @@ func checkFile(path string, code []Defined) error {
 	}
 	for _, d := range code {
 		if def := d.definition(); def.name == began.Type && def.version == began.Version {
-			return Check(d, history)
+			return checkAnswered(d, history, filepath.Dir(path))
 		}
 	}
-	return fmt.Errorf("%w for workflow %s, version %d", errNoCode, began.Type, began.Version)
+	return false, fmt.Errorf("%w for workflow %s, version %d", errNoCode, began.Type, began.Version)
 }
 
 var errNoCode = errors.New("there is no code")
+
+// checkAnswered is like Check, but applies the answers in a folder as the cluster would.
+func checkAnswered(d Defined, history []event.Recorded, dir string) (answered bool, _ error) {
+	const mostRounds = 100
+	for round := 0; ; round++ {
+		failed := Check(d, history)
+		diverged, ok := errors.AsType[*Divergence](failed)
+		if !ok || diverged.question == nil || round == mostRounds {
+			return round > 0, failed
+		}
+		answers, err := readAnswersFile(dir)
+		if err != nil {
+			return false, err
+		}
+		decided, ok := changes.Decide(diverged.question.calls, answers)
+		if !ok {
+			return false, failed
+		}
+		if hasFailed(history) {
+			return true, nil // only a retry would apply the answers
+		}
+		history = withAnswers(history, decided)
+	}
+}
+
+// readAnswersFile returns no answers if the folder has no such file.
+func readAnswersFile(dir string) (answers []changes.Answer, _ error) {
+	data, err := os.ReadFile(filepath.Join(dir, checking.AnswersFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &answers)
+	}
+	return answers, err
+}
+
+// withAnswers appends the event with which the cluster answers a run's questions.
+func withAnswers(history []event.Recorded, decided changes.Answered) []event.Recorded {
+	last := history[len(history)-1]
+	e := event.Recorded{Stream: last.Stream, Revision: last.Revision + 1}
+	e.Type, e.Time, e.Data = HistoryPrefix+KindChangesAnswered, last.Time, decided.Encode()
+	return append(history, e)
+}

@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -52,6 +54,11 @@ type replay struct {
 	reset event.Revision
 	// seen is the revision of the last event that was replayed.
 	seen event.Revision
+	// played is the revision of the last input that the workflow's code has got.
+	played event.Revision
+	// rests is true if the history shows that the code has run with its last inputs until it waited, and that all its
+	// records were committed.
+	rests bool
 	// This is the number of the last operation that is known to match the history.
 	matched uint64
 	// changedWaits has the waits whose arguments differ from the history.
@@ -72,6 +79,16 @@ type recorded struct {
 
 // expects reports whether the code's next operation must match a record in the history.
 func (r *replay) expects() bool { return len(r.expected) > 0 || !r.live.Load() }
+
+// noteRest updates replay.rests for the next event of the history.
+func (r *replay) noteRest(kind string, e *event.Recorded) {
+	switch {
+	case kind == KindStarted, kind == KindReset: // the cluster writes these events before any code has run
+		r.rests = false
+	case classOf(kind) != classNote, kind == KindIDsRecorded:
+		r.rests = !ids.HasMore(&e.Event)
+	}
+}
 
 // recorded reports whether the next expected record has this kind and number. Callers use it to accept a
 // recorded operation even if it would be refused now, such as a timer that is too long.
@@ -127,7 +144,8 @@ func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
 	next := r.expected[0]
 	same := next.kind == kind
 	if same && kind != KindAttributesSet && !bytes.Equal(next.data, data) {
-		same = identityOf(next.data) == identityOf(data)
+		was, is := identityOf(next.data), identityOf(data)
+		same = was == is || was.Seq == is.Seq && was.Attempt == is.Attempt && m.isSameWork(m.ops[is.Seq], next.revision)
 	}
 	if !same {
 		m.diverge(next, kind, data)
@@ -151,14 +169,20 @@ type Divergence struct {
 	Input string `json:"input,omitempty"`
 	// Risk says what could happen if a person lets the run continue despite InputAstray.
 	Risk string `json:"risk,omitempty"`
+	// Remedy has a line for each command with which a person can answer InputAstray. It is set only for a run with
+	// the defaults of 0.7.
+	Remedy string `json:"remedy,omitempty"`
+
+	atCall   bool // the code has asked for another operation than the history records
+	question *question
 }
 
 const reasonDivergence = "divergence"
 
 func (d *Divergence) Error() string {
 	text := fmt.Sprintf("the workflow's code diverges from the history at revision %d: recorded %s, asked for %s", d.Revision, d.Recorded, d.Asked)
-	if d.Risk != "" {
-		text += "; " + d.Risk
+	if more := cmp.Or(d.Risk, d.Remedy); more != "" {
+		text += "; " + strings.ReplaceAll(more, "\n", "; ")
 	}
 	return text
 }
@@ -166,7 +190,7 @@ func (d *Divergence) Error() string {
 // diverge stops the run's code, because the code has asked for another operation than the history records. It takes
 // the recorded event, and the kind and data of the new operation.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
-	d := &Divergence{Revision: was.revision, Recorded: describe(was.kind, was.data), Asked: describe(kind, data)}
+	d := &Divergence{Revision: was.revision, Recorded: describe(was.kind, was.data), Asked: describe(kind, data), atCall: true}
 	d.Seq = identityOf(was.data).Seq
 	if d.Seq == 0 {
 		d.Seq = identityOf(data).Seq
@@ -205,7 +229,7 @@ func Check(d Defined, history []event.Recorded) error {
 	defer m.close()
 	m.replay.rules = rulesOfHistory(history)
 	m.inputs.protection.on = true
-	if slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed }) {
+	if hasFailed(history) {
 		m.inputs.protection.failed = map[uint64]bool{}
 	}
 	events := func(yield func(event.Recorded, error) bool) {
@@ -215,7 +239,7 @@ func Check(d Defined, history []event.Recorded) error {
 			}
 		}
 	}
-	if err := m.readResets(events); err != nil {
+	if err := m.readRepairs(events); err != nil {
 		return err
 	}
 	if err := m.replayAll(events, time.Time{}); err != nil {
@@ -236,6 +260,10 @@ func Check(d Defined, history []event.Recorded) error {
 		return d
 	}
 	return nil
+}
+
+func hasFailed(history []event.Recorded) bool {
+	return slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed })
 }
 
 // wasReset reports whether the last input of a history is a reset.

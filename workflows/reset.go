@@ -19,6 +19,10 @@ type asked struct {
 
 // emitOpen records the start of an operation with machine.emit. It keeps the record, so that a reset can repeat it.
 func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
+	if m.hold(o) {
+		o.opened = asked{kind: kind, data: data, do: do}
+		return
+	}
 	m.replay.compareWait(o, kind, data)
 	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
@@ -39,7 +43,7 @@ func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 		if o == nil || o.done {
 			continue // an earlier iteration of this loop has ended the operation
 		}
-		if o.awaitsRetry() {
+		if o.awaitsRetry() || o.state == opHeld {
 			continue
 		}
 		if !reset.Retry {
@@ -76,4 +80,5 @@ func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 		}
 	}
 	m.applyRetry()
+	m.releaseAll(cut)
 }

@@ -159,6 +159,7 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 		c.m.arrivals.late = slices.Delete(c.m.arrivals.late, late, late+1)
 	}
 	c.m.unread = slices.Delete(c.m.unread, i, i+1)
+	c.m.taken.take(c.name)
 	if err := decode(signal.Input, &value); err != nil {
 		made := c.m.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
 		made.signal = c.name

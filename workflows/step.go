@@ -133,9 +133,11 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 // begin starts an attempt of a step, or first makes the step wait in its queue if it has a queue. The step
 // must not be counted in m.underway.
 func (m *machine) begin(o *op) {
-	if m.needsPermit(o) {
+	switch {
+	case m.hold(o):
+	case m.needsPermit(o):
 		m.askPermit(o)
-	} else {
+	default:
 		m.proceed(o)
 	}
 }
@@ -159,7 +161,7 @@ func (o *op) startTotalTimeout() {
 // emitStarted records the start of an at-most-once step.
 func (m *machine) emitStarted(o *op) {
 	m.emitOpen(o, KindStepStarted, o.stepData(&StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
-	o.lost = o.opened.at != 0
+	o.lost = m.begunBefore(o) || o.opened.at != 0
 }
 
 func (m *machine) applyStep(in input, r StepRecord) {
@@ -167,7 +169,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	if m.halt != nil {
 		return
 	}
-	if o == nil || o.name != r.Name {
+	if o == nil || o.name != r.Name && !m.isSameWork(o, in.at) {
 		asked, id := "", []byte(nil)
 		if o != nil {
 			asked, id = o.asking(), o.identity()

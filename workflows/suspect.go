@@ -3,6 +3,7 @@ package workflows
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/internal/format/feature"
@@ -139,13 +140,21 @@ func (r *live) nextIsLoss() bool {
 	return r.entries[0].Kind == KindWorkerLost
 }
 
+// lossIsStale reports whether this worker has recorded the start of an at-most-once step itself. No lost worker can
+// have run that step, so the history must not show a loss after the start.
+func (r *live) lossIsStale() bool {
+	return r.run.Feature >= feature.SafeDeploys && slices.ContainsFunc(r.m.openSteps(), func(o *op) bool {
+		return o.state == opAsked && o.step.once() && !o.lost && r.tasks[o.seq] == nil
+	})
+}
+
 // nextJudgement decides whether a step has crashed its worker, if the next input says that the worker is gone. It
 // returns the decision as a step result, or nil if no step needs a decision.
 //
 // If the cluster refuses the commit, the caller may drop the decision, because it can be derived again from the
 // run's state.
 func (r *live) nextJudgement() *result {
-	if !r.nextIsLoss() || !r.triesSuspects() {
+	if !r.nextIsLoss() || !r.triesSuspects() || r.lossIsStale() {
 		return nil
 	}
 	for _, o := range r.m.openSteps() {

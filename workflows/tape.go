@@ -120,10 +120,14 @@ func (t *tape) clear() {
 // replayAll returns an error only if the history cannot be read. If the code differs from the history, it sets
 // m.halt.
 func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.Time) error {
+	replay := m.replayHistory
 	if m.code != nil {
-		return m.code.replay(history, now)
+		replay = m.code.replay
 	}
-	return m.replayHistory(history, now)
+	if err := replay(history, now); err != nil {
+		return err
+	}
+	return m.askAtDivergence(history)
 }
 
 func (m *machine) replayHistory(history iter.Seq2[event.Recorded, error], now time.Time) error {
@@ -160,6 +164,8 @@ func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 		r := recorded{kind: kind, data: e.Data, time: e.Time, revision: e.Revision}
 		m.replay.seen = e.Revision
 		m.readIDs(kind, &e)
+		m.taken.read(&e)
+		m.replay.noteRest(kind, &e)
 		switch classOf(kind) {
 		case classNote:
 		case classAsked:
@@ -192,6 +198,7 @@ func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 // inputs, or may never have seen them, these inputs stay in m.left until the code next runs.
 func (m *machine) playEnd(t *tape, now time.Time) {
 	last := len(t.calls) - 1
+	m.replay.rests = m.replay.rests && !t.calls[last].held
 	played, called, isNew := 0, last, m.run.Rules >= replayrules.AllInputs && m.run.Advance == 0
 	if isNew {
 		// A reset may have cut the history between inputs that the workflow's code got together.
@@ -260,10 +267,10 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	}
 	_, asked := t.begins(from)
 	m.replay.expected, m.replay.more = t.asked[asked:t.calls[to-1].asked], next
-	skipped := 0
+	skipped := m.skipDropped()
 	if m.code != nil {
 		m.code.marks = marksOf(m.replay.expected)
-		skipped = m.skipOptionalMarks()
+		skipped += m.skipOptionalMarks()
 	}
 	for i := from; i < to; i++ {
 		begin, _ := t.begins(i)
@@ -277,13 +284,15 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 		m.call.at, m.call.live, m.call.notes = c.at, c.live, c.notes
 		m.call.wasUndecoded = c.undecoded
 		m.arrivals.ordered = c.ordered
+		m.replay.played = t.inputs[c.inputs-1].revision
 		if !c.live {
-			m.call.replays = t.inputs[c.inputs-1].revision
+			m.call.replays = m.replay.played
 		}
 		m.giveAll(t.inputs[begin:c.inputs])
 		m.callCode()
 	}
 	m.events += skipped
+	m.compareTaken(next)
 	if m.halt == nil && len(m.replay.expected) > 0 {
 		m.diverge(m.replay.expected[0], "", nil)
 	}

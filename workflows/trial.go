@@ -56,7 +56,7 @@ func (h *host) replaysWithout(def *definition, run Run, cut event.Revision, fail
 	m := newMachine(def, run, h.cfg.StuckAfter)
 	h.countWhileStuck(m)
 	defer h.closeMachine(m)
-	if err := m.readResets(history); err != nil {
+	if err := m.readRepairs(history); err != nil {
 		return false, err
 	}
 	if err := m.replayAll(history, now); err != nil {

@@ -434,6 +434,7 @@ type Op struct {
 	//	*Op_DismissForgottenFailures
 	//	*Op_DeclareQueue
 	//	*Op_ResetQueue
+	//	*Op_AnswerChanges
 	Op            isOp_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1052,6 +1053,15 @@ func (x *Op) GetResetQueue() *ResetQueue {
 	return nil
 }
 
+func (x *Op) GetAnswerChanges() *AnswerChanges {
+	if x != nil {
+		if x, ok := x.Op.(*Op_AnswerChanges); ok {
+			return x.AnswerChanges
+		}
+	}
+	return nil
+}
+
 type isOp_Op interface {
 	isOp_Op()
 }
@@ -1314,6 +1324,10 @@ type Op_ResetQueue struct {
 	ResetQueue *ResetQueue `protobuf:"bytes,202,opt,name=reset_queue,json=resetQueue,proto3,oneof"`
 }
 
+type Op_AnswerChanges struct {
+	AnswerChanges *AnswerChanges `protobuf:"bytes,203,opt,name=answer_changes,json=answerChanges,proto3,oneof"`
+}
+
 func (*Op_Append) isOp_Op() {}
 
 func (*Op_OpenSession) isOp_Op() {}
@@ -1441,6 +1455,8 @@ func (*Op_DismissForgottenFailures) isOp_Op() {}
 func (*Op_DeclareQueue) isOp_Op() {}
 
 func (*Op_ResetQueue) isOp_Op() {}
+
+func (*Op_AnswerChanges) isOp_Op() {}
 
 // Append adds one event to a stream.
 type Append struct {
@@ -9557,7 +9573,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xb5\x1e\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xf7\x1e\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -9634,7 +9650,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x1adismiss_forgotten_failures\x18\xc8\x01 \x01(\v2!.edri.v1.DismissForgottenFailuresH\x00R\x18dismissForgottenFailures\x12>\n" +
 	"\rdeclare_queue\x18\xc9\x01 \x01(\v2\x16.edri.v1.DeclaredQueueH\x00R\fdeclareQueue\x127\n" +
 	"\vreset_queue\x18\xca\x01 \x01(\v2\x13.edri.v1.ResetQueueH\x00R\n" +
-	"resetQueueB\x04\n" +
+	"resetQueue\x12@\n" +
+	"\x0eanswer_changes\x18\xcb\x01 \x01(\v2\x16.edri.v1.AnswerChangesH\x00R\ranswerChangesB\x04\n" +
 	"\x02op\"\xbb\x01\n" +
 	"\x06Append\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x18\n" +
@@ -10468,19 +10485,20 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*DismissForgottenFailures)(nil),   // 151: edri.v1.DismissForgottenFailures
 	(*DeclaredQueue)(nil),              // 152: edri.v1.DeclaredQueue
 	(*ResetQueue)(nil),                 // 153: edri.v1.ResetQueue
-	(*CloudEvent)(nil),                 // 154: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 155: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 156: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 157: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 158: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 159: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 160: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 161: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 162: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 163: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 164: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 165: edri.v1.RunAdvanced
-	(*BulkRepairStarted)(nil),          // 166: edri.v1.BulkRepairStarted
+	(*AnswerChanges)(nil),              // 154: edri.v1.AnswerChanges
+	(*CloudEvent)(nil),                 // 155: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 156: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 157: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 158: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 159: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 160: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 161: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 162: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 163: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 164: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 165: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 166: edri.v1.RunAdvanced
+	(*BulkRepairStarted)(nil),          // 167: edri.v1.BulkRepairStarted
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -10548,175 +10566,176 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	151, // 62: edri.v1.Op.dismiss_forgotten_failures:type_name -> edri.v1.DismissForgottenFailures
 	152, // 63: edri.v1.Op.declare_queue:type_name -> edri.v1.DeclaredQueue
 	153, // 64: edri.v1.Op.reset_queue:type_name -> edri.v1.ResetQueue
-	154, // 65: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	13,  // 66: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	12,  // 67: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	15,  // 68: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	12,  // 69: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	15,  // 70: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 71: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	154, // 72: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	26,  // 73: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	154, // 74: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	39,  // 75: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	45,  // 76: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	40,  // 77: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	41,  // 78: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	42,  // 79: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	32,  // 80: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	33,  // 81: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	35,  // 82: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	34,  // 83: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	36,  // 84: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	37,  // 85: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	155, // 86: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	156, // 87: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	157, // 88: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	45,  // 89: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	158, // 90: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	159, // 91: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	160, // 92: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	161, // 93: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	162, // 94: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	163, // 95: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	164, // 96: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	165, // 97: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	29,  // 98: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	31,  // 99: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	166, // 100: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
-	3,   // 101: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	38,  // 102: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	46,  // 103: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	45,  // 104: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 105: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	49,  // 106: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	154, // 107: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 108: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 109: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	53,  // 110: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 111: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	56,  // 112: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 113: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	61,  // 114: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	63,  // 115: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	71,  // 116: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	72,  // 117: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	73,  // 118: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	70,  // 119: edri.v1.StatusResponse.round_trips:type_name -> edri.v1.RoundTrip
-	79,  // 120: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	81,  // 121: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 122: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 123: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	86,  // 124: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	12,  // 125: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	87,  // 126: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	94,  // 127: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	88,  // 128: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	94,  // 129: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 130: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	93,  // 131: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	49,  // 132: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	94,  // 133: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	96,  // 134: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	97,  // 135: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	96,  // 136: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	96,  // 137: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	24,  // 138: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 139: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	99,  // 140: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	100, // 141: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	96,  // 142: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	49,  // 143: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	38,  // 144: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	45,  // 145: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	99,  // 146: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	96,  // 147: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	96,  // 148: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	96,  // 149: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	107, // 150: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	25,  // 151: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	109, // 152: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	110, // 153: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	45,  // 154: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 155: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	49,  // 156: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 157: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	43,  // 158: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	47,  // 159: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	47,  // 160: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	50,  // 161: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	51,  // 162: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	54,  // 163: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	11,  // 164: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	68,  // 165: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	74,  // 166: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	75,  // 167: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	76,  // 168: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	58,  // 169: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	59,  // 170: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	60,  // 171: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	64,  // 172: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	66,  // 173: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	14,  // 174: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	16,  // 175: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	17,  // 176: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	19,  // 177: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	20,  // 178: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	83,  // 179: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	84,  // 180: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	91,  // 181: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	23,  // 182: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	21,  // 183: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	89,  // 184: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	95,  // 185: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	101, // 186: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	103, // 187: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	25,  // 188: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	25,  // 189: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	106, // 190: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	105, // 191: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	80,  // 192: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	38,  // 193: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	44,  // 194: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	48,  // 195: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	48,  // 196: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	49,  // 197: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	52,  // 198: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	55,  // 199: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	57,  // 200: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	69,  // 201: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	78,  // 202: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	78,  // 203: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	77,  // 204: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	62,  // 205: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 206: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 207: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	65,  // 208: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	67,  // 209: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	86,  // 210: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	86,  // 211: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	18,  // 212: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	86,  // 213: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	86,  // 214: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	86,  // 215: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	85,  // 216: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	92,  // 217: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	33,  // 218: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	34,  // 219: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	90,  // 220: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	98,  // 221: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	102, // 222: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	104, // 223: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	36,  // 224: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	110, // 225: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	108, // 226: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	110, // 227: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	82,  // 228: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	193, // [193:229] is the sub-list for method output_type
-	157, // [157:193] is the sub-list for method input_type
-	157, // [157:157] is the sub-list for extension type_name
-	157, // [157:157] is the sub-list for extension extendee
-	0,   // [0:157] is the sub-list for field type_name
+	154, // 65: edri.v1.Op.answer_changes:type_name -> edri.v1.AnswerChanges
+	155, // 66: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	13,  // 67: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	12,  // 68: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 69: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	12,  // 70: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 71: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 72: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	155, // 73: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	26,  // 74: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	155, // 75: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	39,  // 76: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	45,  // 77: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	40,  // 78: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	41,  // 79: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	42,  // 80: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	32,  // 81: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	33,  // 82: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	35,  // 83: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	34,  // 84: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	36,  // 85: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	37,  // 86: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	156, // 87: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	157, // 88: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	158, // 89: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	45,  // 90: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	159, // 91: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	160, // 92: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	161, // 93: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	162, // 94: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	163, // 95: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	164, // 96: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	165, // 97: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	166, // 98: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	29,  // 99: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	31,  // 100: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	167, // 101: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
+	3,   // 102: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	38,  // 103: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	46,  // 104: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	45,  // 105: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 106: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	49,  // 107: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	155, // 108: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 109: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 110: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	53,  // 111: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 112: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	56,  // 113: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 114: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	61,  // 115: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	63,  // 116: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	71,  // 117: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	72,  // 118: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	73,  // 119: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	70,  // 120: edri.v1.StatusResponse.round_trips:type_name -> edri.v1.RoundTrip
+	79,  // 121: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	81,  // 122: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 123: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 124: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	86,  // 125: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	12,  // 126: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	87,  // 127: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	94,  // 128: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	88,  // 129: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	94,  // 130: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 131: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	93,  // 132: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	49,  // 133: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	94,  // 134: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	96,  // 135: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	97,  // 136: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	96,  // 137: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	96,  // 138: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	24,  // 139: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 140: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	99,  // 141: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	100, // 142: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	96,  // 143: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	49,  // 144: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	38,  // 145: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	45,  // 146: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	99,  // 147: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	96,  // 148: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	96,  // 149: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	96,  // 150: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	107, // 151: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	25,  // 152: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	109, // 153: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	110, // 154: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	45,  // 155: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 156: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	49,  // 157: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 158: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	43,  // 159: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	47,  // 160: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	47,  // 161: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	50,  // 162: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	51,  // 163: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	54,  // 164: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	11,  // 165: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	68,  // 166: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	74,  // 167: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	75,  // 168: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	76,  // 169: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	58,  // 170: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	59,  // 171: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	60,  // 172: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	64,  // 173: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	66,  // 174: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	14,  // 175: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	16,  // 176: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	17,  // 177: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	19,  // 178: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	20,  // 179: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	83,  // 180: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	84,  // 181: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	91,  // 182: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	23,  // 183: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	21,  // 184: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	89,  // 185: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	95,  // 186: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	101, // 187: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	103, // 188: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	25,  // 189: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	25,  // 190: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	106, // 191: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	105, // 192: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	80,  // 193: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	38,  // 194: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	44,  // 195: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	48,  // 196: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	48,  // 197: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	49,  // 198: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	52,  // 199: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	55,  // 200: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	57,  // 201: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	69,  // 202: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	78,  // 203: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	78,  // 204: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	77,  // 205: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	62,  // 206: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 207: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 208: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	65,  // 209: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	67,  // 210: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	86,  // 211: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	86,  // 212: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	18,  // 213: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	86,  // 214: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	86,  // 215: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	86,  // 216: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	85,  // 217: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	92,  // 218: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	33,  // 219: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	34,  // 220: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	90,  // 221: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	98,  // 222: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	102, // 223: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	104, // 224: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	36,  // 225: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	110, // 226: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	108, // 227: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	110, // 228: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	82,  // 229: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	194, // [194:230] is the sub-list for method output_type
+	158, // [158:194] is the sub-list for method input_type
+	158, // [158:158] is the sub-list for extension type_name
+	158, // [158:158] is the sub-list for extension extendee
+	0,   // [0:158] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10795,6 +10814,7 @@ func file_edriv1_edri_proto_init() {
 		(*Op_DismissForgottenFailures)(nil),
 		(*Op_DeclareQueue)(nil),
 		(*Op_ResetQueue)(nil),
+		(*Op_AnswerChanges)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[2].OneofWrappers = []any{
 		(*Append_Exists)(nil),

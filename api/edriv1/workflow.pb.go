@@ -140,6 +140,61 @@ func (WorkflowAttribute_Type) EnumDescriptor() ([]byte, []int) {
 	return file_edriv1_workflow_proto_rawDescGZIP(), []int{1, 0}
 }
 
+type ChangeAnswer_Work int32
+
+const (
+	ChangeAnswer_WORK_UNSPECIFIED ChangeAnswer_Work = 0
+	// The call keeps its effect id or its match.
+	ChangeAnswer_SAME ChangeAnswer_Work = 1
+	// The recorded call is dropped, and the code's call is new work.
+	ChangeAnswer_OTHER ChangeAnswer_Work = 2
+	// Withdraws the earlier answer.
+	ChangeAnswer_UNKNOWN ChangeAnswer_Work = 3
+)
+
+// Enum value maps for ChangeAnswer_Work.
+var (
+	ChangeAnswer_Work_name = map[int32]string{
+		0: "WORK_UNSPECIFIED",
+		1: "SAME",
+		2: "OTHER",
+		3: "UNKNOWN",
+	}
+	ChangeAnswer_Work_value = map[string]int32{
+		"WORK_UNSPECIFIED": 0,
+		"SAME":             1,
+		"OTHER":            2,
+		"UNKNOWN":          3,
+	}
+)
+
+func (x ChangeAnswer_Work) Enum() *ChangeAnswer_Work {
+	p := new(ChangeAnswer_Work)
+	*p = x
+	return p
+}
+
+func (x ChangeAnswer_Work) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ChangeAnswer_Work) Descriptor() protoreflect.EnumDescriptor {
+	return file_edriv1_workflow_proto_enumTypes[2].Descriptor()
+}
+
+func (ChangeAnswer_Work) Type() protoreflect.EnumType {
+	return &file_edriv1_workflow_proto_enumTypes[2]
+}
+
+func (x ChangeAnswer_Work) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ChangeAnswer_Work.Descriptor instead.
+func (ChangeAnswer_Work) EnumDescriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{4, 0}
+}
+
 // Whether the id of a run that has ended may be used again.
 type StartRun_Reuse int32
 
@@ -175,11 +230,11 @@ func (x StartRun_Reuse) String() string {
 }
 
 func (StartRun_Reuse) Descriptor() protoreflect.EnumDescriptor {
-	return file_edriv1_workflow_proto_enumTypes[2].Descriptor()
+	return file_edriv1_workflow_proto_enumTypes[3].Descriptor()
 }
 
 func (StartRun_Reuse) Type() protoreflect.EnumType {
-	return &file_edriv1_workflow_proto_enumTypes[2]
+	return &file_edriv1_workflow_proto_enumTypes[3]
 }
 
 func (x StartRun_Reuse) Number() protoreflect.EnumNumber {
@@ -188,7 +243,7 @@ func (x StartRun_Reuse) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartRun_Reuse.Descriptor instead.
 func (StartRun_Reuse) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{3, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{5, 0}
 }
 
 // What happens where a run of the id is under way.
@@ -228,11 +283,11 @@ func (x StartRun_Conflict) String() string {
 }
 
 func (StartRun_Conflict) Descriptor() protoreflect.EnumDescriptor {
-	return file_edriv1_workflow_proto_enumTypes[3].Descriptor()
+	return file_edriv1_workflow_proto_enumTypes[4].Descriptor()
 }
 
 func (StartRun_Conflict) Type() protoreflect.EnumType {
-	return &file_edriv1_workflow_proto_enumTypes[3]
+	return &file_edriv1_workflow_proto_enumTypes[4]
 }
 
 func (x StartRun_Conflict) Number() protoreflect.EnumNumber {
@@ -241,7 +296,7 @@ func (x StartRun_Conflict) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartRun_Conflict.Descriptor instead.
 func (StartRun_Conflict) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{3, 1}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{5, 1}
 }
 
 type StartChildRun_OnClose int32
@@ -277,11 +332,11 @@ func (x StartChildRun_OnClose) String() string {
 }
 
 func (StartChildRun_OnClose) Descriptor() protoreflect.EnumDescriptor {
-	return file_edriv1_workflow_proto_enumTypes[4].Descriptor()
+	return file_edriv1_workflow_proto_enumTypes[5].Descriptor()
 }
 
 func (StartChildRun_OnClose) Type() protoreflect.EnumType {
-	return &file_edriv1_workflow_proto_enumTypes[4]
+	return &file_edriv1_workflow_proto_enumTypes[5]
 }
 
 func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
@@ -290,7 +345,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -508,6 +563,133 @@ func (x *SetWorkflowVersion) GetVersion() uint32 {
 	return 0
 }
 
+// AnswerChanges says how the runs of a workflow treat unfinished calls that new code changes, renames or drops.
+// A run that is already paused needs a retry too. From feature level 7 on. The result is the highest version.
+type AnswerChanges struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// Each answer replaces the earlier answer for its name. A workflow keeps its last 100 answers.
+	Answers []*ChangeAnswer `protobuf:"bytes,2,rep,name=answers,proto3" json:"answers,omitempty"`
+	// The answers cover the calls that have begun, and the calls that begin within this time, in nanoseconds.
+	// Default: one hour.
+	DeployWithin  int64 `protobuf:"varint,3,opt,name=deploy_within,json=deployWithin,proto3" json:"deploy_within,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerChanges) Reset() {
+	*x = AnswerChanges{}
+	mi := &file_edriv1_workflow_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerChanges) ProtoMessage() {}
+
+func (x *AnswerChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerChanges.ProtoReflect.Descriptor instead.
+func (*AnswerChanges) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *AnswerChanges) GetWorkflow() string {
+	if x != nil {
+		return x.Workflow
+	}
+	return ""
+}
+
+func (x *AnswerChanges) GetAnswers() []*ChangeAnswer {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
+func (x *AnswerChanges) GetDeployWithin() int64 {
+	if x != nil {
+		return x.DeployWithin
+	}
+	return 0
+}
+
+type ChangeAnswer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The recorded name of a step, the type of a request or an awaited event, a child's workflow, or "timer".
+	Name string            `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Work ChangeAnswer_Work `protobuf:"varint,2,opt,name=work,proto3,enum=edri.v1.ChangeAnswer_Work" json:"work,omitempty"`
+	// The call's name in the new code, if it is the same work under another name.
+	RenamedTo     string `protobuf:"bytes,3,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeAnswer) Reset() {
+	*x = ChangeAnswer{}
+	mi := &file_edriv1_workflow_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeAnswer) ProtoMessage() {}
+
+func (x *ChangeAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeAnswer.ProtoReflect.Descriptor instead.
+func (*ChangeAnswer) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ChangeAnswer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ChangeAnswer) GetWork() ChangeAnswer_Work {
+	if x != nil {
+		return x.Work
+	}
+	return ChangeAnswer_WORK_UNSPECIFIED
+}
+
+func (x *ChangeAnswer) GetRenamedTo() string {
+	if x != nil {
+		return x.RenamedTo
+	}
+	return ""
+}
+
 // StartRun starts a run of a workflow.
 type StartRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -549,7 +731,7 @@ type StartRun struct {
 
 func (x *StartRun) Reset() {
 	*x = StartRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[3]
+	mi := &file_edriv1_workflow_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +743,7 @@ func (x *StartRun) String() string {
 func (*StartRun) ProtoMessage() {}
 
 func (x *StartRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[3]
+	mi := &file_edriv1_workflow_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +756,7 @@ func (x *StartRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartRun.ProtoReflect.Descriptor instead.
 func (*StartRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{3}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StartRun) GetId() string {
@@ -713,7 +895,7 @@ type RunSignal struct {
 
 func (x *RunSignal) Reset() {
 	*x = RunSignal{}
-	mi := &file_edriv1_workflow_proto_msgTypes[4]
+	mi := &file_edriv1_workflow_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -725,7 +907,7 @@ func (x *RunSignal) String() string {
 func (*RunSignal) ProtoMessage() {}
 
 func (x *RunSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[4]
+	mi := &file_edriv1_workflow_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -738,7 +920,7 @@ func (x *RunSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSignal.ProtoReflect.Descriptor instead.
 func (*RunSignal) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RunSignal) GetName() string {
@@ -772,7 +954,7 @@ type SignalRun struct {
 
 func (x *SignalRun) Reset() {
 	*x = SignalRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[5]
+	mi := &file_edriv1_workflow_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -784,7 +966,7 @@ func (x *SignalRun) String() string {
 func (*SignalRun) ProtoMessage() {}
 
 func (x *SignalRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[5]
+	mi := &file_edriv1_workflow_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -797,7 +979,7 @@ func (x *SignalRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRun.ProtoReflect.Descriptor instead.
 func (*SignalRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SignalRun) GetId() string {
@@ -849,7 +1031,7 @@ type UpdateRun struct {
 
 func (x *UpdateRun) Reset() {
 	*x = UpdateRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[6]
+	mi := &file_edriv1_workflow_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +1043,7 @@ func (x *UpdateRun) String() string {
 func (*UpdateRun) ProtoMessage() {}
 
 func (x *UpdateRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[6]
+	mi := &file_edriv1_workflow_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +1056,7 @@ func (x *UpdateRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRun.ProtoReflect.Descriptor instead.
 func (*UpdateRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UpdateRun) GetId() string {
@@ -941,7 +1123,7 @@ type CancelRun struct {
 
 func (x *CancelRun) Reset() {
 	*x = CancelRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[7]
+	mi := &file_edriv1_workflow_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1135,7 @@ func (x *CancelRun) String() string {
 func (*CancelRun) ProtoMessage() {}
 
 func (x *CancelRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[7]
+	mi := &file_edriv1_workflow_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1148,7 @@ func (x *CancelRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRun.ProtoReflect.Descriptor instead.
 func (*CancelRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CancelRun) GetId() string {
@@ -1009,7 +1191,7 @@ type TerminateRun struct {
 
 func (x *TerminateRun) Reset() {
 	*x = TerminateRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[8]
+	mi := &file_edriv1_workflow_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1203,7 @@ func (x *TerminateRun) String() string {
 func (*TerminateRun) ProtoMessage() {}
 
 func (x *TerminateRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[8]
+	mi := &file_edriv1_workflow_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1216,7 @@ func (x *TerminateRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TerminateRun.ProtoReflect.Descriptor instead.
 func (*TerminateRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TerminateRun) GetId() string {
@@ -1071,7 +1253,7 @@ type PauseRun struct {
 
 func (x *PauseRun) Reset() {
 	*x = PauseRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[9]
+	mi := &file_edriv1_workflow_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1265,7 @@ func (x *PauseRun) String() string {
 func (*PauseRun) ProtoMessage() {}
 
 func (x *PauseRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[9]
+	mi := &file_edriv1_workflow_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1278,7 @@ func (x *PauseRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRun.ProtoReflect.Descriptor instead.
 func (*PauseRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PauseRun) GetId() string {
@@ -1151,7 +1333,7 @@ type RetryRun struct {
 
 func (x *RetryRun) Reset() {
 	*x = RetryRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[10]
+	mi := &file_edriv1_workflow_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1163,7 +1345,7 @@ func (x *RetryRun) String() string {
 func (*RetryRun) ProtoMessage() {}
 
 func (x *RetryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[10]
+	mi := &file_edriv1_workflow_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1358,7 @@ func (x *RetryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRun.ProtoReflect.Descriptor instead.
 func (*RetryRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RetryRun) GetId() string {
@@ -1249,7 +1431,7 @@ type RetryStep struct {
 
 func (x *RetryStep) Reset() {
 	*x = RetryStep{}
-	mi := &file_edriv1_workflow_proto_msgTypes[11]
+	mi := &file_edriv1_workflow_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1261,7 +1443,7 @@ func (x *RetryStep) String() string {
 func (*RetryStep) ProtoMessage() {}
 
 func (x *RetryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[11]
+	mi := &file_edriv1_workflow_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1274,7 +1456,7 @@ func (x *RetryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStep.ProtoReflect.Descriptor instead.
 func (*RetryStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RetryStep) GetId() string {
@@ -1338,7 +1520,7 @@ type ResetRun struct {
 
 func (x *ResetRun) Reset() {
 	*x = ResetRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[12]
+	mi := &file_edriv1_workflow_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1532,7 @@ func (x *ResetRun) String() string {
 func (*ResetRun) ProtoMessage() {}
 
 func (x *ResetRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[12]
+	mi := &file_edriv1_workflow_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1545,7 @@ func (x *ResetRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRun.ProtoReflect.Descriptor instead.
 func (*ResetRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ResetRun) GetId() string {
@@ -1494,7 +1676,7 @@ type CompleteStep struct {
 
 func (x *CompleteStep) Reset() {
 	*x = CompleteStep{}
-	mi := &file_edriv1_workflow_proto_msgTypes[13]
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1688,7 @@ func (x *CompleteStep) String() string {
 func (*CompleteStep) ProtoMessage() {}
 
 func (x *CompleteStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[13]
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1701,7 @@ func (x *CompleteStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteStep.ProtoReflect.Descriptor instead.
 func (*CompleteStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CompleteStep) GetId() string {
@@ -1589,7 +1771,7 @@ type DeleteRun struct {
 
 func (x *DeleteRun) Reset() {
 	*x = DeleteRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[14]
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1783,7 @@ func (x *DeleteRun) String() string {
 func (*DeleteRun) ProtoMessage() {}
 
 func (x *DeleteRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[14]
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1796,7 @@ func (x *DeleteRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRun.ProtoReflect.Descriptor instead.
 func (*DeleteRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeleteRun) GetId() string {
@@ -1643,7 +1825,7 @@ type DismissForgottenFailures struct {
 
 func (x *DismissForgottenFailures) Reset() {
 	*x = DismissForgottenFailures{}
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1837,7 @@ func (x *DismissForgottenFailures) String() string {
 func (*DismissForgottenFailures) ProtoMessage() {}
 
 func (x *DismissForgottenFailures) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1850,7 @@ func (x *DismissForgottenFailures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissForgottenFailures.ProtoReflect.Descriptor instead.
 func (*DismissForgottenFailures) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DismissForgottenFailures) GetWorkflow() string {
@@ -1697,7 +1879,7 @@ type DismissRun struct {
 
 func (x *DismissRun) Reset() {
 	*x = DismissRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1709,7 +1891,7 @@ func (x *DismissRun) String() string {
 func (*DismissRun) ProtoMessage() {}
 
 func (x *DismissRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1722,7 +1904,7 @@ func (x *DismissRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissRun.ProtoReflect.Descriptor instead.
 func (*DismissRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DismissRun) GetId() string {
@@ -1763,7 +1945,7 @@ type StartBulkRepair struct {
 
 func (x *StartBulkRepair) Reset() {
 	*x = StartBulkRepair{}
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1957,7 @@ func (x *StartBulkRepair) String() string {
 func (*StartBulkRepair) ProtoMessage() {}
 
 func (x *StartBulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1970,7 @@ func (x *StartBulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartBulkRepair.ProtoReflect.Descriptor instead.
 func (*StartBulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StartBulkRepair) GetWorkflow() string {
@@ -1835,7 +2017,7 @@ type BulkRepairStarted struct {
 
 func (x *BulkRepairStarted) Reset() {
 	*x = BulkRepairStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1847,7 +2029,7 @@ func (x *BulkRepairStarted) String() string {
 func (*BulkRepairStarted) ProtoMessage() {}
 
 func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1860,7 +2042,7 @@ func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepairStarted.ProtoReflect.Descriptor instead.
 func (*BulkRepairStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BulkRepairStarted) GetNumber() uint64 {
@@ -1881,7 +2063,7 @@ type StopBulkRepair struct {
 
 func (x *StopBulkRepair) Reset() {
 	*x = StopBulkRepair{}
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1893,7 +2075,7 @@ func (x *StopBulkRepair) String() string {
 func (*StopBulkRepair) ProtoMessage() {}
 
 func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +2088,7 @@ func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopBulkRepair.ProtoReflect.Descriptor instead.
 func (*StopBulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StopBulkRepair) GetWorkflow() string {
@@ -1970,7 +2152,7 @@ type AdvanceRun struct {
 
 func (x *AdvanceRun) Reset() {
 	*x = AdvanceRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1982,7 +2164,7 @@ func (x *AdvanceRun) String() string {
 func (*AdvanceRun) ProtoMessage() {}
 
 func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1995,7 +2177,7 @@ func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRun.ProtoReflect.Descriptor instead.
 func (*AdvanceRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AdvanceRun) GetId() string {
@@ -2145,7 +2327,7 @@ type UnfinishedWork struct {
 
 func (x *UnfinishedWork) Reset() {
 	*x = UnfinishedWork{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2339,7 @@ func (x *UnfinishedWork) String() string {
 func (*UnfinishedWork) ProtoMessage() {}
 
 func (x *UnfinishedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2352,7 @@ func (x *UnfinishedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnfinishedWork.ProtoReflect.Descriptor instead.
 func (*UnfinishedWork) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UnfinishedWork) GetKind() string {
@@ -2204,7 +2386,7 @@ type UnreadSignals struct {
 
 func (x *UnreadSignals) Reset() {
 	*x = UnreadSignals{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2216,7 +2398,7 @@ func (x *UnreadSignals) String() string {
 func (*UnreadSignals) ProtoMessage() {}
 
 func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2229,7 +2411,7 @@ func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadSignals.ProtoReflect.Descriptor instead.
 func (*UnreadSignals) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnreadSignals) GetName() string {
@@ -2256,7 +2438,7 @@ type RunBlock struct {
 
 func (x *RunBlock) Reset() {
 	*x = RunBlock{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2450,7 @@ func (x *RunBlock) String() string {
 func (*RunBlock) ProtoMessage() {}
 
 func (x *RunBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2463,7 @@ func (x *RunBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBlock.ProtoReflect.Descriptor instead.
 func (*RunBlock) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RunBlock) GetReason() string {
@@ -2334,7 +2516,7 @@ type RunRecord struct {
 
 func (x *RunRecord) Reset() {
 	*x = RunRecord{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2528,7 @@ func (x *RunRecord) String() string {
 func (*RunRecord) ProtoMessage() {}
 
 func (x *RunRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2541,7 @@ func (x *RunRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRecord.ProtoReflect.Descriptor instead.
 func (*RunRecord) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RunRecord) GetEntry() uint64 {
@@ -2642,7 +2824,7 @@ type AskPermit struct {
 
 func (x *AskPermit) Reset() {
 	*x = AskPermit{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2654,7 +2836,7 @@ func (x *AskPermit) String() string {
 func (*AskPermit) ProtoMessage() {}
 
 func (x *AskPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2667,7 +2849,7 @@ func (x *AskPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskPermit.ProtoReflect.Descriptor instead.
 func (*AskPermit) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AskPermit) GetSeq() uint64 {
@@ -2714,7 +2896,7 @@ type RunSend struct {
 
 func (x *RunSend) Reset() {
 	*x = RunSend{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2908,7 @@ func (x *RunSend) String() string {
 func (*RunSend) ProtoMessage() {}
 
 func (x *RunSend) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2921,7 @@ func (x *RunSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend.ProtoReflect.Descriptor instead.
 func (*RunSend) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RunSend) GetSeq() uint64 {
@@ -2815,7 +2997,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +3009,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +3022,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -2871,7 +3053,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2883,7 +3065,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2896,7 +3078,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -2953,7 +3135,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +3147,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +3160,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -3034,7 +3216,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3228,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3241,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -3093,7 +3275,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3105,7 +3287,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3118,7 +3300,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -3146,7 +3328,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3158,7 +3340,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3171,7 +3353,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -3215,7 +3397,7 @@ type EndRun struct {
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3409,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3422,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -3310,7 +3492,7 @@ type WorkflowDefined struct {
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[34]
+	mi := &file_edriv1_workflow_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3504,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[34]
+	mi := &file_edriv1_workflow_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3517,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -3365,7 +3547,7 @@ type RunStarted struct {
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[35]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3377,7 +3559,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[35]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3390,7 +3572,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -3424,7 +3606,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[36]
+	mi := &file_edriv1_workflow_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3436,7 +3618,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[36]
+	mi := &file_edriv1_workflow_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3449,7 +3631,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -3472,7 +3654,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[37]
+	mi := &file_edriv1_workflow_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3484,7 +3666,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[37]
+	mi := &file_edriv1_workflow_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3497,7 +3679,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -3533,7 +3715,7 @@ type RunSend_Later struct {
 
 func (x *RunSend_Later) Reset() {
 	*x = RunSend_Later{}
-	mi := &file_edriv1_workflow_proto_msgTypes[39]
+	mi := &file_edriv1_workflow_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3545,7 +3727,7 @@ func (x *RunSend_Later) String() string {
 func (*RunSend_Later) ProtoMessage() {}
 
 func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[39]
+	mi := &file_edriv1_workflow_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3558,7 +3740,7 @@ func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend_Later.ProtoReflect.Descriptor instead.
 func (*RunSend_Later) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28, 0}
 }
 
 func (x *RunSend_Later) GetStream() string {
@@ -3610,7 +3792,21 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04TIME\x10\x03\"B\n" +
 	"\x12SetWorkflowVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"\x8e\x05\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"\x81\x01\n" +
+	"\rAnswerChanges\x12\x1a\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12/\n" +
+	"\aanswers\x18\x02 \x03(\v2\x15.edri.v1.ChangeAnswerR\aanswers\x12#\n" +
+	"\rdeploy_within\x18\x03 \x01(\x03R\fdeployWithin\"\xb1\x01\n" +
+	"\fChangeAnswer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
+	"\x04work\x18\x02 \x01(\x0e2\x1a.edri.v1.ChangeAnswer.WorkR\x04work\x12\x1d\n" +
+	"\n" +
+	"renamed_to\x18\x03 \x01(\tR\trenamedTo\">\n" +
+	"\x04Work\x12\x14\n" +
+	"\x10WORK_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04SAME\x10\x01\x12\t\n" +
+	"\x05OTHER\x10\x02\x12\v\n" +
+	"\aUNKNOWN\x10\x03\"\x8e\x05\n" +
 	"\bStartRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -3906,97 +4102,102 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 	return file_edriv1_workflow_proto_rawDescData
 }
 
-var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),                   // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0),      // 1: edri.v1.WorkflowAttribute.Type
-	(StartRun_Reuse)(0),              // 2: edri.v1.StartRun.Reuse
-	(StartRun_Conflict)(0),           // 3: edri.v1.StartRun.Conflict
-	(StartChildRun_OnClose)(0),       // 4: edri.v1.StartChildRun.OnClose
-	(*DefineWorkflow)(nil),           // 5: edri.v1.DefineWorkflow
-	(*WorkflowAttribute)(nil),        // 6: edri.v1.WorkflowAttribute
-	(*SetWorkflowVersion)(nil),       // 7: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),                 // 8: edri.v1.StartRun
-	(*RunSignal)(nil),                // 9: edri.v1.RunSignal
-	(*SignalRun)(nil),                // 10: edri.v1.SignalRun
-	(*UpdateRun)(nil),                // 11: edri.v1.UpdateRun
-	(*CancelRun)(nil),                // 12: edri.v1.CancelRun
-	(*TerminateRun)(nil),             // 13: edri.v1.TerminateRun
-	(*PauseRun)(nil),                 // 14: edri.v1.PauseRun
-	(*RetryRun)(nil),                 // 15: edri.v1.RetryRun
-	(*RetryStep)(nil),                // 16: edri.v1.RetryStep
-	(*ResetRun)(nil),                 // 17: edri.v1.ResetRun
-	(*CompleteStep)(nil),             // 18: edri.v1.CompleteStep
-	(*DeleteRun)(nil),                // 19: edri.v1.DeleteRun
-	(*DismissForgottenFailures)(nil), // 20: edri.v1.DismissForgottenFailures
-	(*DismissRun)(nil),               // 21: edri.v1.DismissRun
-	(*StartBulkRepair)(nil),          // 22: edri.v1.StartBulkRepair
-	(*BulkRepairStarted)(nil),        // 23: edri.v1.BulkRepairStarted
-	(*StopBulkRepair)(nil),           // 24: edri.v1.StopBulkRepair
-	(*AdvanceRun)(nil),               // 25: edri.v1.AdvanceRun
-	(*UnfinishedWork)(nil),           // 26: edri.v1.UnfinishedWork
-	(*UnreadSignals)(nil),            // 27: edri.v1.UnreadSignals
-	(*RunBlock)(nil),                 // 28: edri.v1.RunBlock
-	(*RunRecord)(nil),                // 29: edri.v1.RunRecord
-	(*AskPermit)(nil),                // 30: edri.v1.AskPermit
-	(*RunSend)(nil),                  // 31: edri.v1.RunSend
-	(*SetRunTimer)(nil),              // 32: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),           // 33: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),            // 34: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),            // 35: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),           // 36: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),             // 37: edri.v1.FinishUpdate
-	(*EndRun)(nil),                   // 38: edri.v1.EndRun
-	(*WorkflowDefined)(nil),          // 39: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),               // 40: edri.v1.RunStarted
-	(*RunChanged)(nil),               // 41: edri.v1.RunChanged
-	(*RunAdvanced)(nil),              // 42: edri.v1.RunAdvanced
-	nil,                              // 43: edri.v1.RetryRun.ResultsEntry
-	(*RunSend_Later)(nil),            // 44: edri.v1.RunSend.Later
-	(*DeclaredQueue)(nil),            // 45: edri.v1.DeclaredQueue
-	(*CloudEvent)(nil),               // 46: edri.v1.CloudEvent
+	(ChangeAnswer_Work)(0),           // 2: edri.v1.ChangeAnswer.Work
+	(StartRun_Reuse)(0),              // 3: edri.v1.StartRun.Reuse
+	(StartRun_Conflict)(0),           // 4: edri.v1.StartRun.Conflict
+	(StartChildRun_OnClose)(0),       // 5: edri.v1.StartChildRun.OnClose
+	(*DefineWorkflow)(nil),           // 6: edri.v1.DefineWorkflow
+	(*WorkflowAttribute)(nil),        // 7: edri.v1.WorkflowAttribute
+	(*SetWorkflowVersion)(nil),       // 8: edri.v1.SetWorkflowVersion
+	(*AnswerChanges)(nil),            // 9: edri.v1.AnswerChanges
+	(*ChangeAnswer)(nil),             // 10: edri.v1.ChangeAnswer
+	(*StartRun)(nil),                 // 11: edri.v1.StartRun
+	(*RunSignal)(nil),                // 12: edri.v1.RunSignal
+	(*SignalRun)(nil),                // 13: edri.v1.SignalRun
+	(*UpdateRun)(nil),                // 14: edri.v1.UpdateRun
+	(*CancelRun)(nil),                // 15: edri.v1.CancelRun
+	(*TerminateRun)(nil),             // 16: edri.v1.TerminateRun
+	(*PauseRun)(nil),                 // 17: edri.v1.PauseRun
+	(*RetryRun)(nil),                 // 18: edri.v1.RetryRun
+	(*RetryStep)(nil),                // 19: edri.v1.RetryStep
+	(*ResetRun)(nil),                 // 20: edri.v1.ResetRun
+	(*CompleteStep)(nil),             // 21: edri.v1.CompleteStep
+	(*DeleteRun)(nil),                // 22: edri.v1.DeleteRun
+	(*DismissForgottenFailures)(nil), // 23: edri.v1.DismissForgottenFailures
+	(*DismissRun)(nil),               // 24: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),          // 25: edri.v1.StartBulkRepair
+	(*BulkRepairStarted)(nil),        // 26: edri.v1.BulkRepairStarted
+	(*StopBulkRepair)(nil),           // 27: edri.v1.StopBulkRepair
+	(*AdvanceRun)(nil),               // 28: edri.v1.AdvanceRun
+	(*UnfinishedWork)(nil),           // 29: edri.v1.UnfinishedWork
+	(*UnreadSignals)(nil),            // 30: edri.v1.UnreadSignals
+	(*RunBlock)(nil),                 // 31: edri.v1.RunBlock
+	(*RunRecord)(nil),                // 32: edri.v1.RunRecord
+	(*AskPermit)(nil),                // 33: edri.v1.AskPermit
+	(*RunSend)(nil),                  // 34: edri.v1.RunSend
+	(*SetRunTimer)(nil),              // 35: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),           // 36: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),            // 37: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),            // 38: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),           // 39: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),             // 40: edri.v1.FinishUpdate
+	(*EndRun)(nil),                   // 41: edri.v1.EndRun
+	(*WorkflowDefined)(nil),          // 42: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),               // 43: edri.v1.RunStarted
+	(*RunChanged)(nil),               // 44: edri.v1.RunChanged
+	(*RunAdvanced)(nil),              // 45: edri.v1.RunAdvanced
+	nil,                              // 46: edri.v1.RetryRun.ResultsEntry
+	(*RunSend_Later)(nil),            // 47: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),            // 48: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),               // 49: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
-	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	45, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	7,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
+	48, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
 	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
-	2,  // 3: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
-	3,  // 4: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
-	9,  // 5: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
-	9,  // 6: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	43, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
-	9,  // 8: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	29, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	28, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
-	9,  // 11: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	27, // 12: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
-	26, // 13: edri.v1.AdvanceRun.unfinished:type_name -> edri.v1.UnfinishedWork
-	32, // 14: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	33, // 15: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	34, // 16: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	35, // 17: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	36, // 18: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	37, // 19: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	38, // 20: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	30, // 21: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
-	31, // 22: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
-	45, // 23: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
-	44, // 24: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
-	8,  // 25: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
-	10, // 26: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
-	46, // 27: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
-	8,  // 28: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
-	4,  // 29: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
-	0,  // 30: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
-	8,  // 31: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
-	9,  // 32: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	46, // 33: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	10, // 3: edri.v1.AnswerChanges.answers:type_name -> edri.v1.ChangeAnswer
+	2,  // 4: edri.v1.ChangeAnswer.work:type_name -> edri.v1.ChangeAnswer.Work
+	3,  // 5: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
+	4,  // 6: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
+	12, // 7: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
+	12, // 8: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
+	46, // 9: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
+	12, // 10: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
+	32, // 11: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	31, // 12: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	12, // 13: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
+	30, // 14: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
+	29, // 15: edri.v1.AdvanceRun.unfinished:type_name -> edri.v1.UnfinishedWork
+	35, // 16: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	36, // 17: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	37, // 18: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	38, // 19: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	39, // 20: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	40, // 21: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	41, // 22: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	33, // 23: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	34, // 24: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	48, // 25: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	47, // 26: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	11, // 27: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
+	13, // 28: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
+	49, // 29: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	11, // 30: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
+	5,  // 31: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
+	0,  // 32: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
+	11, // 33: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
+	12, // 34: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
+	49, // 35: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	36, // [36:36] is the sub-list for method output_type
+	36, // [36:36] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflow_proto_init() }
@@ -4006,7 +4207,7 @@ func file_edriv1_workflow_proto_init() {
 	}
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_queue_proto_init()
-	file_edriv1_workflow_proto_msgTypes[24].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[26].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
 		(*RunRecord_SendRequest)(nil),
@@ -4022,7 +4223,7 @@ func file_edriv1_workflow_proto_init() {
 		(*RunRecord_DropPermit)(nil),
 		(*RunRecord_Send)(nil),
 	}
-	file_edriv1_workflow_proto_msgTypes[26].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[28].OneofWrappers = []any{
 		(*RunSend_AppendLater)(nil),
 		(*RunSend_StartRun)(nil),
 		(*RunSend_SignalRun)(nil),
@@ -4032,8 +4233,8 @@ func file_edriv1_workflow_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   40,
+			NumEnums:      6,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -78,7 +78,7 @@ func (x OpenItem_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OpenItem_Kind.Descriptor instead.
 func (OpenItem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17, 0}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type ListWorkflowsRequest struct {
@@ -383,7 +383,9 @@ type WorkflowVersions struct {
 	// SetWorkflowVersion has set it.
 	Set bool `protobuf:"varint,3,opt,name=set,proto3" json:"set,omitempty"`
 	// The newest first.
-	Versions      []*VersionUse `protobuf:"bytes,4,rep,name=versions,proto3" json:"versions,omitempty"`
+	Versions []*VersionUse `protobuf:"bytes,4,rep,name=versions,proto3" json:"versions,omitempty"`
+	// The answers of AnswerChanges, oldest first.
+	Answers       []*KeptAnswer `protobuf:"bytes,5,rep,name=answers,proto3" json:"answers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -446,6 +448,66 @@ func (x *WorkflowVersions) GetVersions() []*VersionUse {
 	return nil
 }
 
+func (x *WorkflowVersions) GetAnswers() []*KeptAnswer {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
+type KeptAnswer struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Answer *ChangeAnswer          `protobuf:"bytes,1,opt,name=answer,proto3" json:"answer,omitempty"`
+	// The answer covers the calls that began by this time, in nanoseconds since 1970.
+	Until         int64 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptAnswer) Reset() {
+	*x = KeptAnswer{}
+	mi := &file_edriv1_workflows_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptAnswer) ProtoMessage() {}
+
+func (x *KeptAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflows_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptAnswer.ProtoReflect.Descriptor instead.
+func (*KeptAnswer) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *KeptAnswer) GetAnswer() *ChangeAnswer {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
+func (x *KeptAnswer) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type VersionUse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
@@ -462,7 +524,7 @@ type VersionUse struct {
 
 func (x *VersionUse) Reset() {
 	*x = VersionUse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[6]
+	mi := &file_edriv1_workflows_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +536,7 @@ func (x *VersionUse) String() string {
 func (*VersionUse) ProtoMessage() {}
 
 func (x *VersionUse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[6]
+	mi := &file_edriv1_workflows_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +549,7 @@ func (x *VersionUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionUse.ProtoReflect.Descriptor instead.
 func (*VersionUse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *VersionUse) GetVersion() uint32 {
@@ -538,7 +600,7 @@ type MoveRunsRequest struct {
 
 func (x *MoveRunsRequest) Reset() {
 	*x = MoveRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[7]
+	mi := &file_edriv1_workflows_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +612,7 @@ func (x *MoveRunsRequest) String() string {
 func (*MoveRunsRequest) ProtoMessage() {}
 
 func (x *MoveRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[7]
+	mi := &file_edriv1_workflows_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +625,7 @@ func (x *MoveRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRunsRequest.ProtoReflect.Descriptor instead.
 func (*MoveRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MoveRunsRequest) GetWorkflow() string {
@@ -596,7 +658,7 @@ type MoveRunsResponse struct {
 
 func (x *MoveRunsResponse) Reset() {
 	*x = MoveRunsResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[8]
+	mi := &file_edriv1_workflows_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +670,7 @@ func (x *MoveRunsResponse) String() string {
 func (*MoveRunsResponse) ProtoMessage() {}
 
 func (x *MoveRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[8]
+	mi := &file_edriv1_workflows_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +683,7 @@ func (x *MoveRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRunsResponse.ProtoReflect.Descriptor instead.
 func (*MoveRunsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MoveRunsResponse) GetMoved() uint64 {
@@ -644,7 +706,7 @@ type StepCompleted struct {
 
 func (x *StepCompleted) Reset() {
 	*x = StepCompleted{}
-	mi := &file_edriv1_workflows_proto_msgTypes[9]
+	mi := &file_edriv1_workflows_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +718,7 @@ func (x *StepCompleted) String() string {
 func (*StepCompleted) ProtoMessage() {}
 
 func (x *StepCompleted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[9]
+	mi := &file_edriv1_workflows_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +731,7 @@ func (x *StepCompleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepCompleted.ProtoReflect.Descriptor instead.
 func (*StepCompleted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StepCompleted) GetNumber() uint64 {
@@ -696,7 +758,7 @@ type UpdateOutcome struct {
 
 func (x *UpdateOutcome) Reset() {
 	*x = UpdateOutcome{}
-	mi := &file_edriv1_workflows_proto_msgTypes[10]
+	mi := &file_edriv1_workflows_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +770,7 @@ func (x *UpdateOutcome) String() string {
 func (*UpdateOutcome) ProtoMessage() {}
 
 func (x *UpdateOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[10]
+	mi := &file_edriv1_workflows_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +783,7 @@ func (x *UpdateOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateOutcome.ProtoReflect.Descriptor instead.
 func (*UpdateOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UpdateOutcome) GetResult() string {
@@ -752,7 +814,7 @@ type QueryRunRequest struct {
 
 func (x *QueryRunRequest) Reset() {
 	*x = QueryRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[11]
+	mi := &file_edriv1_workflows_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -764,7 +826,7 @@ func (x *QueryRunRequest) String() string {
 func (*QueryRunRequest) ProtoMessage() {}
 
 func (x *QueryRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[11]
+	mi := &file_edriv1_workflows_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -777,7 +839,7 @@ func (x *QueryRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRunRequest.ProtoReflect.Descriptor instead.
 func (*QueryRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueryRunRequest) GetId() string {
@@ -825,7 +887,7 @@ type QueryRunResponse struct {
 
 func (x *QueryRunResponse) Reset() {
 	*x = QueryRunResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[12]
+	mi := &file_edriv1_workflows_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +899,7 @@ func (x *QueryRunResponse) String() string {
 func (*QueryRunResponse) ProtoMessage() {}
 
 func (x *QueryRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[12]
+	mi := &file_edriv1_workflows_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +912,7 @@ func (x *QueryRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRunResponse.ProtoReflect.Descriptor instead.
 func (*QueryRunResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *QueryRunResponse) GetResult() string {
@@ -880,7 +942,7 @@ type GetRunRequest struct {
 
 func (x *GetRunRequest) Reset() {
 	*x = GetRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[13]
+	mi := &file_edriv1_workflows_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +954,7 @@ func (x *GetRunRequest) String() string {
 func (*GetRunRequest) ProtoMessage() {}
 
 func (x *GetRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[13]
+	mi := &file_edriv1_workflows_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +967,7 @@ func (x *GetRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRunRequest.ProtoReflect.Descriptor instead.
 func (*GetRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetRunRequest) GetId() string {
@@ -1008,7 +1070,7 @@ type WorkflowRun struct {
 
 func (x *WorkflowRun) Reset() {
 	*x = WorkflowRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	mi := &file_edriv1_workflows_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1082,7 @@ func (x *WorkflowRun) String() string {
 func (*WorkflowRun) ProtoMessage() {}
 
 func (x *WorkflowRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[14]
+	mi := &file_edriv1_workflows_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1095,7 @@ func (x *WorkflowRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowRun.ProtoReflect.Descriptor instead.
 func (*WorkflowRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WorkflowRun) GetId() string {
@@ -1322,7 +1384,7 @@ type FailingStep struct {
 
 func (x *FailingStep) Reset() {
 	*x = FailingStep{}
-	mi := &file_edriv1_workflows_proto_msgTypes[15]
+	mi := &file_edriv1_workflows_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1396,7 @@ func (x *FailingStep) String() string {
 func (*FailingStep) ProtoMessage() {}
 
 func (x *FailingStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[15]
+	mi := &file_edriv1_workflows_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1409,7 @@ func (x *FailingStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailingStep.ProtoReflect.Descriptor instead.
 func (*FailingStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FailingStep) GetSeq() uint64 {
@@ -1390,7 +1452,7 @@ type RevisionRange struct {
 
 func (x *RevisionRange) Reset() {
 	*x = RevisionRange{}
-	mi := &file_edriv1_workflows_proto_msgTypes[16]
+	mi := &file_edriv1_workflows_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1464,7 @@ func (x *RevisionRange) String() string {
 func (*RevisionRange) ProtoMessage() {}
 
 func (x *RevisionRange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[16]
+	mi := &file_edriv1_workflows_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1477,7 @@ func (x *RevisionRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevisionRange.ProtoReflect.Descriptor instead.
 func (*RevisionRange) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RevisionRange) GetFrom() uint64 {
@@ -1453,7 +1515,7 @@ type OpenItem struct {
 
 func (x *OpenItem) Reset() {
 	*x = OpenItem{}
-	mi := &file_edriv1_workflows_proto_msgTypes[17]
+	mi := &file_edriv1_workflows_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1527,7 @@ func (x *OpenItem) String() string {
 func (*OpenItem) ProtoMessage() {}
 
 func (x *OpenItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[17]
+	mi := &file_edriv1_workflows_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1540,7 @@ func (x *OpenItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenItem.ProtoReflect.Descriptor instead.
 func (*OpenItem) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OpenItem) GetKind() OpenItem_Kind {
@@ -1527,7 +1589,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[18]
+	mi := &file_edriv1_workflows_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1601,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[18]
+	mi := &file_edriv1_workflows_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1614,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListRunsRequest) GetFilter() string {
@@ -1608,7 +1670,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[19]
+	mi := &file_edriv1_workflows_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1620,7 +1682,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[19]
+	mi := &file_edriv1_workflows_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1633,7 +1695,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListRunsResponse) GetRuns() []*WorkflowRun {
@@ -1664,7 +1726,7 @@ type WaitRunRequest struct {
 
 func (x *WaitRunRequest) Reset() {
 	*x = WaitRunRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[20]
+	mi := &file_edriv1_workflows_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1738,7 @@ func (x *WaitRunRequest) String() string {
 func (*WaitRunRequest) ProtoMessage() {}
 
 func (x *WaitRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[20]
+	mi := &file_edriv1_workflows_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1751,7 @@ func (x *WaitRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRunRequest.ProtoReflect.Descriptor instead.
 func (*WaitRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WaitRunRequest) GetId() string {
@@ -1733,7 +1795,7 @@ type RunOutcome struct {
 
 func (x *RunOutcome) Reset() {
 	*x = RunOutcome{}
-	mi := &file_edriv1_workflows_proto_msgTypes[21]
+	mi := &file_edriv1_workflows_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1807,7 @@ func (x *RunOutcome) String() string {
 func (*RunOutcome) ProtoMessage() {}
 
 func (x *RunOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[21]
+	mi := &file_edriv1_workflows_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1820,7 @@ func (x *RunOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunOutcome.ProtoReflect.Descriptor instead.
 func (*RunOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RunOutcome) GetNumber() uint64 {
@@ -1805,7 +1867,7 @@ type WaitRunsRequest struct {
 
 func (x *WaitRunsRequest) Reset() {
 	*x = WaitRunsRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[22]
+	mi := &file_edriv1_workflows_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1817,7 +1879,7 @@ func (x *WaitRunsRequest) String() string {
 func (*WaitRunsRequest) ProtoMessage() {}
 
 func (x *WaitRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[22]
+	mi := &file_edriv1_workflows_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1830,7 +1892,7 @@ func (x *WaitRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRunsRequest.ProtoReflect.Descriptor instead.
 func (*WaitRunsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WaitRunsRequest) GetRuns() []*WaitRunRequest {
@@ -1849,7 +1911,7 @@ type RunOutcomes struct {
 
 func (x *RunOutcomes) Reset() {
 	*x = RunOutcomes{}
-	mi := &file_edriv1_workflows_proto_msgTypes[23]
+	mi := &file_edriv1_workflows_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1923,7 @@ func (x *RunOutcomes) String() string {
 func (*RunOutcomes) ProtoMessage() {}
 
 func (x *RunOutcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[23]
+	mi := &file_edriv1_workflows_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1936,7 @@ func (x *RunOutcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunOutcomes.ProtoReflect.Descriptor instead.
 func (*RunOutcomes) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RunOutcomes) GetOutcomes() []*RunOutcome {
@@ -1919,7 +1981,7 @@ type WorkRequest struct {
 
 func (x *WorkRequest) Reset() {
 	*x = WorkRequest{}
-	mi := &file_edriv1_workflows_proto_msgTypes[24]
+	mi := &file_edriv1_workflows_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +1993,7 @@ func (x *WorkRequest) String() string {
 func (*WorkRequest) ProtoMessage() {}
 
 func (x *WorkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[24]
+	mi := &file_edriv1_workflows_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2006,7 @@ func (x *WorkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkRequest.ProtoReflect.Descriptor instead.
 func (*WorkRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkRequest) GetWorker() string {
@@ -2060,7 +2122,7 @@ type WorkLoad struct {
 
 func (x *WorkLoad) Reset() {
 	*x = WorkLoad{}
-	mi := &file_edriv1_workflows_proto_msgTypes[25]
+	mi := &file_edriv1_workflows_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2134,7 @@ func (x *WorkLoad) String() string {
 func (*WorkLoad) ProtoMessage() {}
 
 func (x *WorkLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[25]
+	mi := &file_edriv1_workflows_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2147,7 @@ func (x *WorkLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkLoad.ProtoReflect.Descriptor instead.
 func (*WorkLoad) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WorkLoad) GetSteps() uint32 {
@@ -2119,7 +2181,7 @@ type WorkflowVersion struct {
 
 func (x *WorkflowVersion) Reset() {
 	*x = WorkflowVersion{}
-	mi := &file_edriv1_workflows_proto_msgTypes[26]
+	mi := &file_edriv1_workflows_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2193,7 @@ func (x *WorkflowVersion) String() string {
 func (*WorkflowVersion) ProtoMessage() {}
 
 func (x *WorkflowVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[26]
+	mi := &file_edriv1_workflows_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2206,7 @@ func (x *WorkflowVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowVersion.ProtoReflect.Descriptor instead.
 func (*WorkflowVersion) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WorkflowVersion) GetType() string {
@@ -2173,7 +2235,7 @@ type HeldRun struct {
 
 func (x *HeldRun) Reset() {
 	*x = HeldRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[27]
+	mi := &file_edriv1_workflows_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2247,7 @@ func (x *HeldRun) String() string {
 func (*HeldRun) ProtoMessage() {}
 
 func (x *HeldRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[27]
+	mi := &file_edriv1_workflows_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2260,7 @@ func (x *HeldRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldRun.ProtoReflect.Descriptor instead.
 func (*HeldRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HeldRun) GetNumber() uint64 {
@@ -2226,7 +2288,7 @@ type Advancing struct {
 
 func (x *Advancing) Reset() {
 	*x = Advancing{}
-	mi := &file_edriv1_workflows_proto_msgTypes[28]
+	mi := &file_edriv1_workflows_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2300,7 @@ func (x *Advancing) String() string {
 func (*Advancing) ProtoMessage() {}
 
 func (x *Advancing) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[28]
+	mi := &file_edriv1_workflows_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2313,7 @@ func (x *Advancing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advancing.ProtoReflect.Descriptor instead.
 func (*Advancing) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Advancing) GetAdvance() *AdvanceRun {
@@ -2279,7 +2341,7 @@ type QueryAnswer struct {
 
 func (x *QueryAnswer) Reset() {
 	*x = QueryAnswer{}
-	mi := &file_edriv1_workflows_proto_msgTypes[29]
+	mi := &file_edriv1_workflows_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2291,7 +2353,7 @@ func (x *QueryAnswer) String() string {
 func (*QueryAnswer) ProtoMessage() {}
 
 func (x *QueryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[29]
+	mi := &file_edriv1_workflows_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2304,7 +2366,7 @@ func (x *QueryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryAnswer.ProtoReflect.Descriptor instead.
 func (*QueryAnswer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *QueryAnswer) GetId() uint64 {
@@ -2340,7 +2402,7 @@ type WorkResponse struct {
 
 func (x *WorkResponse) Reset() {
 	*x = WorkResponse{}
-	mi := &file_edriv1_workflows_proto_msgTypes[30]
+	mi := &file_edriv1_workflows_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2352,7 +2414,7 @@ func (x *WorkResponse) String() string {
 func (*WorkResponse) ProtoMessage() {}
 
 func (x *WorkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[30]
+	mi := &file_edriv1_workflows_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2365,7 +2427,7 @@ func (x *WorkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkResponse.ProtoReflect.Descriptor instead.
 func (*WorkResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WorkResponse) GetItems() []*WorkItem {
@@ -2400,7 +2462,7 @@ type WorkItem struct {
 
 func (x *WorkItem) Reset() {
 	*x = WorkItem{}
-	mi := &file_edriv1_workflows_proto_msgTypes[31]
+	mi := &file_edriv1_workflows_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2474,7 @@ func (x *WorkItem) String() string {
 func (*WorkItem) ProtoMessage() {}
 
 func (x *WorkItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[31]
+	mi := &file_edriv1_workflows_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2487,7 @@ func (x *WorkItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkItem.ProtoReflect.Descriptor instead.
 func (*WorkItem) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *WorkItem) GetItem() isWorkItem_Item {
@@ -2558,7 +2620,7 @@ type GiveBackRuns struct {
 
 func (x *GiveBackRuns) Reset() {
 	*x = GiveBackRuns{}
-	mi := &file_edriv1_workflows_proto_msgTypes[32]
+	mi := &file_edriv1_workflows_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2570,7 +2632,7 @@ func (x *GiveBackRuns) String() string {
 func (*GiveBackRuns) ProtoMessage() {}
 
 func (x *GiveBackRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[32]
+	mi := &file_edriv1_workflows_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2583,7 +2645,7 @@ func (x *GiveBackRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackRuns.ProtoReflect.Descriptor instead.
 func (*GiveBackRuns) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GiveBackRuns) GetMost() uint32 {
@@ -2622,7 +2684,7 @@ type RunState struct {
 
 func (x *RunState) Reset() {
 	*x = RunState{}
-	mi := &file_edriv1_workflows_proto_msgTypes[33]
+	mi := &file_edriv1_workflows_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2634,7 +2696,7 @@ func (x *RunState) String() string {
 func (*RunState) ProtoMessage() {}
 
 func (x *RunState) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[33]
+	mi := &file_edriv1_workflows_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2709,7 @@ func (x *RunState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunState.ProtoReflect.Descriptor instead.
 func (*RunState) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RunState) GetId() string {
@@ -2739,7 +2801,7 @@ type RunEntry struct {
 
 func (x *RunEntry) Reset() {
 	*x = RunEntry{}
-	mi := &file_edriv1_workflows_proto_msgTypes[34]
+	mi := &file_edriv1_workflows_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2813,7 @@ func (x *RunEntry) String() string {
 func (*RunEntry) ProtoMessage() {}
 
 func (x *RunEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[34]
+	mi := &file_edriv1_workflows_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2826,7 @@ func (x *RunEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunEntry.ProtoReflect.Descriptor instead.
 func (*RunEntry) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RunEntry) GetNumber() uint64 {
@@ -2807,7 +2869,7 @@ type AssignedRun struct {
 
 func (x *AssignedRun) Reset() {
 	*x = AssignedRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[35]
+	mi := &file_edriv1_workflows_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2881,7 @@ func (x *AssignedRun) String() string {
 func (*AssignedRun) ProtoMessage() {}
 
 func (x *AssignedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[35]
+	mi := &file_edriv1_workflows_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2894,7 @@ func (x *AssignedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignedRun.ProtoReflect.Descriptor instead.
 func (*AssignedRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AssignedRun) GetRun() *RunState {
@@ -2868,7 +2930,7 @@ type RunEntries struct {
 
 func (x *RunEntries) Reset() {
 	*x = RunEntries{}
-	mi := &file_edriv1_workflows_proto_msgTypes[36]
+	mi := &file_edriv1_workflows_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2880,7 +2942,7 @@ func (x *RunEntries) String() string {
 func (*RunEntries) ProtoMessage() {}
 
 func (x *RunEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[36]
+	mi := &file_edriv1_workflows_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2893,7 +2955,7 @@ func (x *RunEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunEntries.ProtoReflect.Descriptor instead.
 func (*RunEntries) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RunEntries) GetNumber() uint64 {
@@ -2930,7 +2992,7 @@ type AdvanceResult struct {
 
 func (x *AdvanceResult) Reset() {
 	*x = AdvanceResult{}
-	mi := &file_edriv1_workflows_proto_msgTypes[37]
+	mi := &file_edriv1_workflows_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3004,7 @@ func (x *AdvanceResult) String() string {
 func (*AdvanceResult) ProtoMessage() {}
 
 func (x *AdvanceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[37]
+	mi := &file_edriv1_workflows_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3017,7 @@ func (x *AdvanceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceResult.ProtoReflect.Descriptor instead.
 func (*AdvanceResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AdvanceResult) GetNumber() uint64 {
@@ -3000,7 +3062,7 @@ type RunQuery struct {
 
 func (x *RunQuery) Reset() {
 	*x = RunQuery{}
-	mi := &file_edriv1_workflows_proto_msgTypes[38]
+	mi := &file_edriv1_workflows_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3012,7 +3074,7 @@ func (x *RunQuery) String() string {
 func (*RunQuery) ProtoMessage() {}
 
 func (x *RunQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[38]
+	mi := &file_edriv1_workflows_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3025,7 +3087,7 @@ func (x *RunQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunQuery.ProtoReflect.Descriptor instead.
 func (*RunQuery) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RunQuery) GetId() uint64 {
@@ -3073,7 +3135,7 @@ type RevokedRun struct {
 
 func (x *RevokedRun) Reset() {
 	*x = RevokedRun{}
-	mi := &file_edriv1_workflows_proto_msgTypes[39]
+	mi := &file_edriv1_workflows_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3085,7 +3147,7 @@ func (x *RevokedRun) String() string {
 func (*RevokedRun) ProtoMessage() {}
 
 func (x *RevokedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflows_proto_msgTypes[39]
+	mi := &file_edriv1_workflows_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3098,7 +3160,7 @@ func (x *RevokedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokedRun.ProtoReflect.Descriptor instead.
 func (*RevokedRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflows_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_workflows_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RevokedRun) GetNumber() uint64 {
@@ -3137,12 +3199,17 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\tworkflows\x18\x03 \x03(\v2\x18.edri.v1.WorkflowVersionR\tworkflows\x12\x12\n" +
 	"\x04runs\x18\x04 \x01(\x04R\x04runs\x12\x14\n" +
 	"\x05slots\x18\x05 \x01(\rR\x05slots\x12\x10\n" +
-	"\x03sdk\x18\x06 \x01(\tR\x03sdk\"\x84\x01\n" +
+	"\x03sdk\x18\x06 \x01(\tR\x03sdk\"\xb3\x01\n" +
 	"\x10WorkflowVersions\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bnew_runs\x18\x02 \x01(\rR\anewRuns\x12\x10\n" +
 	"\x03set\x18\x03 \x01(\bR\x03set\x12/\n" +
-	"\bversions\x18\x04 \x03(\v2\x13.edri.v1.VersionUseR\bversions\"\x8e\x01\n" +
+	"\bversions\x18\x04 \x03(\v2\x13.edri.v1.VersionUseR\bversions\x12-\n" +
+	"\aanswers\x18\x05 \x03(\v2\x13.edri.v1.KeptAnswerR\aanswers\"Q\n" +
+	"\n" +
+	"KeptAnswer\x12-\n" +
+	"\x06answer\x18\x01 \x01(\v2\x15.edri.v1.ChangeAnswerR\x06answer\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"\x8e\x01\n" +
 	"\n" +
 	"VersionUse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
@@ -3361,13 +3428,15 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\n" +
 	"RevokedRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason2\xd3\t\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason2\x8f\n" +
+	"\n" +
 	"\tWorkflows\x12;\n" +
 	"\x06Define\x12\x17.edri.v1.DefineWorkflow\x1a\x18.edri.v1.WorkflowDefined\x12P\n" +
 	"\x0fListDefinitions\x12\x1d.edri.v1.ListWorkflowsRequest\x1a\x1e.edri.v1.ListWorkflowsResponse\x12K\n" +
 	"\fListVersions\x12\x1c.edri.v1.ListVersionsRequest\x1a\x1d.edri.v1.ListVersionsResponse\x12C\n" +
 	"\n" +
-	"SetVersion\x12\x1b.edri.v1.SetWorkflowVersion\x1a\x18.edri.v1.WorkflowDefined\x12?\n" +
+	"SetVersion\x12\x1b.edri.v1.SetWorkflowVersion\x1a\x18.edri.v1.WorkflowDefined\x12:\n" +
+	"\x06Answer\x12\x16.edri.v1.AnswerChanges\x1a\x18.edri.v1.WorkflowDefined\x12?\n" +
 	"\bMoveRuns\x12\x18.edri.v1.MoveRunsRequest\x1a\x19.edri.v1.MoveRunsResponse\x12/\n" +
 	"\x05Start\x12\x11.edri.v1.StartRun\x1a\x13.edri.v1.RunStarted\x121\n" +
 	"\x06Signal\x12\x12.edri.v1.SignalRun\x1a\x13.edri.v1.RunChanged\x124\n" +
@@ -3399,7 +3468,7 @@ func file_edriv1_workflows_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflows_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edriv1_workflows_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_edriv1_workflows_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_edriv1_workflows_proto_goTypes = []any{
 	(OpenItem_Kind)(0),            // 0: edri.v1.OpenItem.Kind
 	(*ListWorkflowsRequest)(nil),  // 1: edri.v1.ListWorkflowsRequest
@@ -3408,156 +3477,163 @@ var file_edriv1_workflows_proto_goTypes = []any{
 	(*ListVersionsResponse)(nil),  // 4: edri.v1.ListVersionsResponse
 	(*ConnectedWorker)(nil),       // 5: edri.v1.ConnectedWorker
 	(*WorkflowVersions)(nil),      // 6: edri.v1.WorkflowVersions
-	(*VersionUse)(nil),            // 7: edri.v1.VersionUse
-	(*MoveRunsRequest)(nil),       // 8: edri.v1.MoveRunsRequest
-	(*MoveRunsResponse)(nil),      // 9: edri.v1.MoveRunsResponse
-	(*StepCompleted)(nil),         // 10: edri.v1.StepCompleted
-	(*UpdateOutcome)(nil),         // 11: edri.v1.UpdateOutcome
-	(*QueryRunRequest)(nil),       // 12: edri.v1.QueryRunRequest
-	(*QueryRunResponse)(nil),      // 13: edri.v1.QueryRunResponse
-	(*GetRunRequest)(nil),         // 14: edri.v1.GetRunRequest
-	(*WorkflowRun)(nil),           // 15: edri.v1.WorkflowRun
-	(*FailingStep)(nil),           // 16: edri.v1.FailingStep
-	(*RevisionRange)(nil),         // 17: edri.v1.RevisionRange
-	(*OpenItem)(nil),              // 18: edri.v1.OpenItem
-	(*ListRunsRequest)(nil),       // 19: edri.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 20: edri.v1.ListRunsResponse
-	(*WaitRunRequest)(nil),        // 21: edri.v1.WaitRunRequest
-	(*RunOutcome)(nil),            // 22: edri.v1.RunOutcome
-	(*WaitRunsRequest)(nil),       // 23: edri.v1.WaitRunsRequest
-	(*RunOutcomes)(nil),           // 24: edri.v1.RunOutcomes
-	(*WorkRequest)(nil),           // 25: edri.v1.WorkRequest
-	(*WorkLoad)(nil),              // 26: edri.v1.WorkLoad
-	(*WorkflowVersion)(nil),       // 27: edri.v1.WorkflowVersion
-	(*HeldRun)(nil),               // 28: edri.v1.HeldRun
-	(*Advancing)(nil),             // 29: edri.v1.Advancing
-	(*QueryAnswer)(nil),           // 30: edri.v1.QueryAnswer
-	(*WorkResponse)(nil),          // 31: edri.v1.WorkResponse
-	(*WorkItem)(nil),              // 32: edri.v1.WorkItem
-	(*GiveBackRuns)(nil),          // 33: edri.v1.GiveBackRuns
-	(*RunState)(nil),              // 34: edri.v1.RunState
-	(*RunEntry)(nil),              // 35: edri.v1.RunEntry
-	(*AssignedRun)(nil),           // 36: edri.v1.AssignedRun
-	(*RunEntries)(nil),            // 37: edri.v1.RunEntries
-	(*AdvanceResult)(nil),         // 38: edri.v1.AdvanceResult
-	(*RunQuery)(nil),              // 39: edri.v1.RunQuery
-	(*RevokedRun)(nil),            // 40: edri.v1.RevokedRun
-	(*DefineWorkflow)(nil),        // 41: edri.v1.DefineWorkflow
-	(Consistency)(0),              // 42: edri.v1.Consistency
-	(RunStatus)(0),                // 43: edri.v1.RunStatus
-	(*RunPermit)(nil),             // 44: edri.v1.RunPermit
-	(*UnreadSignals)(nil),         // 45: edri.v1.UnreadSignals
-	(*UnfinishedWork)(nil),        // 46: edri.v1.UnfinishedWork
-	(*AdvanceRun)(nil),            // 47: edri.v1.AdvanceRun
-	(*Op)(nil),                    // 48: edri.v1.Op
-	(*RecordedEvent)(nil),         // 49: edri.v1.RecordedEvent
-	(*Error)(nil),                 // 50: edri.v1.Error
-	(*SetWorkflowVersion)(nil),    // 51: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),              // 52: edri.v1.StartRun
-	(*SignalRun)(nil),             // 53: edri.v1.SignalRun
-	(*UpdateRun)(nil),             // 54: edri.v1.UpdateRun
-	(*CancelRun)(nil),             // 55: edri.v1.CancelRun
-	(*TerminateRun)(nil),          // 56: edri.v1.TerminateRun
-	(*PauseRun)(nil),              // 57: edri.v1.PauseRun
-	(*RetryRun)(nil),              // 58: edri.v1.RetryRun
-	(*CompleteStep)(nil),          // 59: edri.v1.CompleteStep
-	(*ResetRun)(nil),              // 60: edri.v1.ResetRun
-	(*DeleteRun)(nil),             // 61: edri.v1.DeleteRun
-	(*WorkflowDefined)(nil),       // 62: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),            // 63: edri.v1.RunStarted
-	(*RunChanged)(nil),            // 64: edri.v1.RunChanged
+	(*KeptAnswer)(nil),            // 7: edri.v1.KeptAnswer
+	(*VersionUse)(nil),            // 8: edri.v1.VersionUse
+	(*MoveRunsRequest)(nil),       // 9: edri.v1.MoveRunsRequest
+	(*MoveRunsResponse)(nil),      // 10: edri.v1.MoveRunsResponse
+	(*StepCompleted)(nil),         // 11: edri.v1.StepCompleted
+	(*UpdateOutcome)(nil),         // 12: edri.v1.UpdateOutcome
+	(*QueryRunRequest)(nil),       // 13: edri.v1.QueryRunRequest
+	(*QueryRunResponse)(nil),      // 14: edri.v1.QueryRunResponse
+	(*GetRunRequest)(nil),         // 15: edri.v1.GetRunRequest
+	(*WorkflowRun)(nil),           // 16: edri.v1.WorkflowRun
+	(*FailingStep)(nil),           // 17: edri.v1.FailingStep
+	(*RevisionRange)(nil),         // 18: edri.v1.RevisionRange
+	(*OpenItem)(nil),              // 19: edri.v1.OpenItem
+	(*ListRunsRequest)(nil),       // 20: edri.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 21: edri.v1.ListRunsResponse
+	(*WaitRunRequest)(nil),        // 22: edri.v1.WaitRunRequest
+	(*RunOutcome)(nil),            // 23: edri.v1.RunOutcome
+	(*WaitRunsRequest)(nil),       // 24: edri.v1.WaitRunsRequest
+	(*RunOutcomes)(nil),           // 25: edri.v1.RunOutcomes
+	(*WorkRequest)(nil),           // 26: edri.v1.WorkRequest
+	(*WorkLoad)(nil),              // 27: edri.v1.WorkLoad
+	(*WorkflowVersion)(nil),       // 28: edri.v1.WorkflowVersion
+	(*HeldRun)(nil),               // 29: edri.v1.HeldRun
+	(*Advancing)(nil),             // 30: edri.v1.Advancing
+	(*QueryAnswer)(nil),           // 31: edri.v1.QueryAnswer
+	(*WorkResponse)(nil),          // 32: edri.v1.WorkResponse
+	(*WorkItem)(nil),              // 33: edri.v1.WorkItem
+	(*GiveBackRuns)(nil),          // 34: edri.v1.GiveBackRuns
+	(*RunState)(nil),              // 35: edri.v1.RunState
+	(*RunEntry)(nil),              // 36: edri.v1.RunEntry
+	(*AssignedRun)(nil),           // 37: edri.v1.AssignedRun
+	(*RunEntries)(nil),            // 38: edri.v1.RunEntries
+	(*AdvanceResult)(nil),         // 39: edri.v1.AdvanceResult
+	(*RunQuery)(nil),              // 40: edri.v1.RunQuery
+	(*RevokedRun)(nil),            // 41: edri.v1.RevokedRun
+	(*DefineWorkflow)(nil),        // 42: edri.v1.DefineWorkflow
+	(*ChangeAnswer)(nil),          // 43: edri.v1.ChangeAnswer
+	(Consistency)(0),              // 44: edri.v1.Consistency
+	(RunStatus)(0),                // 45: edri.v1.RunStatus
+	(*RunPermit)(nil),             // 46: edri.v1.RunPermit
+	(*UnreadSignals)(nil),         // 47: edri.v1.UnreadSignals
+	(*UnfinishedWork)(nil),        // 48: edri.v1.UnfinishedWork
+	(*AdvanceRun)(nil),            // 49: edri.v1.AdvanceRun
+	(*Op)(nil),                    // 50: edri.v1.Op
+	(*RecordedEvent)(nil),         // 51: edri.v1.RecordedEvent
+	(*Error)(nil),                 // 52: edri.v1.Error
+	(*SetWorkflowVersion)(nil),    // 53: edri.v1.SetWorkflowVersion
+	(*AnswerChanges)(nil),         // 54: edri.v1.AnswerChanges
+	(*StartRun)(nil),              // 55: edri.v1.StartRun
+	(*SignalRun)(nil),             // 56: edri.v1.SignalRun
+	(*UpdateRun)(nil),             // 57: edri.v1.UpdateRun
+	(*CancelRun)(nil),             // 58: edri.v1.CancelRun
+	(*TerminateRun)(nil),          // 59: edri.v1.TerminateRun
+	(*PauseRun)(nil),              // 60: edri.v1.PauseRun
+	(*RetryRun)(nil),              // 61: edri.v1.RetryRun
+	(*CompleteStep)(nil),          // 62: edri.v1.CompleteStep
+	(*ResetRun)(nil),              // 63: edri.v1.ResetRun
+	(*DeleteRun)(nil),             // 64: edri.v1.DeleteRun
+	(*WorkflowDefined)(nil),       // 65: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),            // 66: edri.v1.RunStarted
+	(*RunChanged)(nil),            // 67: edri.v1.RunChanged
 }
 var file_edriv1_workflows_proto_depIdxs = []int32{
-	41, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
+	42, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
 	6,  // 1: edri.v1.ListVersionsResponse.workflows:type_name -> edri.v1.WorkflowVersions
 	5,  // 2: edri.v1.ListVersionsResponse.workers:type_name -> edri.v1.ConnectedWorker
-	27, // 3: edri.v1.ConnectedWorker.workflows:type_name -> edri.v1.WorkflowVersion
-	7,  // 4: edri.v1.WorkflowVersions.versions:type_name -> edri.v1.VersionUse
-	42, // 5: edri.v1.GetRunRequest.consistency:type_name -> edri.v1.Consistency
-	43, // 6: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
-	17, // 7: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
-	18, // 8: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
-	44, // 9: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
-	16, // 10: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
-	45, // 11: edri.v1.WorkflowRun.unread_signals:type_name -> edri.v1.UnreadSignals
-	46, // 12: edri.v1.WorkflowRun.unfinished:type_name -> edri.v1.UnfinishedWork
-	17, // 13: edri.v1.WorkflowRun.undone:type_name -> edri.v1.RevisionRange
-	0,  // 14: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	42, // 15: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	15, // 16: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	43, // 17: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	21, // 18: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	22, // 19: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	27, // 20: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	28, // 21: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	29, // 22: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	30, // 23: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	26, // 24: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	47, // 25: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	48, // 26: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	32, // 27: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	36, // 28: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	37, // 29: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	38, // 30: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	39, // 31: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	40, // 32: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	33, // 33: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	27, // 34: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	17, // 35: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	34, // 36: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	35, // 37: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	49, // 38: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	35, // 39: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	50, // 40: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	34, // 41: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	35, // 42: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	41, // 43: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 44: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 45: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	51, // 46: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	8,  // 47: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	52, // 48: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	53, // 49: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	54, // 50: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	12, // 51: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	55, // 52: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	56, // 53: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	57, // 54: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	58, // 55: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	59, // 56: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	60, // 57: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	61, // 58: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	14, // 59: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	19, // 60: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	21, // 61: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	23, // 62: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	25, // 63: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	62, // 64: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 65: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 66: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	62, // 67: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	9,  // 68: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	63, // 69: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	64, // 70: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	11, // 71: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	13, // 72: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	64, // 73: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	64, // 74: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	64, // 75: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	64, // 76: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	10, // 77: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	63, // 78: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	64, // 79: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	15, // 80: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	20, // 81: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	22, // 82: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	24, // 83: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	31, // 84: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	64, // [64:85] is the sub-list for method output_type
-	43, // [43:64] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	28, // 3: edri.v1.ConnectedWorker.workflows:type_name -> edri.v1.WorkflowVersion
+	8,  // 4: edri.v1.WorkflowVersions.versions:type_name -> edri.v1.VersionUse
+	7,  // 5: edri.v1.WorkflowVersions.answers:type_name -> edri.v1.KeptAnswer
+	43, // 6: edri.v1.KeptAnswer.answer:type_name -> edri.v1.ChangeAnswer
+	44, // 7: edri.v1.GetRunRequest.consistency:type_name -> edri.v1.Consistency
+	45, // 8: edri.v1.WorkflowRun.status:type_name -> edri.v1.RunStatus
+	18, // 9: edri.v1.WorkflowRun.history:type_name -> edri.v1.RevisionRange
+	19, // 10: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
+	46, // 11: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
+	17, // 12: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
+	47, // 13: edri.v1.WorkflowRun.unread_signals:type_name -> edri.v1.UnreadSignals
+	48, // 14: edri.v1.WorkflowRun.unfinished:type_name -> edri.v1.UnfinishedWork
+	18, // 15: edri.v1.WorkflowRun.undone:type_name -> edri.v1.RevisionRange
+	0,  // 16: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	44, // 17: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	16, // 18: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	45, // 19: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	22, // 20: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	23, // 21: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	28, // 22: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	29, // 23: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	30, // 24: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	31, // 25: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	27, // 26: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	49, // 27: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	50, // 28: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	33, // 29: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	37, // 30: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	38, // 31: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	39, // 32: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	40, // 33: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	41, // 34: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	34, // 35: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	28, // 36: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	18, // 37: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	35, // 38: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	36, // 39: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	51, // 40: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	36, // 41: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	52, // 42: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	35, // 43: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	36, // 44: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	42, // 45: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 46: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 47: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	53, // 48: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	54, // 49: edri.v1.Workflows.Answer:input_type -> edri.v1.AnswerChanges
+	9,  // 50: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	55, // 51: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	56, // 52: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	57, // 53: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	13, // 54: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	58, // 55: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	59, // 56: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	60, // 57: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	61, // 58: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	62, // 59: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	63, // 60: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	64, // 61: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	15, // 62: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	20, // 63: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	22, // 64: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	24, // 65: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	26, // 66: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	65, // 67: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 68: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 69: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	65, // 70: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	65, // 71: edri.v1.Workflows.Answer:output_type -> edri.v1.WorkflowDefined
+	10, // 72: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	66, // 73: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	67, // 74: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	12, // 75: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	14, // 76: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	67, // 77: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	67, // 78: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	67, // 79: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	67, // 80: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	11, // 81: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	66, // 82: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	67, // 83: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	16, // 84: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	21, // 85: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	23, // 86: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	25, // 87: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	32, // 88: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	67, // [67:89] is the sub-list for method output_type
+	45, // [45:67] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }
@@ -3568,8 +3644,8 @@ func file_edriv1_workflows_proto_init() {
 	file_edriv1_workflow_proto_init()
 	file_edriv1_edri_proto_init()
 	file_edriv1_queues_proto_init()
-	file_edriv1_workflows_proto_msgTypes[14].OneofWrappers = []any{}
-	file_edriv1_workflows_proto_msgTypes[31].OneofWrappers = []any{
+	file_edriv1_workflows_proto_msgTypes[15].OneofWrappers = []any{}
+	file_edriv1_workflows_proto_msgTypes[32].OneofWrappers = []any{
 		(*WorkItem_Assigned)(nil),
 		(*WorkItem_Entries)(nil),
 		(*WorkItem_Advanced)(nil),
@@ -3584,7 +3660,7 @@ func file_edriv1_workflows_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflows_proto_rawDesc), len(file_edriv1_workflows_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,6 +36,8 @@ func payrollMain() {
 
 // payrollBank drops repeated ids.
 type payrollBank struct {
+	defaults string // of the worker
+
 	mu     sync.Mutex
 	booked map[string]string
 	stop   func() // of the worker
@@ -45,7 +47,7 @@ type payrollBank struct {
 func (b *payrollBank) deploy(r *restorable, list string, answer func(context.Context, string) error) {
 	b.stop()
 	code := payrollOf(strings.Fields(list), func(ctx context.Context, who string) (int, error) {
-		if other, ok := workflows.HeartbeatDetails[string](ctx); ok && other != who {
+		if other, ok := workflows.HeartbeatDetails[string](ctx); ok && !strings.EqualFold(other, who) {
 			r.Errorf("the step for %s has the heartbeat of %s", who, other)
 		}
 		b.mu.Lock()
@@ -55,7 +57,7 @@ func (b *payrollBank) deploy(r *restorable, list string, answer func(context.Con
 		b.mu.Unlock()
 		return 0, answer(ctx, who)
 	})
-	runner := sure(workflows.NewRunner(workflows.Config{Logger: slog.New(slog.DiscardHandler), Grace: 1}, code))
+	runner := sure(workflows.NewRunner(workflows.Config{Defaults: b.defaults, Logger: slog.New(slog.DiscardHandler), Grace: 1}, code))
 	c, ended := r.client(io.Discard), make(chan error, 1)
 	ctx, cancel := context.WithCancel(r.Context())
 	go func() { ended <- runner.Run(ctx, c) }()

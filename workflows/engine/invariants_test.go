@@ -49,7 +49,7 @@ func invariants(t machinetest.T, v *core.View) {
 	c.pins()
 	c.tableOfTimers()
 	for key := range c.rows {
-		if !c.want[key] && key[0] != rows.KindDefinition && key[0] != rows.KindNewRuns && key[0] != rows.KindBulk && key[0] != rows.KindForgotten {
+		if !c.want[key] && key[0] != rows.KindDefinition && key[0] != rows.KindNewRuns && key[0] != rows.KindBulk && key[0] != rows.KindForgotten && key[0] != rows.KindAnswers {
 			t.Errorf("a row is left over: %c %x", key[0], key[1:])
 		}
 	}

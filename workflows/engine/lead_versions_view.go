@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -24,6 +25,8 @@ type Versions struct {
 	Set      bool   // a person has set NewRuns
 	// Versions lists the versions in use, the highest defined version and the version for new runs, newest first.
 	Versions []Version
+	// Answers has a person's answers about changed calls, oldest first.
+	Answers []workflows.ChangeAnswer
 }
 
 // Version counts the workers and runs of one workflow version.
@@ -96,6 +99,9 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 			return nil, false, err
 		}
 		of := Versions{Workflow: string(def.Name), NewRuns: n.Version(def.Version), Set: n.Set != 0}
+		if of.Answers, err = answersOf(v, def.Name); err != nil {
+			return nil, false, err
+		}
 		get(workflows.Workflow{Type: of.Workflow, Version: def.Version})
 		get(workflows.Workflow{Type: of.Workflow, Version: of.NewRuns})
 		list = append(list, of)
@@ -116,6 +122,26 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 		}
 	}
 	return list, more, nil
+}
+
+func answersOf(v *core.View, typ []byte) (list []workflows.ChangeAnswer, _ error) {
+	row, err := v.Get(rows.Table, rows.NameKey(rows.KindAnswers, typ))
+	if err != nil {
+		return nil, err
+	}
+	kept, err := rows.ParseAnswers(row)
+	for _, a := range kept {
+		answer := workflows.ChangeAnswer{Name: a.Name, Work: workflows.SameWork, Until: time.Unix(0, a.Until)}
+		switch a.SameAs {
+		case "":
+			answer.Work = workflows.OtherWork
+		case a.Name:
+		default:
+			answer.RenamedTo = a.SameAs
+		}
+		list = append(list, answer)
+	}
+	return list, err
 }
 
 // countRunning counts the unfinished runs of each workflow version, and stops after maxCounted runs.

@@ -54,6 +54,12 @@ func (c *Cluster) WaitRun(ctx context.Context, run workflows.RunID) (workflows.R
 	}, err
 }
 
+// AnswerChanges says how runs treat unfinished calls that new code changes, like the method of package client.
+func (c *Cluster) AnswerChanges(ctx context.Context, workflow string, deployWithin time.Duration, answers ...workflows.ChangeAnswer) error {
+	_, err := c.execute(ctx, ops.AnswerChanges, wire.AnswersMessage(workflow, deployWithin, answers))
+	return err
+}
+
 // follows reports whether a call goes to the run's last successor.
 func (c *Cluster) follows(ctx context.Context, run workflows.RunID) bool {
 	return run.Number != 0 && defaults.OfCall(ctx, c) >= defaults.V07

@@ -44,6 +44,8 @@ const (
 	WorkflowsListVersionsProcedure = "/edri.v1.Workflows/ListVersions"
 	// WorkflowsSetVersionProcedure is the fully-qualified name of the Workflows's SetVersion RPC.
 	WorkflowsSetVersionProcedure = "/edri.v1.Workflows/SetVersion"
+	// WorkflowsAnswerProcedure is the fully-qualified name of the Workflows's Answer RPC.
+	WorkflowsAnswerProcedure = "/edri.v1.Workflows/Answer"
 	// WorkflowsMoveRunsProcedure is the fully-qualified name of the Workflows's MoveRuns RPC.
 	WorkflowsMoveRunsProcedure = "/edri.v1.Workflows/MoveRuns"
 	// WorkflowsStartProcedure is the fully-qualified name of the Workflows's Start RPC.
@@ -88,6 +90,7 @@ type WorkflowsClient interface {
 	// ListVersions tells which versions of workflows there are, and who needs and has them.
 	ListVersions(context.Context, *connect.Request[edriv1.ListVersionsRequest]) (*connect.Response[edriv1.ListVersionsResponse], error)
 	SetVersion(context.Context, *connect.Request[edriv1.SetWorkflowVersion]) (*connect.Response[edriv1.WorkflowDefined], error)
+	Answer(context.Context, *connect.Request[edriv1.AnswerChanges]) (*connect.Response[edriv1.WorkflowDefined], error)
 	// MoveRuns lets runs begin with another version of their code. To repeat it is harmless.
 	MoveRuns(context.Context, *connect.Request[edriv1.MoveRunsRequest]) (*connect.Response[edriv1.MoveRunsResponse], error)
 	Start(context.Context, *connect.Request[edriv1.StartRun]) (*connect.Response[edriv1.RunStarted], error)
@@ -153,6 +156,12 @@ func NewWorkflowsClient(httpClient connect.HTTPClient, baseURL string, opts ...c
 			httpClient,
 			baseURL+WorkflowsSetVersionProcedure,
 			connect.WithSchema(workflowsMethods.ByName("SetVersion")),
+			connect.WithClientOptions(opts...),
+		),
+		answer: connect.NewClient[edriv1.AnswerChanges, edriv1.WorkflowDefined](
+			httpClient,
+			baseURL+WorkflowsAnswerProcedure,
+			connect.WithSchema(workflowsMethods.ByName("Answer")),
 			connect.WithClientOptions(opts...),
 		),
 		moveRuns: connect.NewClient[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse](
@@ -266,6 +275,7 @@ type workflowsClient struct {
 	listDefinitions *connect.Client[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse]
 	listVersions    *connect.Client[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse]
 	setVersion      *connect.Client[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]
+	answer          *connect.Client[edriv1.AnswerChanges, edriv1.WorkflowDefined]
 	moveRuns        *connect.Client[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]
 	start           *connect.Client[edriv1.StartRun, edriv1.RunStarted]
 	signal          *connect.Client[edriv1.SignalRun, edriv1.RunChanged]
@@ -303,6 +313,11 @@ func (c *workflowsClient) ListVersions(ctx context.Context, req *connect.Request
 // SetVersion calls edri.v1.Workflows.SetVersion.
 func (c *workflowsClient) SetVersion(ctx context.Context, req *connect.Request[edriv1.SetWorkflowVersion]) (*connect.Response[edriv1.WorkflowDefined], error) {
 	return c.setVersion.CallUnary(ctx, req)
+}
+
+// Answer calls edri.v1.Workflows.Answer.
+func (c *workflowsClient) Answer(ctx context.Context, req *connect.Request[edriv1.AnswerChanges]) (*connect.Response[edriv1.WorkflowDefined], error) {
+	return c.answer.CallUnary(ctx, req)
 }
 
 // MoveRuns calls edri.v1.Workflows.MoveRuns.
@@ -398,6 +413,7 @@ type WorkflowsHandler interface {
 	// ListVersions tells which versions of workflows there are, and who needs and has them.
 	ListVersions(context.Context, *connect.Request[edriv1.ListVersionsRequest]) (*connect.Response[edriv1.ListVersionsResponse], error)
 	SetVersion(context.Context, *connect.Request[edriv1.SetWorkflowVersion]) (*connect.Response[edriv1.WorkflowDefined], error)
+	Answer(context.Context, *connect.Request[edriv1.AnswerChanges]) (*connect.Response[edriv1.WorkflowDefined], error)
 	// MoveRuns lets runs begin with another version of their code. To repeat it is harmless.
 	MoveRuns(context.Context, *connect.Request[edriv1.MoveRunsRequest]) (*connect.Response[edriv1.MoveRunsResponse], error)
 	Start(context.Context, *connect.Request[edriv1.StartRun]) (*connect.Response[edriv1.RunStarted], error)
@@ -459,6 +475,12 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 		WorkflowsSetVersionProcedure,
 		svc.SetVersion,
 		connect.WithSchema(workflowsMethods.ByName("SetVersion")),
+		connect.WithHandlerOptions(opts...),
+	)
+	workflowsAnswerHandler := connect.NewUnaryHandler(
+		WorkflowsAnswerProcedure,
+		svc.Answer,
+		connect.WithSchema(workflowsMethods.ByName("Answer")),
 		connect.WithHandlerOptions(opts...),
 	)
 	workflowsMoveRunsHandler := connect.NewUnaryHandler(
@@ -573,6 +595,8 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 			workflowsListVersionsHandler.ServeHTTP(w, r)
 		case WorkflowsSetVersionProcedure:
 			workflowsSetVersionHandler.ServeHTTP(w, r)
+		case WorkflowsAnswerProcedure:
+			workflowsAnswerHandler.ServeHTTP(w, r)
 		case WorkflowsMoveRunsProcedure:
 			workflowsMoveRunsHandler.ServeHTTP(w, r)
 		case WorkflowsStartProcedure:
@@ -630,6 +654,10 @@ func (UnimplementedWorkflowsHandler) ListVersions(context.Context, *connect.Requ
 
 func (UnimplementedWorkflowsHandler) SetVersion(context.Context, *connect.Request[edriv1.SetWorkflowVersion]) (*connect.Response[edriv1.WorkflowDefined], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Workflows.SetVersion is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) Answer(context.Context, *connect.Request[edriv1.AnswerChanges]) (*connect.Response[edriv1.WorkflowDefined], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Workflows.Answer is not implemented"))
 }
 
 func (UnimplementedWorkflowsHandler) MoveRuns(context.Context, *connect.Request[edriv1.MoveRunsRequest]) (*connect.Response[edriv1.MoveRunsResponse], error) {

@@ -116,6 +116,10 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 		err = p.client.CancelRun(ctx, run, a.Cancel)
 	case a.Reset != "":
 		_, err = p.client.ResetRun(ctx, run, client.Reset{Step: a.Reset})
+	case a.SameWork != "":
+		err = p.answer(ctx, workflows.ChangeAnswer{Name: a.SameWork, Work: workflows.SameWork})
+	case a.OtherWork != "":
+		err = p.answer(ctx, workflows.ChangeAnswer{Name: a.OtherWork, Work: workflows.OtherWork})
 	case a.RetryScheduled != "":
 		err = p.retryScheduled(ctx, a)
 	case a.Output != nil:
@@ -138,6 +142,19 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 		}
 	}
 	return err
+}
+
+// answer lets a paused run continue by an answer. It then withdraws the answer, which would cover later scenarios.
+func (p *play) answer(ctx context.Context, answer workflows.ChangeAnswer) error {
+	err := p.client.AnswerChanges(ctx, p.Workflow, 0, answer)
+	if err == nil {
+		err = p.client.RetryRun(ctx, client.RunID{ID: p.id}, "")
+	}
+	if err == nil {
+		err = p.node.Pass(ctx, 0)
+	}
+	answer.Work = workflows.UnknownWork
+	return errors.Join(err, p.client.AnswerChanges(ctx, p.Workflow, 0, answer))
 }
 
 func eventOf(typ string, data []byte) event.Event {

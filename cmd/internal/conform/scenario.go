@@ -52,6 +52,7 @@ type failure struct {
 type action struct {
 	Pause, Resume                                                  bool
 	Tell, Reset, RetryScheduled, ReadOutput                        string
+	SameWork, OtherWork                                            string
 	Output                                                         []any
 	During                                                         string
 	Pass, Signal, Query, Update, Cancel, Complete, Append, Respond string

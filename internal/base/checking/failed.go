@@ -7,3 +7,6 @@ const FailedFolder = ".failed"
 
 // IsOfFailedRun reports whether a file, named within the check's folder, is in FailedFolder.
 func IsOfFailedRun(file string) bool { return filepath.Dir(filepath.Dir(file)) == FailedFolder }
+
+// AnswersFile has a workflow's answers about changed calls, in each folder with histories of that workflow.
+const AnswersFile = "answers.json"

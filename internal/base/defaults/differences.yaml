@@ -71,6 +71,32 @@
     - sdk/typescript/test/defaults.mjs row("queues"
     - workflows/defaults_test.go TestADeclaredWorkerAppliesItsQueueLimitsWhenItStarts
 
+- subject: Deploys
+  version: "0.7"
+  before: New code can change, skip or drop an unfinished call or an open wait for an event. edri pauses the run only for two suspicious changes.
+  after: Each such change pauses the run, until you [say whether it is the same work](../workflows-deploys.md). One answer covers all runs of the workflow.
+  check: Run `edri workflow check` before each deploy, and give the answers that it asks for.
+  tests:
+    - workflows/deploy_test.go TestOnlyTheDefaultsOf07PauseForAnyChangedCall
+    - sdk/conformance/scenarios/deploys.yaml removed-wait-is-other-work
+
+- subject: Signals in a replay
+  version: "0.7"
+  before: If new code takes more or fewer signals in a replay, the run is paused only if a finished call's input changes too.
+  after: Any other number pauses the run.
+  check: Use a `version` block to add or remove a wait for a signal that runs have already received.
+  tests:
+    - workflows/deploy_test.go TestAReplayThatTakesOtherSignalsPausesItsRun
+
+- subject: Version blocks
+  version: "0.7"
+  before: A run that waits for a signal without a timeout executes a new `version` block before that wait.
+  after: "`version` returns the old version at every place that the run has passed."
+  check: If waiting runs must execute the new block, put it after the wait.
+  tests:
+    - workflows/deploy_test.go TestVersionIsOldBeforeAWaitThatTheRunHasReached
+    - sdk/conformance/scenarios/deploys.yaml version-before-a-wait-is-old
+
 - subject: Handles of runs
   version: "0.7"
   before: After continue-as-new, a query with the handle of the start reads the old run. A signal, update or cancel fails with `run_ended`.

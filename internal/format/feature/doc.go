@@ -287,6 +287,9 @@ const (
 	// Defaults07 is the level that a program needs if it declares the defaults of 0.7. It lets a run have the
 	// replay rules for these defaults.
 	Defaults07 = 7
+	// SafeDeploys lets a history record how far its code has come, and adds a person's answers about changed calls.
+	// It also lets a worker refuse an outdated notice of a lost worker.
+	SafeDeploys = 7
 	// FailDuplicates lets an append fail if its event is a duplicate.
 	FailDuplicates = 7
 	// AfterSuccess lets a commit depend on the success of its session's previous commit.

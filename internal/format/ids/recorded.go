@@ -19,7 +19,7 @@ import (
 //	=VALUE                 the sum of the input alone, in hexadecimal, for the call that follows
 //
 // INPUT and VALUE may be absent. VALUE is a word of its own, because older workers skip the words that they
-// do not know. The word CountsUndecoded may stand first.
+// do not know. The word CountsUndecoded may stand first. progress.go has further words.
 const CallsAttribute = "callids"
 
 // CountsUndecoded says that, from this event on, the history counts the values that the code could not decode.
@@ -81,7 +81,7 @@ func FormatCalls(calls []RecordedCall) string {
 // ValidCalls reports whether text can be the value of CallsAttribute.
 func ValidCalls(text string) bool {
 	for field := range strings.SplitSeq(text, " ") {
-		if field == CountsUndecoded || parseValue(field) != 0 {
+		if field == CountsUndecoded || parseValue(field) != 0 || isProgressWord(field) {
 			continue
 		}
 		if _, ok := parseCall(field); !ok {

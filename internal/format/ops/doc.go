@@ -163,6 +163,7 @@ const (
 	DismissForgottenFailures = 200
 	DeclareQueue             = 201
 	ResetQueue               = 202
+	AnswerChanges            = 203
 
 	// Package router/tunnels. The leader's own.
 	SuspendTunnel = 208

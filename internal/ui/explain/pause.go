@@ -30,6 +30,7 @@ type pauseDetails struct {
 	Revision        event.Revision
 	Recorded, Asked string
 	Risk            string
+	Remedy          string
 	Text, Stack     string
 	Reason, Signal  string
 }
@@ -97,6 +98,10 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		row("event", fmt.Sprint(d.Revision))
 		row("recorded", d.Recorded)
 		row("asked", d.Asked)
+		if d.Remedy != "" {
+			next = append(strings.Split(d.Remedy, "\n"), "or deploy the earlier code, then: "+next[0])
+			break
+		}
 		if d.Risk == "" {
 			mend("before that", revisionBefore(r.History, d.Revision))
 			break

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 )
@@ -134,6 +135,14 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.noteRestart(&d, e)
 	case workflows.KindInputChanged:
 		t.moment("input changed", d.Name, fmt.Sprintf("a replay passed another input to %s %d", d.Kind, d.First), at)
+	case workflows.KindChangesAnswered:
+		t.answer(e.Data, at)
+	case workflows.KindCallDropped:
+		if i, ok := t.bySeq[d.Seq]; ok {
+			t.finish(i, at, "dropped as other work")
+			t.Items[i].Blocks = false
+			delete(t.bySeq, d.Seq)
+		}
 	case workflows.KindMoved:
 		t.moment("moved", "", fmt.Sprintf("to version %d", d.Version), at)
 	default:
@@ -193,6 +202,21 @@ func momentName(d *told) string {
 
 func (t *Timeline) moment(kind, name, state string, at time.Time) {
 	t.Items = append(t.Items, Item{Kind: kind, Name: name, Begin: at, End: at, State: state})
+}
+
+// answer shows a person's answers about the calls that new code has changed.
+func (t *Timeline) answer(data []byte, at time.Time) {
+	var answered changes.Answered
+	_ = json.Unmarshal(data, &answered) // the cluster writes only valid JSON
+	for _, call := range answered.Calls {
+		work := "the same work"
+		if call.Becomes == "" {
+			work = "other work"
+		}
+		if !call.Moved {
+			t.moment("answer", call.Name, fmt.Sprintf("the new code does %s in %s %d", work, call.Kind, call.Seq), at)
+		}
+	}
 }
 
 // lose ends the steps that run at most once and were under way: nobody knows their outcome.

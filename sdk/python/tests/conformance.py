@@ -443,7 +443,7 @@ conformance_values.declare(app, workflow, begin, note, record)
 conformance_races.declare(workflow, record)
 conformance_errors.declare(app, workflow, begin, slow, echo, add)
 conformance_applications.declare(app, workflow, begin, record)
-conformance_replays.declare(workflow, record)
+conformance_replays.declare(workflow, record, flaky)
 
 if __name__ == "__main__":
     app.run()

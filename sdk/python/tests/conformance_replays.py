@@ -1,4 +1,4 @@
-"""The part of the suite's program that replays.yaml needs."""
+"""The part of the suite's program that replays.yaml and deploys.yaml need."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import edri
 from edri import flow
 
 
-def declare(workflow: Callable[..., Any], record: Any) -> None:
+def declare(workflow: Callable[..., Any], record: Any, flaky: Any) -> None:
     deployed: set[str] = set()
 
     @workflow("payroll")
@@ -34,3 +34,31 @@ def declare(workflow: Callable[..., Any], record: Any) -> None:
         at = flow.now().isoformat()
         flow.on_query("at", lambda: at)
         return await flow.receive("told", str) == at
+
+    async def execute(do: str, n: int) -> Any:
+        """Executes a line of the workflow edited, and returns the value to record."""
+        if do == "record":
+            return n
+        if do == "batch":
+            return await flow.receive_batch("item", max=n)
+        if do == "child":
+            return await flow.child("sleep", n)
+        if do == "version":
+            return flow.version("extra", 0, 1) or None
+        if do == "continue":
+            raise flow.ContinueAsNew({"old": [], "new": []})
+        if do == "flaky":
+            await flaky(n)
+        elif do == "go":
+            await flow.receive("go")
+        else:
+            await flow.next_event("conform.paid", match={"/order": f"{flow.info().id}/{n}"})
+        return None
+
+    @workflow("edited")
+    async def edited(code: Any) -> None:
+        flow.on_query("deploy", lambda: deployed.add(flow.info().id))
+        for line in code["new" if flow.info().id in deployed else "old"]:
+            value = await execute(line["do"], line.get("n", 0))
+            if value is not None:
+                await record(value)

@@ -231,7 +231,7 @@ workflows.push(
     return null;
   }),
 );
-workflows.push(...replayFlows(record));
+workflows.push(...replayFlows(record, flaky));
 
 workflows.push(...timeoutFlows(traced, write, echo, record));
 workflows.push(...valueFlows(traced, write, record));

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -78,8 +79,7 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 		}
 	}
 	if o.Block != nil && r.Status == rows.StatusRunning {
-		err = x.setPaused(r, workflows.KindPaused, true, o.Block.Reason, o.Block.Details)
-		r.Set(rows.FlagBlocked, true)
+		err = x.block(r, o.Block.Reason, o.Block.Details)
 	}
 	return advanced(r), err
 }
@@ -135,6 +135,9 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	rows.RemoveEntry(x.tx, r, key, &e)
 	if len(o.Reject) > 0 && string(e.Kind) == workflows.KindPermitGranted {
 		return x.permits.RejectGrant(r, &e)
+	}
+	if len(o.Reject) > 0 && string(e.Kind) == workflows.KindWorkerLost && x.tx.Feature() >= feature.SafeDeploys {
+		return nil
 	}
 	if len(o.Reject) > 0 {
 		id, ok := updateID(&e)

@@ -83,19 +83,28 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 	if r.Marked(rows.MarkRetried) {
 		x.tx.Delete(rows.PairKey(rows.KindNextChild, r.Number, c.Seq))
 	}
-	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq))
-	if row == nil || err != nil {
-		return err // The child has already ended.
-	}
-	number, _, err := rows.ParsePair(row, "child of a run")
-	if err != nil {
-		return err
-	}
-	child, err := x.Run(number)
-	if err != nil || child == nil || child.Status != rows.StatusRunning {
+	child, err := x.openChild(r, c.Seq)
+	if child == nil || err != nil {
 		return err
 	}
 	return x.cancelForParent(r.Number, child, rows.Clone(c.Reason))
+}
+
+// openChild returns a run's child with a sequence number, or nil if that child has ended.
+func (x *execution) openChild(r *rows.Run, seq uint64) (*rows.Run, error) {
+	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, seq))
+	if row == nil || err != nil {
+		return nil, err
+	}
+	number, _, err := rows.ParsePair(row, "child of a run")
+	if err != nil {
+		return nil, err
+	}
+	child, err := x.Run(number)
+	if err != nil || child == nil || child.Status != rows.StatusRunning {
+		return nil, err
+	}
+	return child, nil
 }
 
 // tellParent delivers the outcome of r to r's parent. But if r has a successor (next), the parent waits for that

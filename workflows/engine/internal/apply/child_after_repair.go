@@ -16,6 +16,9 @@ import (
 //
 //	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
 
+// noNextChild is the whole row if the parent has dropped the child (answers.go), and only waits for its end.
+const noNextChild = 2
+
 // askChild executes a worker's command to start a child run (start_child).
 //
 // If the last argument is true, the child gets new effect ids. A retry needs that when it replaces a child that may
@@ -99,6 +102,10 @@ func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
 	row = rows.Clone(row)
 	x.tx.Delete(key)
 	parent.Dirty = true
+	if row[0] == noNextChild {
+		callDropped(x.tx, parent, ended.Seq)
+		return true, nil
+	}
 	c, err := runop.DecodeStartChild(row[1:])
 	if err != nil {
 		return false, fmt.Errorf("%w: start of a child: %v", rows.ErrCorrupt, err)

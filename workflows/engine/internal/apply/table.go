@@ -30,6 +30,9 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", runop.DecodeVersion, runop.CheckVersion, execute(m, inTx(setVersion))).Since(feature.WorkflowVersions).
 			Audits(func(o runop.Version) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
 			Needs(func(o runop.Version) []core.Right { return rights.On(core.Control, o.Type) }),
+		core.Op(ops.AnswerChanges, "answer_changes", runop.DecodeAnswers, runop.CheckAnswers, execute(m, inTx(answerChanges))).Since(feature.SafeDeploys).
+			Audits(func(o runop.Answers) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
+			Needs(func(o runop.Answers) []core.Right { return rights.On(core.Control, o.Type) }),
 		core.Op(ops.StartRun, "start_run", runop.DecodeStart, runop.CheckStart, execute(m, (*execution).startOp)).SinceFor(runop.LevelOfStart).Prefetches(prefetchStart).
 			NeedsIn(func(v *core.View, o runop.Start) ([]core.Right, error) { return rights.ToStart(v, &o, false) }),
 		core.Op(ops.SignalRun, "signal_run", runop.DecodeSignalRun, runop.CheckSignalRun, execute(m, byID(core.Signal, (*execution).signal))).

@@ -87,6 +87,11 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 		n.stopping = n.stopping || kind == workflows.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup
 		n.cuts = append(n.cuts, n.last)
 	case workflows.KindCalled, workflows.KindIDsRecorded:
+	case workflows.KindCallDropped:
+		seq := jsonread.NumberOf(e.Data, "seq")
+		n.remove(func(f failedWork) bool { return f.seq == seq })
+		delete(n.canceled, seq)
+		n.input = revision
 	case workflows.KindSignal, workflows.KindUpdate, workflows.KindCancelRequested, workflows.KindRetryRequested,
 		workflows.KindWorkerLost, workflows.KindStepHeartbeat, workflows.KindPermitGranted:
 		n.addInput(revision, kind, e)

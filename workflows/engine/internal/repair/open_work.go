@@ -153,6 +153,10 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 		if o := w.ops[jsonread.NumberOf(data, "seq")]; o != nil && kept && !o.failed {
 			o.closed = true
 		}
+	case workflows.KindCallDropped:
+		if kept { // The number is free for the new code's call.
+			delete(w.ops, jsonread.NumberOf(data, "seq"))
+		}
 	case workflows.KindChildCanceled:
 		if o := w.ops[jsonread.NumberOf(data, "seq")]; o != nil {
 			o.canceled, o.givenUp = o.canceled || kept, !kept

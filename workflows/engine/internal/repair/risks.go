@@ -27,6 +27,7 @@ import (
 var harmless = map[string]bool{
 	workflows.KindStarted: true, workflows.KindCalled: true, workflows.KindIDsRecorded: true, workflows.KindInputChanged: true,
 	workflows.KindVersionMarked: true, workflows.KindAttributesSet: true, workflows.KindMoved: true, workflows.KindReset: true,
+	workflows.KindChangesAnswered: true, workflows.KindCallDropped: true,
 	workflows.KindPaused: true, workflows.KindResumed: true, workflows.KindRetryRequested: true, workflows.KindWorkerLost: true,
 	workflows.KindTimerSet: true, workflows.KindTimerFired: true, workflows.KindTimerCanceled: true,
 	workflows.KindEventAwaited: true, workflows.KindEventDropped: true, workflows.KindRequestDropped: true,

@@ -45,6 +45,7 @@
 //	'X' type 0 BE8 number              bulk repair, see ../bulk/bulk.go
 //	'D' BE8 number                     unfinished work of a run, see ../failures/unfinished.go
 //	'E' key of a run                   BE8 number of its last run that has compensated, see ../failures/compensated.go
+//	'Z' type                           a person's answers about changed calls; see answers.go
 //	'Y' type                           forgotten failures: BE8 count, BE8 stamp; see ../failures/forgotten.go
 //	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see ../queuerows/rows.go
 package rows

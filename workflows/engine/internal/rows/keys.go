@@ -58,6 +58,7 @@ const (
 	KindUnfinished  = 'D'
 	KindCompensated = 'E'
 	KindForgotten   = 'Y'
+	KindAnswers     = 'Z'
 )
 
 // NameKey returns a row key that consists of the kind byte and the name.

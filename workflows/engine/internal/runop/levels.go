@@ -81,6 +81,9 @@ func LevelOfAdvance(o Advance) uint32 {
 
 // levelOfRecord returns the feature level that a worker's history event needs.
 func levelOfRecord(r *Record) uint32 {
+	if ids.HasProgress(r.Calls) {
+		return feature.SafeDeploys
+	}
 	if bytes.Contains(r.Calls, []byte(ids.ValuePrefix)) {
 		return feature.ProtectedCalls
 	}

@@ -41,6 +41,10 @@ code passes a different input to a step than the history recorded, although such
 could continue. If you changed the input on purpose, for example by adding a field, give
 --allow-changed-inputs.
 
+If the code changes an unfinished call, the run would be paused. The check then prints the
+command 'edri workflow answer' that lets such runs continue. It follows the answers that
+the cluster already has.
+
 Without --filter, PROGRAM also replays the failed runs that nobody has retried or
 dismissed. Such a run fails the check only if retrying it could reuse a step's idempotency
 key (effect id) for different work. Other differences are warnings.
@@ -109,6 +113,7 @@ func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint6
 	}
 	defer c.Close()
 	runs := map[string]client.RunID{}
+	hasAnswers := map[string]bool{} // by workflow
 	for r, err := range c.ListRuns(ctx, filter, client.ListOptions{Consistency: client.Linearizable}) {
 		if err != nil {
 			return runs, err
@@ -119,6 +124,12 @@ func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint6
 		}
 		if err != nil {
 			return runs, err
+		}
+		if r.Defaults != "" && !hasAnswers[r.Type] {
+			hasAnswers[r.Type] = true
+			if err := exportAnswers(ctx, c, r.Type, filepath.Join(dir, filepath.Dir(file))); err != nil {
+				return runs, fmt.Errorf("write the answers of workflow %s: %w", explain.Printable(r.Type), err)
+			}
 		}
 		runs[file] = r.RunID
 		if uint64(len(runs)) == limit {

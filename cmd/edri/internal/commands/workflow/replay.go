@@ -124,7 +124,7 @@ func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJS
 // tellReplayed writes the results of the histories in a folder: for people only of runs that
 // cannot go on, for programs of all. The error says how many runs could not go on.
 func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, allowChanged bool) error {
-	var good, bad, changed uint64
+	var good, bad, changed, answered uint64
 	var differences []string // of failed runs
 	out := output.NewListWriter(a.Stdout, a.Output)
 	walk := func(path string, entry fs.DirEntry, err error) error {
@@ -137,6 +137,9 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 		}
 		result, known := replayed[file]
 		failed := result.Error
+		if result.Answered {
+			answered++
+		}
 		if checking.IsOfFailedRun(file) && !result.Astray {
 			if failed != "" {
 				differences = append(differences, fmt.Sprintf("look at the failed run %s before you retry it: %s", explain.RunName(runs[file]), failed))
@@ -172,6 +175,9 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 	}
 	if err := errors.Join(filepath.WalkDir(dir, walk), out.Close()); err != nil {
 		return err
+	}
+	if answered > 0 {
+		fmt.Fprintf(a.Stderr, "%s on an answer about a changed call; 'edri workflow answer TYPE' lists the answers\n", event.FormatCount(answered, "run relies", "runs rely"))
 	}
 	if bad > 0 {
 		return fmt.Errorf("%s cannot continue with this code, %d can", event.FormatCount(bad, "run"), good)

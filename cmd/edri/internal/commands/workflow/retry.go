@@ -24,6 +24,7 @@ func retryCommand(a *app.App) *cobra.Command {
 	var results []string
 	var now bool
 	var seq uint64
+	var changed answerFlags
 	repeats := &repeatList{riskFlags: riskFlags{app: a}, meaning: explain.RetryKeepsIDs}
 	return changeCommand(a, change{
 		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
@@ -39,6 +40,9 @@ the workflow reacted to the failure with other work, such as compensation, the r
 only start over. To let the run start over, accept the risk "repeat" with --accept. To
 repeat only a part of the run, with new idempotency keys, use 'edri workflow reset'.
 
+If a deploy has changed an unfinished call, --same-work and --other-work answer for all
+runs of the workflow, as 'edri workflow answer' does.
+
 With --now, steps that wait for their next attempt are retried immediately.` + singleRiskHelp,
 		example: `  edri workflow retry order-7 --note 'the bank is back'
   edri workflow retry order-7 --result 'wire="receipt 4711"'
@@ -50,10 +54,15 @@ With --now, steps that wait for their next attempt are retried immediately.` + s
 			flags.StringArrayVar(&with.Repeat, "repeat", nil, "run this step or child again, although it may have taken effect")
 			flags.StringArrayVar(&results, "result", nil, "NAME=JSON: use this result for the named step or child workflow, instead of running it again")
 			repeats.register(cmd)
+			changed.register(cmd)
 			flags.BoolVar(&now, "now", false, "retry failing steps immediately, without waiting for their backoff delay")
 			flags.Uint64Var(&seq, "seq", 0, "with --now: only the step with this number from 'edri workflow show'")
 			for _, other := range []string{"step", "note", "repeat", "result", "dry-run", "accept", "strict"} {
 				cmd.MarkFlagsMutuallyExclusive("now", other)
+			}
+			for _, other := range []string{"now", "dry-run", "filter"} {
+				cmd.MarkFlagsMutuallyExclusive("same-work", other)
+				cmd.MarkFlagsMutuallyExclusive("other-work", other)
 			}
 		},
 		prepare: func([]string) (err error) {
@@ -69,7 +78,11 @@ With --now, steps that wait for their next attempt are retried immediately.` + s
 			}
 			with := with
 			with.Note = note
-			return retryRun(repeats.patient(ctx), c, run, with, repeats)
+			retry := func() (string, error) { return retryRun(repeats.patient(ctx), c, run, with, repeats) }
+			if answers := changed.answers(); len(answers) > 0 {
+				return retryWithAnswers(ctx, a, c, run, answers, retry)
+			}
+			return retry()
 		},
 		needless: func(r client.Run) string {
 			if now {

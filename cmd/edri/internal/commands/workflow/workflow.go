@@ -40,7 +40,7 @@ whose id is "order/7" if that run exists, and otherwise run number 7 of "order".
 		signalCommand(a), queryCommand(a), updateCommand(a), cancelCommand(a),
 		terminateCommand(a), pauseCommand(a), resumeCommand(a), resetCommand(a),
 		failuresCommand(a), retryAllCommand(a), dismissCommand(a), dismissAllCommand(a), dismissForgottenCommand(a), stopRepairCommand(a),
-		retryCommand(a), completeCommand(a), removeCommand(a), waitCommand(a), checkCommand(a),
+		retryCommand(a), completeCommand(a), removeCommand(a), waitCommand(a), checkCommand(a), answerCommand(a),
 		definitionsCommand(a), versionsCommand(a), hostCommand(a), testServerCommand(a), conformCommand(a),
 	)
 	acceptWhere(cmd)

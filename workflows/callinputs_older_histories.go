@@ -8,6 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
+// This file serves only runs without the defaults of 0.7. deploy_questions.go has the rule for the other runs.
+//
 // A recorded call, such as a step, that has no result may already have taken effect under its effect id.
 // New code may change the call's input, or insert other work before it. The id may then "go astray": it no
 // longer belongs to the same work. The run is paused only in these two cases:
@@ -17,14 +19,8 @@ import (
 //  2. The call has another input, although finished calls of its name exist and are all unchanged. If the
 //     code skips an item of a list, the next item gets its id.
 
-// protection is the state that a replay needs to detect that an effect id no longer belongs to the same work.
-type protection struct {
-	// This flag enables the check that each effect id still belongs to the same work. It is false in replays that
-	// only answer a query or test a retry, because they start no work.
-	on bool
-	// This set has the numbers of the failed steps and other calls, which a retry may start again. It is nil unless
-	// the history of a failed run is checked.
-	failed map[uint64]bool
+// acceptance tracks whether an operator has accepted the risk of a changed effect id.
+type acceptance struct {
 	// paused is true if the run was last paused because an effect id might belong to other work (InputAstray).
 	paused bool
 	// This is the revision at which an operator last accepted the risk of a changed effect id (InputAstray), or 0.
@@ -37,7 +33,7 @@ type protection struct {
 // read tracks the pauses and resumes in the history, to learn whether an operator has accepted the risk of
 // repeated work. The operator's acceptance cannot be an ordinary input, because the replay would halt
 // before it got to that input.
-func (p *protection) read(kind string, e *event.Recorded) {
+func (p *acceptance) read(kind string, e *event.Recorded) {
 	if kind != KindPaused && kind != KindResumed {
 		return
 	}
@@ -54,11 +50,11 @@ func (p *protection) read(kind string, e *event.Recorded) {
 	p.paused = note.Details.Input == InputAstray
 }
 
-// findAstray describes the first call, such as a step, whose effect id may no longer belong to the same
+// guessAstray describes the first call, such as a step, whose effect id may no longer belong to the same
 // work. If an operator has accepted that risk for a step, the step gets a new id instead.
-func (m *machine) findAstray() *Divergence {
+func (m *machine) guessAstray() *Divergence {
 	c := &m.inputs
-	if !c.protection.on || m.end != nil && c.protection.failed == nil {
+	if m.end != nil && c.protection.failed == nil {
 		return nil
 	}
 	var unchanged map[[2]string]bool
@@ -110,10 +106,6 @@ func (m *machine) forgetHeartbeats(seq uint64, before event.Revision) {
 // showsHashes reports whether the run's effect ids are made from hashes. Unlike machine.hashed, it also
 // works in Check, which must infer the answer from the history.
 func (m *machine) showsHashes() bool { return m.hashed() || m.replay.rules >= replayrules.HashedIDs }
-
-func (m *machine) hasResult(call askedCall) bool {
-	return m.ops[call.seq] == nil && !m.inputs.protection.failed[call.seq]
-}
 
 // unchangedNames groups the finished calls (steps, requests and so on) by kind and name. For each group, it reports
 // whether all inputs match the history.

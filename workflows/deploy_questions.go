@@ -1,0 +1,234 @@
+package workflows
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/ids"
+)
+
+// An unfinished call may already have taken effect. If new code changes, renames or drops it, mending an input looks
+// the same as skipping an item. So a run with the defaults of 0.7 is paused, and asks a person (package changes).
+// deploy_answers.go applies the answer.
+//
+// A change shows in one of two ways. The replay diverges at an event of the call, or it ends with a recorded call
+// that the code has not made with the recorded input.
+
+// question lists the unfinished calls about which a Divergence asks.
+type question struct{ calls []changes.Call }
+
+// details returns the Block.Details for a Divergence.
+func (d *Divergence) details() any {
+	if d.question == nil {
+		return d
+	}
+	return struct {
+		*Divergence
+		Unfinished []changes.Call `json:"unfinished"`
+	}{d, d.question.calls}
+}
+
+// ask adds a question to d, and the commands that answer it.
+func (d *Divergence) ask(workflow string, calls []changes.Call) {
+	d.Input, d.question = InputAstray, &question{calls}
+	var same, other []string
+	mayBeSame := true
+	for _, c := range calls {
+		if c.Moved {
+			continue
+		}
+		mayBeSame = mayBeSame && c.Becomes != ""
+		other = append(other, c.Name)
+		if c.Becomes == c.Name {
+			same = append(same, c.Name)
+		} else {
+			same = append(same, c.Name+"="+c.Becomes)
+		}
+	}
+	answer := func(flag string, names []string) shell.Command {
+		slices.Sort(names)
+		return shell.Edri("workflow answer", workflow).Flag(flag, slices.Compact(names)...)
+	}
+	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
+	if mayBeSame {
+		d.Remedy = fmt.Sprintf("if it is the same work, run: %s\n%s", answer("same-work", same), d.Remedy)
+	}
+}
+
+// findChangedCalls is called at the end of a replay. It asks about the unfinished calls that the code has not made
+// with their recorded names and inputs.
+func (m *machine) findChangedCalls() *Divergence {
+	c := &m.inputs
+	made := make(map[uint64]askedCall, len(c.asked))
+	inUse := make(map[ids.Hash]bool, len(c.asked))
+	for _, call := range c.asked {
+		made[call.seq] = call
+		inUse[m.ids.bySeq[call.seq].hash] = true
+	}
+	var d *Divergence
+	var calls []changes.Call
+	for _, seq := range slices.Sorted(maps.Keys(c.recorded)) {
+		was := c.recorded[seq]
+		call, ok := made[seq]
+		changed := changes.Call{Seq: seq, Kind: changes.Step, Name: m.ids.names[was.name], BeganMs: was.beganMs}
+		asked := describe("", nil)
+		switch {
+		case ok && call.id.name == was.name && m.keepsWork(call, was):
+			continue
+		case ok && call.id.name == was.name:
+			changed.Kind, changed.Name, changed.Becomes = call.kind, call.name, call.name
+			asked = call.String() + " with another input"
+		case m.followsRetriedFailure(was.at), c.protection.failed != nil:
+			continue // the code's reaction to a failure, which a retry discards
+		case inUse[was.hash]:
+			changed.Moved = true
+		case m.ops[seq] != nil:
+			asked = describe(m.ops[seq].asking(), m.ops[seq].identity())
+			if ok && call.kind == changes.Step && !c.isRecorded(m.ids.bySeq[seq].hash) {
+				changed.Becomes = call.name
+			}
+		}
+		if d == nil && !changed.Moved {
+			d = &Divergence{Seq: seq, Revision: was.at, Recorded: fmt.Sprintf("the unfinished %s %d %q", changed.Kind, seq, changed.Name), Asked: asked}
+		}
+		if d == nil || len(calls) < changes.MaxCalls {
+			calls = append(calls, changed)
+		}
+	}
+	if d != nil {
+		d.ask(m.def.name, calls)
+	}
+	return d
+}
+
+// keepsWork reports whether a call with its recorded name needs no question about its input.
+func (m *machine) keepsWork(call askedCall, was callID) bool {
+	if was.at < m.answers.bySeq[call.seq].sameAt {
+		m.recordAsSame(call)
+		return true
+	}
+	// The cluster has executed a Send command in the commit that recorded it.
+	return was.input == call.id.input || m.hasResult(call) || call.kind == callKinds[opSend]
+}
+
+func (c *callInputs) isRecorded(hash ids.Hash) bool {
+	for _, id := range c.recorded {
+		if id.hash == hash {
+			return true
+		}
+	}
+	return false
+}
+
+// askAtDivergence adds a question to a replay's divergence, if the code differs at an unfinished call.
+func (m *machine) askAtDivergence(history iter.Seq2[event.Recorded, error]) error {
+	if m.halt == nil || !m.inputs.protection.on || m.defaults() < defaults.V07 {
+		return nil
+	}
+	d, ok := m.halt.details.(*Divergence)
+	if !ok || d.Input != "" || !d.atCall {
+		return nil
+	}
+	call := recordedCall{Call: changes.Call{Seq: d.Seq}}
+	if d.Seq == 0 { // the code has ended where the history has its next step
+		call.Seq = m.seq + 1
+	}
+	answer := m.answers.bySeq[call.Seq]
+	for e, err := range history {
+		if err != nil {
+			return fmt.Errorf("read history of run %s: %w", m.run.ID, err)
+		}
+		if e.Revision > answer.otherAt {
+			call.read(&e, m.replay.undone[e.Revision] != 0)
+		}
+	}
+	if !call.open {
+		return nil
+	}
+	if o := m.ops[call.Seq]; o != nil && o.kind != opTimer && callKinds[o.kind] == call.Kind && !m.isSameWork(o, d.Revision) {
+		call.Becomes = o.name
+	}
+	d.ask(m.def.name, []changes.Call{call.Call})
+	return nil
+}
+
+// recordedCall follows one call through a history, without the workflow's code.
+type recordedCall struct {
+	changes.Call
+	open  bool
+	names []string // the names of steps that the history has spelled out
+}
+
+func (c *recordedCall) read(e *event.Recorded, undone bool) {
+	c.names = append(c.names, ids.NamesOf(&e.Event)...)
+	for call := range ids.CallsOf(&e.Event) {
+		if call.Seq == c.Seq && c.Kind == "" {
+			c.begin(changes.Step, "", e)
+		}
+		if i := slices.IndexFunc(c.names, func(name string) bool { return ids.NameSum(name) == call.Name }); call.Seq == c.Seq && i >= 0 {
+			c.Name = c.names[i]
+		}
+	}
+	kind, _ := strings.CutPrefix(e.Type, HistoryPrefix)
+	switch kind {
+	case KindCompleted, KindFailed, KindCanceled, KindContinued:
+		c.open = false
+	}
+	var data struct {
+		identity
+		RetryIn string `json:"retry_in"`
+		Blocks  bool   `json:"blocks"`
+	}
+	if decode(e.Data, &data) != nil || data.Seq != c.Seq {
+		return
+	}
+	switch kind {
+	case KindStepStarted, KindStepHeartbeat, KindPermitAsked:
+		c.begin(changes.Step, data.Name, e)
+	case KindStepFailed:
+		c.begin(changes.Step, data.Name, e)
+		c.open = undone || data.RetryIn != "" || data.Blocks
+	case KindRequestSent:
+		c.begin(changes.Request, data.Name, e)
+	case KindEventAwaited:
+		c.begin(changes.Event, data.Type, e)
+	case KindChildStarted:
+		c.begin(changes.Child, data.Type, e)
+	case KindTimerSet:
+		if c.Kind == changes.Request { // the wait before its next attempt
+			c.open = true
+		} else {
+			c.begin(changes.Timer, changes.Timer, e)
+		}
+	case KindTimerFired:
+		c.open = c.open && c.Kind != changes.Timer
+	case KindStepCompleted, KindStepResolved, KindPermitRefused, KindResponse, KindRequestExpired, KindEvent, KindChildCompleted, KindChildFailed:
+		c.open = c.open && (undone || data.Blocks)
+	case KindTimerCanceled, KindRequestDropped, KindEventDropped, KindRunStarted, KindSignalSent, KindEventDelayed:
+		c.open = false
+	case KindCallDropped:
+		c.Call, c.open = changes.Call{Seq: c.Seq}, false
+	}
+}
+
+func (c *recordedCall) begin(kind, name string, e *event.Recorded) {
+	if c.Kind == "" {
+		c.BeganMs = beganMs(e)
+	}
+	c.Kind, c.Name, c.open = kind, name, true
+}
+
+// beganMs returns the time at which an event was committed.
+func beganMs(e *event.Recorded) int64 {
+	if e.Stamp.IsZero() {
+		return e.Time.UnixMilli()
+	}
+	return e.Stamp.UnixMilli()
+}

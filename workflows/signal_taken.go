@@ -1,0 +1,137 @@
+package workflows
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+)
+
+// Taking a signal leaves no event in the history. New code could therefore pass a signal to a step that has
+// finished, or pass it to a second step. So the last event of each call of the code records how many signals of each
+// name the code has taken (ids.Taken), and a replay compares these counts.
+//
+// A run with the defaults of 0.7 is paused at any difference. An older run is paused only if a finished call's input
+// has changed too, and only counts that an event states are compared, because older workers record none.
+
+// maxTakenNames limits the number of signal names whose counts a run records, so that they fit one attribute.
+const maxTakenNames = 256
+
+// takenSignals counts the signals that the workflow's code has taken, by the checksum of their name.
+type takenSignals struct {
+	names    map[uint32]string
+	counts   map[uint32]int
+	recorded map[uint32]int // the counts in the history, and in the records that wait for their commit
+	changed  bool           // counts may differ from recorded
+	// ahead has the counts that a replay has read, but that belong to inputs which the code has not got yet.
+	ahead []recordedTaken
+	// differs is the first difference in a run without the defaults of 0.7.
+	differs *Divergence
+}
+
+type recordedTaken struct {
+	ids.Taken
+	at event.Revision
+}
+
+func (t *takenSignals) take(name string) {
+	if t.counts == nil {
+		t.counts = map[uint32]int{}
+		t.names = map[uint32]string{}
+	}
+	sum := ids.NameSum(name)
+	t.counts[sum]++
+	t.names[sum] = name
+	t.changed = true
+}
+
+func (t *takenSignals) read(e *event.Recorded) {
+	for _, count := range ids.TakenOf(&e.Event) {
+		t.ahead = append(t.ahead, recordedTaken{count, e.Revision})
+	}
+}
+
+func (t *takenSignals) note(count ids.Taken) {
+	if t.recorded == nil {
+		t.recorded = map[uint32]int{}
+	}
+	t.recorded[count.Name] = count.Count
+}
+
+// cut is called when a replay reaches a reset, which may have removed the latest counts. The run records all counts
+// again.
+func (t *takenSignals) cut(at event.Revision) {
+	t.ahead = slices.DeleteFunc(t.ahead, func(r recordedTaken) bool { return r.at < at })
+	t.recorded = nil
+	t.changed = true
+}
+
+// recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.
+func (m *machine) recordTaken(records []Record) {
+	t, last := &m.taken, lastEventOf(records)
+	if !t.changed || last == nil || m.end != nil || !m.hashed() || m.run.Feature < feature.SafeDeploys {
+		return
+	}
+	t.changed = false
+	for _, name := range slices.Sorted(maps.Keys(t.counts)) {
+		was, known := t.recorded[name]
+		if count := (ids.Taken{Name: name, Count: t.counts[name]}); was != count.Count && (known || len(t.recorded) < maxTakenNames) {
+			t.note(count)
+			last.addWords(count.String())
+		}
+	}
+}
+
+// compareTaken is called when a replay has given the code all inputs before the next one, which is zero at the
+// history's end. It compares the counts of signals with the counts that these inputs record.
+func (m *machine) compareTaken(next recorded) {
+	t := &m.taken
+	var stated []uint32
+	for len(t.ahead) > 0 && (next.kind == "" || t.ahead[0].at < next.revision) {
+		if r := t.ahead[0]; !m.followsRetriedFailure(r.at) {
+			t.note(r.Taken)
+			stated = append(stated, r.Name)
+		}
+		t.ahead = t.ahead[1:]
+	}
+	if m.halt != nil || !m.inputs.protection.on && !m.inputs.strict {
+		return
+	}
+	declared := m.defaults() >= defaults.V07
+	if atRest := next.kind == "" && m.replay.rests && m.endAt == 0; declared && (len(stated) > 0 || atRest) {
+		stated = slices.Sorted(maps.Keys(t.recorded))
+	}
+	i := slices.IndexFunc(stated, func(name uint32) bool { return t.counts[name] != t.recorded[name] })
+	if i < 0 || t.differs != nil {
+		return
+	}
+	t.differs = m.otherCount(stated[i])
+	if declared {
+		m.fail(&fault{reason: reasonDivergence, details: t.differs, err: t.differs})
+	}
+}
+
+func (m *machine) otherCount(sum uint32) *Divergence {
+	name := m.taken.names[sum]
+	if i := slices.IndexFunc(m.unread, func(s SignalReceived) bool { return ids.NameSum(s.Name) == sum }); i >= 0 {
+		name = m.unread[i].Name
+	}
+	return &Divergence{
+		Revision: m.replay.played, Input: InputMoved,
+		Recorded: fmt.Sprintf("that the code took %s named %q", event.FormatCount(m.taken.recorded[sum], "signal"), name),
+		Asked:    fmt.Sprint(m.taken.counts[sum], " of these signals"),
+	}
+}
+
+// misplacedSignal returns the difference in the counts of a run without the defaults of 0.7, if a finished call has
+// got another input too. A signal then reaches no call, or two calls.
+func (m *machine) misplacedSignal() *Divergence {
+	if slices.ContainsFunc(m.inputs.changed, m.hasResult) {
+		return m.taken.differs
+	}
+	return nil
+}
