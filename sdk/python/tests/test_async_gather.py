@@ -50,7 +50,7 @@ class Gather(AsyncCase):
         self.assertEqual([d.revision for d in done], list(range(1, 401)))
         client, requests = await self.counted()
         repeated = await asyncio.gather(*(self.keyed(client, i) for i in range(400)))
-        self.assertEqual((requests(), all(d.duplicate for d in repeated)), (8, True))
+        self.assertEqual((requests(), all(d.duplicate for d in repeated)), (9, True))  # a fence follows the first repeat
 
     @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
     async def test_a_task_group_stops_the_commits_behind_a_conflict(self):
