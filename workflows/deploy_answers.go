@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
 // Work says whether a call in new code means the work of the unfinished call that a run's history records.
@@ -203,7 +204,17 @@ func (m *machine) applyToDropped(in input) bool {
 		m.release(seq, in.at)
 		return true
 	}
+	if m.answers.held[seq] && in.kind == KindChildFailed {
+		decodeInput(m, in, m.noteDroppedChild)
+	}
 	return m.answers.held[seq]
+}
+
+// noteDroppedChild lists the failure of a dropped child, because no code can read its error.
+func (m *machine) noteDroppedChild(c ChildEnded) {
+	if c.Status == Failed || c.Status == TimedOut {
+		m.unfinished.add(unfinished.ChildFailureUnread, "", 1)
+	}
 }
 
 // releaseAll is called at a reset, which ends all calls of the old run in the cluster.

@@ -137,6 +137,27 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 	}
 }
 
+func TestTheFailureOfAChildThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
+	t.Parallel()
+	var bank keyedBank
+	kid := workflows.Define("kid", 1, func(ctx workflows.Context, _ string) (string, error) {
+		_ = workflows.Sleep(ctx, time.Hour) // until the cancel
+		return "", workflows.NewError("too late", "the order has been shipped", nil)
+	})
+	inDeclaredWorld(t, func(w *world) {
+		report := w.watchReports()
+		w.start("shop", "m", false)
+		<-time.After(time.Minute)
+		w.answer(other("kid"))
+		w.deploy(bank.script("go")[0], kid)
+		w.succeeds(w.Signal("m", "go", nil))
+		completed[int](w, "m")
+		if got, want := report(), "child_failure_unread::1"; got != want {
+			w.Errorf("the report is %q, want %q", got, want)
+		}
+	}, bank.script("child.kid:b")[0], kid)
+}
+
 func TestARecordedCallThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 	t.Parallel()
 	calling := func(steps string) workflows.Defined {
