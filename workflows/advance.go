@@ -193,6 +193,9 @@ func (r *live) newAdvance() *Advance {
 	if r.run.Advance == 0 && r.run.Rules >= replayrules.AllInputs {
 		a.Rules, a.Version = r.run.Rules, r.run.Version
 	}
+	if a.Rules >= replayrules.Defaults07 {
+		a.GracePeriod = r.def.gracePeriod()
+	}
 	return a
 }
 
@@ -302,6 +305,8 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 	}
 	final := rec.Error.Final || slices.Contains(options.Retry.NonRetryable, rec.Error.Type)
 	switch {
+	case o.m.settles() && res.err.refusesResultOf(o):
+		rec.Error, rec.Blocks, rec.Heartbeat = res.err, true, res.heartbeat // no code could undo the step's work
 	case o.canceled:
 		rec.Blocks = res.pauses && rec.Error.refusesResultOf(o)
 	case again && res.suspect == suspectBlamed && o.suspicion.blames+1 >= maxBlames:

@@ -91,7 +91,12 @@ func (a *arrivals) endCall() { *a = arrivals{first: a.last, last: a.last, reache
 
 // timely returns how many unread signals may wake waiting code now. The other signals must wait until the
 // workflow's code has seen an earlier timer.
-func (m *machine) timely() int { return len(m.unread) - len(m.arrivals.late) }
+func (m *machine) timely() int {
+	if m.settling.returned {
+		return 0
+	}
+	return len(m.unread) - len(m.arrivals.late)
+}
 
 // isReady reports whether the operation is done, and may wake waiting code now. Results wake the workflow's
 // code in order with timers; see arrivals.

@@ -42,12 +42,14 @@ const (
 	branchesWork
 )
 
-// stopBranches cancels the run's branches (all coroutines except the main function), and waits for their cleanup.
+// stopBranches cancels the run's branches (all coroutines except the main function) and its open work, and waits for
+// their cleanup.
 func (m *machine) stopBranches() {
-	if !m.hasBranches() || !m.adopts(replayrules.ChangeCleanup) {
+	b := &m.branches
+	if !(m.hasBranches() || m.settles() && m.hasOp((*op).needsStop)) || !m.adopts(replayrules.ChangeCleanup) {
+		m.awaitCanceledChildren()
 		return
 	}
-	b := &m.branches
 	b.stopping = true
 	m.oversize.cleanup = true
 	if b.before == 0 {
@@ -59,6 +61,7 @@ func (m *machine) stopBranches() {
 		b.grace = m.setTimer(&scope{m: m}, cleanupGrace)
 	}
 	m.awaitBranches(func() bool { return m.activity() == branchesDone })
+	m.awaitCanceledChildren()
 	b.stopping = false
 	if !m.cancelled {
 		m.root.err = nil // a compensation may use the function's context
@@ -85,6 +88,9 @@ func (m *machine) hasBranches() bool {
 func (m *machine) activity() activity {
 	b, found := &m.branches, branchesDone
 	if !m.hasBranches() {
+		if m.settles() && m.hasOp((*op).isStopping) {
+			return branchesWork
+		}
 		return found
 	}
 	for _, o := range m.ops {
@@ -106,7 +112,7 @@ func (m *machine) activity() activity {
 // spares reports whether o is a child run that a failing run does not cancel. The child's close policy then
 // decides what happens to it.
 func (m *machine) spares(o *op) bool {
-	if o.kind == opChild && m.branches.stopping && o.seq <= m.branches.before && o.onClose() != CloseCancel {
+	if o.kind == opChild && m.branches.stopping && o.seq <= m.branches.before && o.onClose() != CloseCancel && o.onClose() != CloseDefault {
 		o.spared = true
 	}
 	o.spared = o.spared && !m.cancelled

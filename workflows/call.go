@@ -254,6 +254,9 @@ func (m *machine) holdCall() {
 // signals returns the unreceived signals, and notes that the workflow's code has checked for them.
 func (m *machine) signals() []SignalReceived {
 	m.call.looked = true
+	if m.settling.returned {
+		return nil
+	}
 	return m.unread
 }
 

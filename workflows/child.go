@@ -24,7 +24,8 @@ type ChildOptions struct {
 	// Conflict says what happens if a run with this ID is in progress. An existing run cannot become a child, so
 	// ConflictUse acts like ConflictFail.
 	Conflict ConflictPolicy
-	// OnClose says what happens to the child when its parent ends. The default is CloseTerminate.
+	// OnClose says what happens to the child when its parent ends. If it is empty, the defaults of 0.7 apply
+	// CloseDefault, and earlier defaults apply CloseTerminate.
 	OnClose ClosePolicy
 	// Delay is how long the child waits before it begins. Timeout is how long it may then take; 0 means no limit.
 	// Each can be at most 100 years.
@@ -67,7 +68,6 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	default:
 		child.ID = m.idOf(o.seq)
 	}
-	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	if o.done {
 		return child
 	}
@@ -79,7 +79,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	if err == nil && with.Memo != nil {
 		start.Memo, err = m.encodeSent("memo of workflow "+workflow, with.Memo, lossless.OwnType)
 	}
-	if err == nil && !with.OnClose.known() {
+	if err == nil && with.OnClose != "" && !with.OnClose.known() {
 		err = invalid("what becomes of child %s: there is no policy %q", child.ID, with.OnClose)
 	}
 	if err == nil && !m.replay.recorded(KindChildStarted, o.seq) {
@@ -90,9 +90,13 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 		o.resolve(nil, err)
 		return child
 	}
+	if m.settles() {
+		with.OnClose = cmp.Or(with.OnClose, CloseDefault)
+	}
+	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	m.identify(o, input, with.ID)
 	data := mustMarshal(ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose})
-	m.emitOpen(o, KindChildStarted, data, StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose})
+	m.emitOpen(o, KindChildStarted, data, StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.settles()})
 	return child
 }
 

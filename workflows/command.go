@@ -44,6 +44,9 @@ type Advance struct {
 	// Version is the code's version, and is sent with Rules. If the run has moved to another version, the
 	// commit fails with revision_conflict, and the worker loses the run.
 	Version uint32
+	// GracePeriod is how long the run may clean up after its timeout; with 0 the timeout stops it at once. The field
+	// belongs in a run's first Advance, and needs feature level 7.
+	GracePeriod time.Duration
 	// Strict makes the commit fail with check_failed if signals, updates or a cancel have arrived that the
 	// commit does not consume. It needs feature level 2.
 	Strict bool
@@ -138,6 +141,8 @@ type StartChild struct {
 	Start Start
 	// OnClose says what happens to the child when its parent ends.
 	OnClose ClosePolicy
+	// WaitForID delays the start if an ending child of this run's predecessor has the ID. It needs feature level 7.
+	WaitForID bool
 }
 
 // ClosePolicy says what happens to a child when its parent ends.
@@ -146,9 +151,13 @@ type ClosePolicy string
 // When a parent ends, its child can be terminated, canceled or left running. If the parent continues as new, the
 // next run does not inherit the children.
 const (
-	CloseTerminate ClosePolicy = "terminate" // the child is terminated; the default
+	CloseTerminate ClosePolicy = "terminate" // the child is terminated; the default before 0.7
 	CloseCancel    ClosePolicy = "cancel"
 	CloseAbandon   ClosePolicy = "abandon"
+	// CloseDefault is how a run with the defaults of 0.7 records a child that has no close policy. A parent that
+	// succeeds waits for the child, a terminated parent terminates it, and any other ending cancels it. To get it,
+	// leave ChildOptions.OnClose empty.
+	CloseDefault ClosePolicy = "default"
 )
 
 // CancelChild asks a child to end.

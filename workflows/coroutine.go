@@ -69,6 +69,7 @@ type coroutine struct {
 	panic    any
 	stack    []byte
 
+	branch     *op          // the future of a coroutine that Go has started
 	lastRead   *callFailure // the last failure that this coroutine has read
 	lastSignal string       // the name of the last signal that this coroutine has received
 }

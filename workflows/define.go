@@ -28,6 +28,10 @@ type Options struct {
 	// PanicFails makes a panic in the workflow's code fail the run. By default a panic blocks the run,
 	// which can continue after the code is fixed.
 	PanicFails bool
+	// GracePeriod is how long a run waits for its open steps, requests and children after its function has succeeded.
+	// It is also how long a run may clean up after its timeout. 0 means one minute, and the limit is 100 years. It
+	// applies only with the defaults of 0.7.
+	GracePeriod time.Duration
 	// Queue makes each run wait for a permit from this queue. The run holds the permit until it ends.
 	// KeyAttribute names the attribute whose value is the run's key for the queue's per-key limits. The
 	// attribute is a string unless Attributes declares it.
@@ -109,6 +113,9 @@ func (d *definition) check() error {
 	err := event.CheckName("workflow", d.name)
 	if err == nil && d.version == 0 {
 		return event.Errorf(event.CodeInvalid, "workflow %s: version 0 is invalid; versions count from 1", d.name)
+	}
+	if period := d.options.GracePeriod; err == nil && (period < 0 || period > maxTimer) {
+		return event.Errorf(event.CodeInvalid, "workflow %s: the grace period %v is not within 0 and 100 years", d.name, period)
 	}
 	return err
 }

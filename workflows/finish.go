@@ -88,8 +88,10 @@ func (m *machine) undoAll() (failed []error) {
 		m.undo = nil
 		for _, f := range slices.Backward(undo) {
 			m.co.leaveIfAbandoned()
+			before := m.seq
 			err := f(Context{&scope{m: m}})
 			m.co.leaveIfAbandoned()
+			m.awaitCompensation(before)
 			if err != nil {
 				failed = append(failed, err)
 				m.unfinished.add(unfinished.CompensationFailed, "", 1)

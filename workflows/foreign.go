@@ -25,7 +25,7 @@ func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
 		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs, ExpectedErrors: w.ExpectedErrors,
-		Inherit: w.Inherit,
+		Inherit: w.Inherit, GracePeriod: w.GracePeriodMs.Duration(),
 	}
 	if len(w.Attributes) > 0 {
 		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
@@ -61,6 +61,7 @@ type foreignCode struct {
 	news      []news
 	shown     int // number of signals in m.unread that were sent to the SDK
 	cancelled bool
+	timedOut  bool
 	marks     map[string]int // the results of Version that the history records for the inputs being replayed
 	events    int            // length of the history when the workflow's code was called
 
@@ -106,7 +107,12 @@ type news struct {
 	Value  json.RawMessage `json:"value,omitempty"`
 	Error  *Error          `json:"error,omitempty"`
 	Update *UpdateReceived `json:"update,omitempty"`
-	Cancel *Note           `json:"cancel,omitempty"`
+	Cancel *foreignCancel  `json:"cancel,omitempty"`
+}
+
+type foreignCancel struct {
+	Reason   string `json:"reason,omitempty"`
+	TimedOut bool   `json:"timedOut,omitempty"`
 }
 
 func newForeignCode(m *machine, copy foreign.Copy) *foreignCode {
@@ -138,8 +144,9 @@ func (c *foreignCode) run() {
 // nextTurn builds a "turn" message from all inputs that the SDK does not have yet. ok is false if there are none.
 func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	m := c.m
-	if m.cancelled && !c.cancelled {
-		c.cancelled, c.news = true, append(c.news, news{Cancel: &Note{Reason: m.root.err.Message}})
+	if m.cancelled != c.cancelled || m.settling.timedOut != c.timedOut {
+		c.cancelled, c.timedOut = true, m.settling.timedOut
+		c.news = append(c.news, news{Cancel: &foreignCancel{m.root.err.Message, c.timedOut}})
 	}
 	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: c.takeSignals(), News: c.news}
 	if t.Replay {

@@ -48,6 +48,8 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		return step.Start(ctx, value).o
 	case "timer":
 		return After(ctx, do.Ms.Duration()).o
+	case "grace":
+		return c.m.beginGrace()
 	case "request":
 		options := RequestOptions{Stream: do.Stream, Subject: do.Subject, Timeout: do.TimeoutMs.Duration(), Retry: retryOf(&do.Retry)}
 		return NewRequest[any, any](do.Name, options).Start(ctx, value).o
@@ -186,6 +188,9 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 		return true
 	default:
 		return false
+	}
+	if m.settling.timedOut && err == nil { // the SDK should have failed; its compensations are listed as owed
+		err, next = m.root.err, nil
 	}
 	m.answerOpenUpdates()
 	m.finish(result, err, next)

@@ -72,8 +72,14 @@ func (f *Future[T]) failure() error {
 	return f.o.err
 }
 
-func (f *Future[T]) beginWait() { f.o.awaited, f.o.lostRace = true, false }
-func (f *Future[T]) endWait()   { f.o.lostRace = !f.o.done }
+func (f *Future[T]) beginWait() {
+	f.o.awaited, f.o.lostRace, f.o.givenUp = true, false, false
+}
+
+func (f *Future[T]) endWait() {
+	f.o.lostRace = !f.o.done
+	f.o.givenUp = f.o.lostRace && f.o.scope.err == nil
+}
 
 // contender is an Awaitable that tracks when code waits for it. So an operation that loses a race, as in
 // First, is not reported as unfinished work.
@@ -183,15 +189,17 @@ func Await(ctx Context, cond func() bool) error {
 // Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same
 // order on each replay. If f fails, the future has an *Error in which errors.Is and errors.As find f's error.
 //
-// If the workflow's function succeeds before f returns, f is abandoned.
+// If the workflow's function succeeds before f returns, the defaults of 0.7 let f continue while it waits for steps,
+// requests or children, for at most Options.GracePeriod. Otherwise f is abandoned.
 //
 // If the workflow's function fails or the run is canceled, the function's context is canceled. The run then waits
 // for f's cleanup before it compensates.
 func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m := ctx.s.m
 	m.enterChanging()
-	o := &op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine"}
+	o := &op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine", branch: m.currentBranch()}
 	m.co.spawn(func() {
+		m.co.current.branch = o
 		value, err := f(ctx)
 		m.co.leaveIfAbandoned()
 		if err != nil {

@@ -52,7 +52,7 @@ var ShipAll = workflows.Define("ship-all", 1, func(ctx workflows.Context, items 
 		children = append(children, Ship.StartChild(ctx, item, workflows.ChildOptions{
 			ID:      workflows.Info(ctx).ID + "/" + item,
 			Timeout: 24 * time.Hour,
-			OnClose: workflows.CloseCancel, // if this run ends first; by default the child is terminated
+			OnClose: workflows.CloseCancel, // also if this run is terminated
 		}))
 	}
 	var parcels []string

@@ -25,7 +25,7 @@ const (
 	KindEvent           = "event.received"    // an awaited event has arrived; the data is an EventReceived
 	KindChildCompleted  = "child.completed"   // a child run has succeeded; the data is a ChildEnded
 	KindChildFailed     = "child.failed"      // a child run has not succeeded; the data is a ChildEnded
-	KindCancelRequested = "cancel.requested"  // the run is asked to end; the data is the reason (type Note)
+	KindCancelRequested = "cancel.requested"  // the run is asked to end; the data is a CancelRecord
 	// KindWorkerLost says that the worker which had the run is gone. The attempt of each running step
 	// ends.
 	KindWorkerLost = "worker.lost" // the event's data has type Note
@@ -171,6 +171,13 @@ type ChildEnded struct {
 type Note struct {
 	Reason  string          `json:"reason,omitempty"`
 	Details json.RawMessage `json:"details,omitempty"`
+}
+
+// CancelRecord is the data of a KindCancelRequested event.
+type CancelRecord struct {
+	Reason string `json:"reason,omitempty"`
+	// TimedOut is true if the run has exceeded its timeout, and now has its grace period to clean up.
+	TimedOut bool `json:"timed_out,omitempty"`
 }
 
 // StepRecord is the data of a history event about one attempt of a step.

@@ -163,6 +163,9 @@ func (m *machine) applyTimer(in input, seq uint64) {
 	o := m.find(in, seq, opTimer, opStep, opRequest)
 	switch {
 	case o == nil:
+	case o == m.settling.grace:
+		m.listOverdueWork()
+		o.resolve(nil, nil)
 	case o.kind == opTimer:
 		o.resolve(nil, nil)
 	case o.state != opBackoff: // the backoff timer fired although it was canceled
@@ -176,7 +179,11 @@ func (m *machine) applyTimer(in input, seq uint64) {
 	}
 }
 
-func (m *machine) applyCancel(n Note) {
+func (m *machine) applyCancel(c CancelRecord) {
+	if m.settling.grace != nil {
+		return // the function has succeeded, so no compensation would undo the work that a cancel leaves half done
+	}
 	m.cancelled = true
-	m.root.cancel(canceled(n.Reason))
+	m.settling.timedOut = m.settling.timedOut || c.TimedOut
+	m.root.cancel(canceled(c.Reason))
 }

@@ -70,6 +70,7 @@ type machine struct {
 	readClock   bool // the code has read the time outside of a replay
 	root        *scope
 	branches    branches
+	settling    settling
 	unread      []SignalReceived
 	hadMessages bool // the run has had a signal or an update
 	queries     map[string]queryHandler
@@ -289,12 +290,19 @@ func (m *machine) main() {
 	if err != nil {
 		next = asContinued(err)
 	}
-	if err != nil && next == nil {
+	succeeded := err == nil || next != nil
+	if succeeded && m.cancelled && !m.settling.timedOut {
+		m.stopBranches()
+	}
+	if succeeded && m.settling.timedOut {
+		succeeded, err, next = false, m.root.err, nil
+	}
+	if succeeded {
+		m.awaitOpenWork()
+	} else {
 		m.pauseBySignal(err)
 		m.pauseByOversize(err)
 		err = m.compensate(err)
-	} else if m.cancelled {
-		m.stopBranches()
 	}
 	m.answerOpenUpdates()
 	m.finish(result, err, next)
@@ -308,7 +316,7 @@ func (m *machine) nextSeq() uint64 {
 // open creates and numbers an operation that the workflow's code has asked for. The operation fails at once
 // if its Context is canceled or the run has reached a limit.
 func (m *machine) open(s *scope, kind opKind, name string) *op {
-	o := &op{m: m, scope: s, kind: kind, name: name, seq: m.nextSeq()}
+	o := &op{m: m, scope: s, kind: kind, name: name, seq: m.nextSeq(), branch: m.currentBranch()}
 	switch {
 	case s.err != nil:
 		o.done, o.err = true, s.err
@@ -325,6 +333,9 @@ func (m *machine) open(s *scope, kind opKind, name string) *op {
 		}
 	default:
 		m.ops[o.seq] = o
+	}
+	if !o.done {
+		m.countOpenCall(o, 1)
 	}
 	return o
 }

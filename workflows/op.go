@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
 type opKind uint8
@@ -58,6 +57,12 @@ type op struct {
 	// awaited is true if the workflow's code has waited for the operation. lostRace is true if the last
 	// wait ended before the operation did.
 	awaited, lostRace bool
+	// givenUp is like lostRace, but false if the operation's Context was canceled during the wait.
+	givenUp bool
+	// branch is the coroutine that began the operation. It is nil for the workflow's function and update handlers.
+	branch *op
+	// overdue is true if the operation has outlasted the grace period, and is already listed as unfinished work.
+	overdue bool
 	// unreadSignal names the signal that a coroutine has received, until the code reads the coroutine's result.
 	unreadSignal string
 
@@ -120,7 +125,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 		o.m.noteStepError(o, err)
 	}
 	if o.kind == opStep && err != nil && !o.canceled && !o.lostRace {
-		o.m.noteFailure(o, unfinished.StepFailureUnread, err)
+		o.m.noteStepFailure(o, err)
 	}
 	if failed := o.m.inputs.protection.failed; failed != nil && err != nil {
 		failed[o.seq] = true
@@ -128,6 +133,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	o.phase = o.m.arrivals.phase()
 	o.m.arrivals.resolved = max(o.m.arrivals.resolved, o.phase)
 	delete(o.m.ops, o.seq)
+	o.m.countOpenCall(o, -1)
 	o.m.startQueuedSteps(o)
 	o.freeInput()
 	if o.then != nil {

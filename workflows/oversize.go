@@ -9,6 +9,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
+// With the defaults of 0.7, a step whose result is too large always blocks its run (failStep). Such runs need this file
+// only for responses and for their own results. Only older histories need the rules for steps.
+//
 // A step whose result is too large has done its work. But the workflow's code sees a failure, and so does not
 // compensate the step. That is acceptable if the code catches the error, which means that it reacts with new work.
 //
@@ -168,17 +171,6 @@ func (m *machine) watchesOversize() bool {
 func (m *machine) haltBy(r *oversizedResult) {
 	m.oversize.uncaught, m.end, m.halt = r, nil, nil
 	m.fail(&fault{reason: string(event.CodeTooLarge), details: Note{Reason: r.advice()}, err: r.err})
-}
-
-// mustBlock reports whether a step with an oversized result must block the run, because the workflow's code
-// would neither use nor undo its work.
-func (m *machine) mustBlock(seq uint64) bool {
-	s := &m.oversize
-	if s.uncaught != nil && s.uncaught.seq == seq {
-		return true
-	}
-	succeeds := m.end != nil && m.end.Err == nil
-	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
 }
 
 // runDry fails every operation without executing it, until the code ends. This shows which error the

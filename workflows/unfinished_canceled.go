@@ -49,6 +49,13 @@ func (m *machine) reportsInterruptions() bool {
 	return !slices.Contains(m.def.options.ExpectedErrors, ErrorCanceled)
 }
 
+// countOpenCall counts a step or request that opens or ends, so that a termination lists the open calls.
+func (m *machine) countOpenCall(o *op, change int) {
+	if (o.kind == opStep || o.kind == opRequest) && m.settles() && m.reportsInterruptions() {
+		m.unfinished.add(unfinished.CallOpen, o.name, change)
+	}
+}
+
 // noteInterruption is called when an operation ends with an error. If the workflow's own code has canceled the
 // operation, the interruption counts only if the run fails.
 func (m *machine) noteInterruption(o *op) {

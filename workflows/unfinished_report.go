@@ -66,6 +66,15 @@ func (m *machine) noteChildFailure(o *op, status Status, err *Error) {
 	m.noteFailure(o, unfinished.ChildFailureUnread, err)
 }
 
+// noteStepFailure counts the failure of a step as unfinished work, until the workflow's code reads the error.
+func (m *machine) noteStepFailure(o *op, err error) {
+	kind := unfinished.StepFailureUnread
+	if m.undoing && o.seq > m.beforeUndo {
+		kind = unfinished.CompensationFailed
+	}
+	m.noteFailure(o, kind, err)
+}
+
 // seesReads reports whether the worker knows which results the workflow's code has awaited and read. Older
 // SDKs do not report this.
 func (m *machine) seesReads() bool { return m.code == nil || m.def.reportsUnfinished }
@@ -164,12 +173,13 @@ func (r *live) reportUnfinished(a *Advance) {
 		omitted = unfinished.CompensationOwed
 	}
 	var report unfinishedWork
+	byCode := end != nil && r.m.halt == nil // reportOpenCalls then judges each open call
 	for w, n := range r.m.unfinished.counts {
-		if w.kind != omitted {
+		if w.kind != omitted && !(byCode && w.kind == unfinished.CallOpen) {
 			report.add(w.kind, w.name, n)
 		}
 	}
-	if end != nil && r.m.halt == nil {
+	if byCode {
 		r.reportOpenCalls(&report, succeeds)
 		if n := r.m.droppedCalls(); n > 0 {
 			report.add(unfinished.CallDropped, "", n)
@@ -190,6 +200,7 @@ func (r *live) reportUnfinished(a *Advance) {
 func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
 	for _, o := range r.m.ops {
 		switch {
+		case o.overdue:
 		case o.kind == opChild && succeeds && o.isForgottenChild():
 			report.add(unfinished.ChildNotAwaited, o.name, 1)
 		case (r.m.cancelled || !succeeds) && r.m.reportsInterruptions() && r.mayTakeEffect(o):

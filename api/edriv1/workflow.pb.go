@@ -305,6 +305,8 @@ const (
 	StartChildRun_TERMINATE StartChildRun_OnClose = 0
 	StartChildRun_CANCEL    StartChildRun_OnClose = 1
 	StartChildRun_ABANDON   StartChildRun_OnClose = 2
+	// TERMINATE if the parent is terminated without a reset, and otherwise CANCEL. From feature level 7 on.
+	StartChildRun_DEFAULT StartChildRun_OnClose = 3
 )
 
 // Enum value maps for StartChildRun_OnClose.
@@ -313,11 +315,13 @@ var (
 		0: "TERMINATE",
 		1: "CANCEL",
 		2: "ABANDON",
+		3: "DEFAULT",
 	}
 	StartChildRun_OnClose_value = map[string]int32{
 		"TERMINATE": 0,
 		"CANCEL":    1,
 		"ABANDON":   2,
+		"DEFAULT":   3,
 	}
 )
 
@@ -2145,7 +2149,10 @@ type AdvanceRun struct {
 	// The unreceived signals by name, for at most 100 names. From feature level 5 on.
 	Unread []*UnreadSignals `protobuf:"bytes,31,rep,name=unread,proto3" json:"unread,omitempty"`
 	// What the run leaves undone if it ends now; at most 32 items. From feature level 6 on.
-	Unfinished    []*UnfinishedWork `protobuf:"bytes,32,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
+	Unfinished []*UnfinishedWork `protobuf:"bytes,32,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
+	// Of a run's first advance, in nanoseconds. The run's timeout then cancels it, and stops it only after this
+	// time. Its timeout also covers the runs that continue it. From feature level 7 on.
+	GracePeriod   int64 `protobuf:"varint,40,opt,name=grace_period,json=gracePeriod,proto3" json:"grace_period,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2311,6 +2318,13 @@ func (x *AdvanceRun) GetUnfinished() []*UnfinishedWork {
 		return x.Unfinished
 	}
 	return nil
+}
+
+func (x *AdvanceRun) GetGracePeriod() int64 {
+	if x != nil {
+		return x.GracePeriod
+	}
+	return 0
 }
 
 // UnfinishedWork counts the work of one kind and name that a run leaves undone.
@@ -3206,10 +3220,13 @@ func (x *AwaitRunEvent) GetStreamPrefix() string {
 }
 
 type StartChildRun struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	Start         *StartRun              `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
-	OnClose       StartChildRun_OnClose  `protobuf:"varint,3,opt,name=on_close,json=onClose,proto3,enum=edri.v1.StartChildRun_OnClose" json:"on_close,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Seq     uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Start   *StartRun              `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
+	OnClose StartChildRun_OnClose  `protobuf:"varint,3,opt,name=on_close,json=onClose,proto3,enum=edri.v1.StartChildRun_OnClose" json:"on_close,omitempty"`
+	// If the id belongs to a child that is ending, and whose parent has continued as this run, start when that child
+	// has ended. From feature level 7 on.
+	WaitForId     bool `protobuf:"varint,4,opt,name=wait_for_id,json=waitForId,proto3" json:"wait_for_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3263,6 +3280,13 @@ func (x *StartChildRun) GetOnClose() StartChildRun_OnClose {
 		return x.OnClose
 	}
 	return StartChildRun_TERMINATE
+}
+
+func (x *StartChildRun) GetWaitForId() bool {
+	if x != nil {
+		return x.WaitForId
+	}
+	return false
 }
 
 type CancelChildRun struct {
@@ -3936,7 +3960,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"D\n" +
 	"\x0eStopBulkRepair\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"\xff\x04\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\xa2\x05\n" +
 	"\n" +
 	"AdvanceRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -3965,7 +3989,8 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x06unread\x18\x1f \x03(\v2\x16.edri.v1.UnreadSignalsR\x06unread\x127\n" +
 	"\n" +
 	"unfinished\x18  \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
-	"unfinished\"N\n" +
+	"unfinished\x12!\n" +
+	"\fgrace_period\x18( \x01(\x03R\vgracePeriod\"N\n" +
 	"\x0eUnfinishedWork\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4035,16 +4060,18 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x06filter\x18\x03 \x01(\tR\x06filter\x12\x14\n" +
 	"\x05match\x18\x04 \x01(\tR\x05match\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\x04R\x05after\x12#\n" +
-	"\rstream_prefix\x18\x06 \x01(\tR\fstreamPrefix\"\xb8\x01\n" +
+	"\rstream_prefix\x18\x06 \x01(\tR\fstreamPrefix\"\xe5\x01\n" +
 	"\rStartChildRun\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12'\n" +
 	"\x05start\x18\x02 \x01(\v2\x11.edri.v1.StartRunR\x05start\x129\n" +
-	"\bon_close\x18\x03 \x01(\x0e2\x1e.edri.v1.StartChildRun.OnCloseR\aonClose\"1\n" +
+	"\bon_close\x18\x03 \x01(\x0e2\x1e.edri.v1.StartChildRun.OnCloseR\aonClose\x12\x1e\n" +
+	"\vwait_for_id\x18\x04 \x01(\bR\twaitForId\">\n" +
 	"\aOnClose\x12\r\n" +
 	"\tTERMINATE\x10\x00\x12\n" +
 	"\n" +
 	"\x06CANCEL\x10\x01\x12\v\n" +
-	"\aABANDON\x10\x02\":\n" +
+	"\aABANDON\x10\x02\x12\v\n" +
+	"\aDEFAULT\x10\x03\":\n" +
 	"\x0eCancelChildRun\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"L\n" +

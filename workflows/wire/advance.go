@@ -15,7 +15,7 @@ func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 	m := &edriv1.AdvanceRun{Id: a.Run, Number: a.Number, Advance: a.Advance, Nonce: a.Nonce, Busy: a.Busy,
 		CarryFrom: uint64(a.CarryFrom), Unreceived: uint64(a.Unreceived), UnreceivedBytes: uint64(a.UnreceivedBytes),
 		AwaitedSignals: a.Signals, Rules: a.Rules, Version: a.Version, Strict: a.Strict, Traceparent: a.TraceParent, Tracestate: a.TraceState,
-		Records: make([]*edriv1.RunRecord, len(a.Records))}
+		GracePeriod: int64(a.GracePeriod), Records: make([]*edriv1.RunRecord, len(a.Records))}
 	if a.Block != nil {
 		m.Block = &edriv1.RunBlock{Reason: a.Block.Reason, Details: string(a.Block.Details)}
 	}
@@ -126,6 +126,7 @@ func awaitMessage(c *workflows.AwaitEvent) (*edriv1.RunRecord_AwaitEvent, error)
 var closePolicies = map[workflows.ClosePolicy]edriv1.StartChildRun_OnClose{
 	"": edriv1.StartChildRun_TERMINATE, workflows.CloseTerminate: edriv1.StartChildRun_TERMINATE,
 	workflows.CloseCancel: edriv1.StartChildRun_CANCEL, workflows.CloseAbandon: edriv1.StartChildRun_ABANDON,
+	workflows.CloseDefault: edriv1.StartChildRun_DEFAULT,
 }
 
 func childMessage(c *workflows.StartChild) (*edriv1.RunRecord_StartChild, error) {
@@ -134,7 +135,7 @@ func childMessage(c *workflows.StartChild) (*edriv1.RunRecord_StartChild, error)
 		return nil, event.Errorf(event.CodeInvalid, "on close: there is no policy %q", c.OnClose)
 	}
 	start, err := StartMessage(c.Start)
-	return &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: c.Seq, Start: start, OnClose: onClose}}, err
+	return &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: c.Seq, Start: start, OnClose: onClose, WaitForId: c.WaitForID}}, err
 }
 
 func endMessage(c *workflows.End) (*edriv1.RunRecord_End, error) {

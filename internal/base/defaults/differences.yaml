@@ -107,6 +107,50 @@
     - sdk/typescript/test/defaults.mjs row("handles"
     - client/defaults_handles_test.go TestDefaultsOfHandles
 
+- subject: Open work of a run that succeeds
+  version: "0.7"
+  before: A run that returns or continues as new drops its open steps and requests, and terminates its children.
+  after: The run [waits for that work](../workflows-endings.md#a-run-that-succeeds), for at most its grace period. It cancels the children that have lost a race.
+  check: Cancel background work that should end with the run, or give such a child a close policy.
+  tests:
+    - sdk/conformance/scenarios/settling.yaml settle-open-step
+    - workflows/settle_test.go TestARunThatSucceedsWaitsForItsOpenWork
+
+- subject: Children of a run that fails
+  version: "0.7"
+  before: A failure or a reset terminates the children that have no close policy, so their compensations do not run.
+  after: These children are canceled. A failing run waits for them and for its canceled steps. After continue-as-new, a child waits for an ending child with the same id.
+  check: One failure in a fan-out undoes its open siblings. To prevent that, wait for all children, or set the close policy `terminate`.
+  tests:
+    - sdk/conformance/scenarios/settling.yaml settle-failure-cancels-a-child
+    - workflows/settle_test.go TestAnEndingCancelsTheChildren
+
+- subject: Timeouts of runs
+  version: "0.7"
+  before: A run's timeout stops it without its compensations, and starts again after continue-as-new.
+  after: The timeout [cancels the run](../workflows-endings.md#a-run-that-exceeds-its-timeout), and stops it only after the grace period. Continue-as-new does not extend the time.
+  check: Choose a grace period in which your compensations can finish. Remove the timeout from a workflow that continues as new for ever.
+  tests:
+    - sdk/conformance/scenarios/settling.yaml settle-timeout-compensates
+    - workflows/settle_test.go TestATimeoutCancelsTheRun
+
+- subject: Terminated runs
+  version: "0.7"
+  before: A terminated run does not report its open steps and requests.
+  after: They are listed as the [unfinished work](../workflows-operating.md#unfinished-work) `call_open`.
+  check: If your workflow is safe to stop at any time, add `edri.canceled` to its option `expected_errors`.
+  tests:
+    - workflows/settle_test.go TestATerminationListsTheOpenCalls
+
+- subject: Large results of steps
+  version: "0.7"
+  before: The code gets an error about a result that is too large. The run is paused only if the code does not react to that error.
+  after: Such a result always pauses the run at its step.
+  check: If your code catches `edri.too_large` from a step, check the size inside the step instead.
+  tests:
+    - sdk/conformance/scenarios/settling.yaml settle-large-result-pauses
+    - workflows/settle_test.go TestAResultThatIsTooLargePausesTheRunAtItsStep
+
 - subject: Signals in TypeScript
   version: "0.7"
   before: A `receive` takes the next signal even if it has lost a `Promise.race`, or if no code awaits it.

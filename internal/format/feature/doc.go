@@ -290,6 +290,8 @@ const (
 	// SafeDeploys lets a history record how far its code has come, and adds a person's answers about changed calls.
 	// It also lets a worker refuse an outdated notice of a lost worker.
 	SafeDeploys = 7
+	// SettledEndings adds the grace period of a run, the default close policy, and a child's wait for its id.
+	SettledEndings = 7
 	// FailDuplicates lets an append fail if its event is a duplicate.
 	FailDuplicates = 7
 	// AfterSuccess lets a commit depend on the success of its session's previous commit.

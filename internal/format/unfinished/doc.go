@@ -12,7 +12,8 @@ const (
 	Compensating = "compensating"
 	// ChildFailureUnread is a child that has failed or timed out, and whose error the code has not read.
 	ChildFailureUnread = "child_failure_unread"
-	// ChildNotAwaited is a child that no code has waited for, and that the run's success has terminated.
+	// ChildNotAwaited is a child that the run's success has stopped. No code has waited for it, or it has outlasted
+	// the grace period.
 	ChildNotAwaited = "child_not_awaited"
 	// StepFailureUnread is a step that has failed for good, and whose error the code had not read when the run succeeded.
 	StepFailureUnread = "step_failure_unread"
@@ -22,8 +23,10 @@ const (
 	StepFailing = "step_failing"
 	// CallDropped is a recorded call without a result, which new code has not made again.
 	CallDropped = "call_dropped"
-	// CallInterrupted is a step or request of a canceled or failed run that has no result, and may have taken effect.
+	// CallInterrupted is a step or request that the run's ending has cut off, and that may have taken effect.
 	CallInterrupted = "call_interrupted"
+	// CallOpen is a step or request that is open. It stays listed if the run is stopped without its code.
+	CallOpen = "call_open"
 	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
 	CauseCompensated = "cause_compensated"
 	// SignalDropped is a signal with pass_signal that the run has neither read nor passed on. Only apply reports it.

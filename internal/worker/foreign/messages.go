@@ -38,6 +38,7 @@ type Workflow struct {
 	RetentionMs    Ms                `json:"retentionMs"`
 	RetentionCount uint64            `json:"retentionCount"`
 	CrashFails     bool              `json:"crashFails"`
+	GracePeriodMs  Ms                `json:"gracePeriodMs"`
 	Queue          *Queue            `json:"queue"`
 	KeyAttribute   string            `json:"keyAttribute"`
 	RecordInputs   bool              `json:"recordInputs"`

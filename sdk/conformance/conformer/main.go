@@ -29,7 +29,7 @@ func run() error {
 		return err
 	}
 	defer c.Close()
-	runner, err := workflows.NewRunner(workflows.Config{}, slices.Concat(all(), cleanupWorkflows(), replayFlows(), applicationFlows(), valueFlows(), raceFlows(), outputFlows(c))...)
+	runner, err := workflows.NewRunner(workflows.Config{}, slices.Concat(all(), cleanupWorkflows(), replayFlows(), applicationFlows(), valueFlows(), raceFlows(), settlingFlows(), outputFlows(c))...)
 	if err != nil {
 		return err
 	}

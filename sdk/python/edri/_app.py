@@ -218,6 +218,7 @@ class App(Handlers):
         key_attribute: str = "",
         record_inputs: bool = False,
         expected_errors: Sequence[str | type[Exception]] = (),
+        grace_period: Seconds | None = None,
     ) -> _WorkflowDecorator:
         """Makes a workflow of a function with one parameter or none. The default name is the function's.
 
@@ -230,6 +231,8 @@ class App(Handlers):
 
         version: The version of this code. Raise it for a change that open runs cannot replay.
         description: A description of the workflow for operators.
+        grace_period: How long a run waits for its open work after the function has returned, and how long it may
+            clean up after its timeout. The default is one minute. It applies only with the defaults 0.7.
         """
         _check_name(name, "workflow")
         self._add_queue(queue)
@@ -242,6 +245,7 @@ class App(Handlers):
             "retentionCount": retention_count,
             "inherit": self._inherit or None,
             "crashFails": crash_fails,
+            "gracePeriodMs": milliseconds(grace_period),
             "recordInputs": record_inputs,
             "expectedErrors": [kind if isinstance(kind, str) else kind.__name__ for kind in expected_errors] or None,
         }

@@ -8,6 +8,7 @@ from typing import Any, Literal
 from ._cleanup import CHANGE, GRACE_MS
 from ._futures import Operation, Task
 from ._loop import Loop
+from ._settle import stop_open_work
 from ._waits import Watch
 
 
@@ -21,8 +22,12 @@ class Branches:
         self._grace: Operation[None] | None = None
         self._spared: dict[Operation[Any], None] = {}
 
-    async def stop(self) -> None:
-        """Cancels the other tasks, and waits for their cleanup."""
+    async def stop(self, *, failed: bool = True) -> None:
+        """Cancels the other tasks and then the work that they leave, and waits for their cleanup."""
+        await self._stop_tasks()
+        await stop_open_work(self._loop, failed=failed, run_canceled=self._run_canceled)
+
+    async def _stop_tasks(self) -> None:
         loop = self._loop
         if not any(map(self._is_branch, loop._tasks)) or not loop.adopts(CHANGE):
             return

@@ -35,6 +35,7 @@ from ._loop import Loop
 from ._options import checked
 from ._parts import Wire
 from ._places import place_of_error, with_place
+from ._settle import await_compensation, await_open_work, has_children_to_cancel, has_owed_work
 from ._transport import logger
 from ._turns import Command, Dropped
 from ._unfinished import FAILED, OWED, Unfinished
@@ -82,7 +83,9 @@ class Copy(Loop):
         self.values_mark = 0
         self.compensations: list[tuple[str, Callable[[], Any]]] = []
         self.unfinished = Unfinished()
-        self._canceled = False
+        self._canceled = self._timed_out = False
+        self._returned = False
+        """The function has succeeded. Its tasks then get no signals, which the result or the next run would miss."""
         self._closing: list[Task[None]] = []
         self.queries: dict[str, Function] = {}
         self.updates: dict[str, tuple[Function, Function | None]] = {}
@@ -218,6 +221,8 @@ class Copy(Loop):
         return late
 
     def _deliver(self, signal: Message) -> None:
+        if self._returned:
+            return
         self.mailbox.setdefault(signal["name"], deque()).append(signal.get("input"))
         self.delivered[signal["name"]] = self.delivered.get(signal["name"], 0) + 1
         self.watches.offer(signal["name"])
@@ -234,6 +239,7 @@ class Copy(Loop):
             self.updating[news["update"]["id"]] = self.create_task(self._update(news["update"]))
         elif "cancel" in news:
             self._canceled = True
+            self._timed_out = news["cancel"].get("timedOut", False)
             for task in [self._main, *self.updating.values()]:
                 task.cancel()
 
@@ -260,15 +266,24 @@ class Copy(Loop):
 
     def _finish(self, command: Command) -> None:
         """Ends a run whose function has not failed. If it was canceled, its other tasks clean up first."""
-        stops = self._canceled and len(self._tasks) > 1 and self.adopts(CHANGE)
+        has_tasks = len(self._tasks) > 1
+        stops = self._canceled and (self.adopts(CHANGE) if has_tasks else has_children_to_cancel(self))
+        settles = self.declaration.has("0.7")
 
         async def after_cleanup() -> None:
-            if stops:
-                await Branches(self, self._canceled).stop()
+            if stops and not self._timed_out:
+                await Branches(self, self._canceled).stop(failed=False)
             await self._close_generators()
-            self.end(command)
+            if settles and not self._timed_out:
+                self._returned = True
+                self.mailbox.clear()
+                await await_open_work(self, lambda: self._timed_out)
+            if self._timed_out:
+                await self._fail(Failure("edri.canceled", "the run took longer than it may"))
+            else:
+                self.end(command)
 
-        if stops or self._has_generators():
+        if stops or self._has_generators() or self._timed_out or (settles and (has_tasks or has_owed_work(self))):
             self.create_task(after_cleanup()).add_done_callback(Task.result)  # an error pauses the run
         else:
             self.end(command)
@@ -284,6 +299,7 @@ class Copy(Loop):
                 self.do({"op": "undo"})
                 undoing = True
             for name, compensation in undo:
+                before = self._seq
                 try:
                     await compensation()
                 except BaseException as raised:  # noqa: BLE001
@@ -291,6 +307,7 @@ class Copy(Loop):
                         return
                     failed.append(describe(leaves(raised)[0]))
                     self.unfinished.add(FAILED, name, 1)
+                await await_compensation(self, before)
                 self.unfinished.add(OWED, name, -1)
             await branches.stop()
             await self._close_generators()

@@ -281,6 +281,7 @@ class Operation(Future[T]):
     _works = True
     """It is no timer, and no wait for an event."""
     _on_close = ""
+    """The close policy of a child. It is empty for other operations."""
     _awaited = False
     _lost_race = False
 
@@ -291,11 +292,13 @@ class Operation(Future[T]):
         self._origin = origin
         self._decode, self._reports, self._asked = decode, reports, False
         self._creator = loop.current_task() if loop.branched else None
+        self._shielded = self._creator is not None and (self._creator._blocks > 0 or self._creator._shielded)
         if type(command) is dict:
-            self._works = command["op"] not in ("timer", "event")
+            self._works = command["op"] not in ("timer", "event", "grace")
             if command["op"] == "timer":
                 self._limit_ms = command["ms"]
-            self._on_close = command.get("onClose", "")
+            elif command["op"] == "child":
+                self._on_close = command.get("onClose") or ("default" if loop.declaration.has("0.7") else "terminate")
         self._number = loop.begin(command, self._settle)
 
     def cancel(self, msg: Any = None) -> bool:

@@ -178,6 +178,7 @@ def without_cancel() -> Iterator[None]:
     task = copy.current_task()
     if task is None:
         raise RuntimeError("flow.without_cancel does not work in a callback or a condition")
+    copy.branched = True  # so that operations look up their task, and see the block
     task._blocks += 1
     try:
         yield
@@ -302,7 +303,7 @@ def child(
     input: In | None = None,
     *,
     id: str = "",
-    on_close: Literal["terminate", "cancel", "abandon"] = "terminate",
+    on_close: Literal["terminate", "cancel", "abandon"] | None = None,
     reuse: Reuse = "always",
     conflict: Literal["fail", "terminate"] = "fail",
     delay: Seconds | None = None,
@@ -312,6 +313,9 @@ def child(
     priority: int | None = None,
 ) -> Future[T]:
     """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first.
+
+    Without on_close and with the defaults 0.7, a run that returns waits for the child, and a run that fails cancels it.
+    Earlier defaults terminate the child.
 
     See Client.start for the options.
     """

@@ -10,6 +10,7 @@ import conformance_cleanup
 import conformance_errors
 import conformance_races
 import conformance_replays
+import conformance_settling
 import conformance_timeouts
 import conformance_values
 import edri
@@ -138,6 +139,7 @@ def stubborn():
 
 
 conformance_cleanup.declare(app, record, stubborn, fail, echo)
+conformance_settling.declare(app, begin, record, echo)
 
 
 def workflow(name, **options):

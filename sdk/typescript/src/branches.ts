@@ -14,6 +14,7 @@ export interface Awaited {
   op: string;
   onClose?: string;
   canceled?: boolean;
+  promise?: object;
   /** Ends the wait for a child that is left to its close policy. */
   release?: () => void;
 }
@@ -61,13 +62,13 @@ export class Branches {
     this.stopping = true;
     this.#earlier ??= new Set(this.awaited.values());
     copy.root.cancel(new Failure(canceled, "the workflow's function has failed"));
-    await this.#whenAllWait(() => this.#activity() !== "work");
+    await this.whenAllWait(() => this.#activity() !== "work");
     if (this.#activity() === "wait" && this.#grace === undefined) {
       const seq = copy.begin({ op: "timer", ms: graceMs });
       copy.operations.set(seq, () => copy.operations.delete(seq));
       this.#grace = seq;
     }
-    await this.#whenAllWait(() => this.#activity() === "done");
+    await this.whenAllWait(() => this.#activity() === "done");
     this.stopping = false;
     if (!this.runCanceled) copy.root.error = undefined; // a compensation may use the function's context
   }
@@ -75,7 +76,8 @@ export class Branches {
   /** Reports whether a failure leaves a child to its close policy. */
   spares(awaited: Awaited): boolean {
     const failing = this.stopping && !this.runCanceled;
-    return failing && awaited.op === "child" && awaited.onClose !== "cancel" && !!this.#earlier?.has(awaited);
+    const isCanceled = awaited.onClose === "cancel" || awaited.onClose === "default";
+    return failing && awaited.op === "child" && !isCanceled && !!this.#earlier?.has(awaited);
   }
 
   /** Ends the waits for spared children, and reports whether there were any. */
@@ -101,7 +103,8 @@ export class Branches {
     return waits && (this.#grace === undefined || this.copy.operations.has(this.#grace)) ? "wait" : "done";
   }
 
-  #whenAllWait(holds: () => boolean): Promise<void> {
+  /** Waits until all other code waits, and a condition holds. */
+  whenAllWait(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const waiter: Waiter = {
         wake: () => {

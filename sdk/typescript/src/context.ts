@@ -48,7 +48,10 @@ export interface ChildOptions
   extends Cancelable, Pick<StartOptions, "id" | "reuse" | "attributes" | "memo" | "priority"> {
   /** If a run with this id is open, "fail" (the default) fails the child, and "terminate" replaces the open run. */
   conflict?: "fail" | "terminate";
-  /** What happens to the child if this run ends first. Default: "terminate". */
+  /**
+   * What happens to the child if this run ends first. Without it and with the defaults 0.7, a run that returns waits
+   * for the child, and a run that fails cancels it. Earlier defaults terminate the child.
+   */
   onClose?: "terminate" | "cancel" | "abandon";
   /** How long the run waits before it begins. */
   delay?: Duration;

@@ -69,6 +69,10 @@ export class Copy implements Guarded {
   /** Has the run's defaults, which may differ from the worker's. */
   readonly judge: Judge;
   readonly tracksInterest: boolean;
+  /** The run follows the rules for endings of the defaults 0.7. */
+  readonly settles: boolean;
+  /** The run has exceeded its timeout, so its function cannot succeed any more. */
+  timedOut = false;
 
   readonly #globalRandom: GlobalRandom;
   /** A turn has begun and is not answered yet. An async hook may run before the turn begins. */
@@ -81,6 +85,7 @@ export class Copy implements Guarded {
   #last?: string;
   #crashed = false;
   #ended = false;
+  #mailboxIsClosed = false;
 
   constructor(
     readonly id: number,
@@ -93,6 +98,7 @@ export class Copy implements Guarded {
   ) {
     this.judge = { defaults: start.defaults, silence, warn, refuse: (message) => this.#refuse(message) };
     this.tracksInterest = hasDefaults(this.judge, "0.7");
+    this.settles = hasDefaults(this.judge, "0.7");
     this.random = new Random(BigInt(start.seed ?? 0));
     this.#globalRandom = new GlobalRandom(this.random);
   }
@@ -118,7 +124,7 @@ export class Copy implements Guarded {
     for (const news of turn.news ?? []) {
       if (this.#last) return;
       if (news.update) void this.#update(news.update);
-      else if (news.cancel) this.#cancel(news.cancel.reason || "the run was canceled");
+      else if (news.cancel) this.#cancel(news.cancel);
       else this.#endOperation(news);
       delivered = this.#deliver(signals, delivered, news.seq);
       yield;
@@ -213,6 +219,17 @@ export class Copy implements Guarded {
     return this.#seq;
   }
 
+  /** The number of the latest operation. */
+  get seq(): number {
+    return this.#seq;
+  }
+
+  /** Hides all signals from the branches of a function that has succeeded. The result or the next run would miss them. */
+  closeMailbox(): void {
+    this.#mailboxIsClosed = true;
+    this.mailbox.length = 0;
+  }
+
   /** Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here. */
   adopts(name: string): boolean {
     if (!this.versions.has(name) && !this.looking) {
@@ -301,9 +318,10 @@ export class Copy implements Guarded {
     return [...new Set([...this.waiters].flatMap((waiter) => waiter.signals ?? []))];
   }
 
-  #cancel(reason: string): void {
+  #cancel({ reason, timedOut = false }: Message): void {
     this.branches.runCanceled = true;
-    this.root.cancel(new Failure(canceled, reason));
+    this.timedOut = timedOut;
+    this.root.cancel(new Failure(canceled, reason || "the run was canceled"));
   }
 
   #thrown(error: unknown): void {
@@ -330,7 +348,7 @@ export class Copy implements Guarded {
   #deliver(signals: Message[], from: number, timer: number | undefined): number {
     let next = from;
     for (; next < signals.length && signals[next].after === timer; next++) {
-      this.mailbox.push({ name: signals[next].name, input: signals[next].input });
+      if (!this.#mailboxIsClosed) this.mailbox.push({ name: signals[next].name, input: signals[next].input });
     }
     return next;
   }

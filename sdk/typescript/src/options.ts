@@ -299,6 +299,7 @@ export const workflowDefinition = is.lenientShape<WorkflowOptions>({
   retentionCount: integer,
   crashFails: flag,
   expectedErrors: texts,
+  gracePeriod: duration,
   queue,
   keyAttribute: text,
   recordInputs: flag,

@@ -5,6 +5,8 @@ import { Calls } from "./calls.js";
 import type { Context } from "./context.js";
 import { accept, type Copy, type Program } from "./copy.js";
 import { encodeFailure, failureOf } from "./failures.js";
+import { isPlaying } from "./guards.js";
+import { awaitOpenWork, hasOwedWork, mustAwaitCompensation } from "./settle.js";
 import type { Message } from "./wire.js";
 import type { Workflow } from "./workflow.js";
 
@@ -25,6 +27,8 @@ export function programOf({ code, options, place }: Workflow): Program {
       });
       if (end.op === "continue" && !end.version) checkNextInput(copy, options.input, parsedInput, end.value);
       if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();
+      if (copy.settles && !copy.timedOut && isPlaying(copy)) await awaitOpenWork(copy);
+      if (copy.timedOut) throw copy.root.error;
       return copy.compensations.length > 0 ? { ...end, undoable: true } : end;
     } catch (error) {
       const failure = failureOf(error);
@@ -45,12 +49,14 @@ async function compensate(copy: Copy, error: Message): Promise<Message> {
       if (!undoing) copy.command({ op: "undo" });
       undoing = true;
       const { name } = undo;
+      const before = copy.seq;
       await undo.call().catch((thrown: unknown) => {
         const why = failureOf(thrown);
         if (!why) throw thrown;
         failed.push(`${why.type}: ${why.message}`);
         copy.unfinished.count("compensation_failed", name, 1);
       });
+      if (mustAwaitCompensation(copy, before)) await branches.whenAllWait(() => !hasOwedWork(copy, before));
       copy.unfinished.count("compensation_owed", name, -1);
     }
     if (branches.needStop()) await branches.stop();

@@ -34,6 +34,11 @@ export interface WorkflowOptions {
   crashFails?: boolean;
   /** Types of failures that are outcomes of the business. Such a run is unresolved only if it leaves unfinished work. */
   expectedErrors?: readonly string[];
+  /**
+   * How long a run waits for its open work after the function has returned, and how long it may clean up after its timeout.
+   * Default: 1 minute. It applies only with the defaults 0.7.
+   */
+  gracePeriod?: Duration;
   /** Each run waits for a permit of this queue. */
   queue?: Queue;
   /** The attribute whose value is a run's key in the queue. */

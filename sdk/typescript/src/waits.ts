@@ -31,6 +31,8 @@ export class Waits {
   operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value, throws?: readonly ErrorClass[]) {
     const begun: { seq?: number } = {};
     const promise = this.wait(signal, undefined, command.op === "timer" ? "timer" : "", this.begins(command, read, throws, begun));
+    const awaited = this.#copy.branches.awaited.get(begun.seq ?? 0);
+    if (awaited) awaited.promise = promise;
     if (command.op === "child" && begun.seq) this.#copy.unfinished.watchChild(begun.seq, promise);
     return promise;
   }
@@ -52,6 +54,7 @@ export class Waits {
       const seq = copy.begin(command);
       if (begun) begun.seq = seq;
       const awaited: Awaited = { op: command.op, onClose: command.onClose };
+      if (command.op === "child") awaited.onClose ??= copy.settles ? "default" : "terminate";
       const forget = () => copy.branches.awaited.delete(seq) && copy.operations.delete(seq);
       copy.branches.awaited.set(seq, awaited);
       copy.operations.set(seq, (news) => {

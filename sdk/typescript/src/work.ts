@@ -113,9 +113,10 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
     workflows: workflows.map(({ name, version, options }) => {
       const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors } = options;
       const retentionMs = milliseconds(options.retention);
+      const gracePeriodMs = milliseconds(options.gracePeriod);
       const queue = declared(options.queue);
       const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors };
-      return { name, version, ...same, retentionMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
+      return { name, version, ...same, retentionMs, gracePeriodMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
     }),
   };
   const ended = new AbortController();

@@ -17,6 +17,7 @@ import { applicationFlows, setScope } from "./conformance-applications.js";
 import { errorFlows } from "./conformance-errors.js";
 import { raceFlows } from "./conformance-races.js";
 import { cleanupWorkflows } from "./conformance-cleanup.js";
+import { settlingWorkflows } from "./conformance-settling.js";
 import { valueFlows } from "./conformance-values.js";
 import { timeoutFlows } from "./conformance-timeouts.js";
 import { replayFlows } from "./conformance-replays.js";
@@ -98,7 +99,9 @@ const stubborn = traced("stubborn", {}, async (_: null, attempt) => {
   return write("finished", attempt);
 });
 
-workflows.push(...cleanupWorkflows(steps));
+traced("inflate", {}, (length: number) => "x".repeat(length));
+
+workflows.push(...cleanupWorkflows(steps), ...settlingWorkflows(steps));
 flow("echo", async (_, input) => input);
 flow("info", async ({ info }) => ({ id: info.id, workflow: info.workflow, version: info.version }));
 flow("steps", async (ctx, count: number) => {

@@ -58,7 +58,7 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 	if err := takeRules(r, o.Rules); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(unread.Count(x.tx, r, &o), failures.TakeUnfinished(x.tx, r, &o)); err != nil {
+	if err := cmp.Or(unread.Count(x.tx, r, &o), failures.TakeUnfinished(x.tx, r, &o), takeGracePeriod(x.tx, r, o.GracePeriod)); err != nil {
 		return nil, err
 	}
 	r.Advance, r.Nonce, r.Dirty, r.Came = o.Advance, o.Nonce, true, r.Last

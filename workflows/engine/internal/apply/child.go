@@ -81,7 +81,9 @@ func childEnded(tx *core.Tx, r *rows.Run, seq uint64, s rows.Status, o rows.Outc
 
 func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 	if r.Marked(rows.MarkRetried) {
-		x.tx.Delete(rows.PairKey(rows.KindNextChild, r.Number, c.Seq))
+		if err := x.cancelNextChild(r, c); err != nil {
+			return err
+		}
 	}
 	child, err := x.openChild(r, c.Seq)
 	if child == nil || err != nil {
@@ -181,6 +183,11 @@ func (x *execution) closeChildren(number uint64) error {
 				continue // The parent's reset must not interrupt the child's cleanup.
 			}
 		}
+		if onClose == runop.CloseDefault {
+			if onClose, err = x.defaultPolicy(number); err != nil {
+				return err
+			}
+		}
 		switch onClose {
 		case runop.CloseTerminate:
 			err = x.end(r, stopped(rows.StatusTerminated, history.ParentEnded))
@@ -195,4 +202,14 @@ func (x *execution) closeChildren(number uint64) error {
 		x.timers.Set(rows.Now(x.tx), runtimers.Close, number, 0)
 	}
 	return nil
+}
+
+// defaultPolicy returns the close policy that CloseDefault stands for, given the number of the ended parent. A reset
+// also terminates the parent, but gives it a successor.
+func (x *execution) defaultPolicy(number uint64) (uint64, error) {
+	parent, err := x.Run(number)
+	if parent != nil && parent.Status == rows.StatusTerminated && parent.Next == 0 {
+		return runop.CloseTerminate, err
+	}
+	return runop.CloseCancel, err
 }

@@ -5,19 +5,25 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // After a reset or a retry, the code may start a child whose id still belongs to a child of the earlier run. If the old
-// child is cleaning up, the parent waits for it to end before the new child starts. A row holds the pending start. Its
-// key and stored layout are:
+// child is cleaning up, the parent waits for it to end before the new child starts. With the option wait_for_id, the
+// same holds after continue-as-new. A row holds the pending start. Its key and stored layout are:
 //
-//	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
+//	'a' BE8 number, BE8 seq     byte cause | edri.v1.StartChildRun
 
-// noNextChild is the whole row if the parent has dropped the child (answers.go), and only waits for its end.
-const noNextChild = 2
+// These are the causes of a pending start.
+const (
+	afterRepair   = 0
+	afreshInRetry = 1 // the child gets new effect ids
+	noNextChild   = 2 // the parent has dropped the child (answers.go), and only waits for its end; no start follows
+	afterContinue = 3 // the child is other work than the old child
+)
 
 // askChild executes a worker's command to start a child run (start_child).
 //
@@ -41,7 +47,7 @@ func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	case err != nil:
 		return err
 	case earlier == nil:
-		return x.startChild(r, c, nil)
+		return x.startOrWaitForID(r, c, command)
 	case earlier.Status == rows.StatusCompleted && afresh:
 		row, err := x.tx.Get(rows.NumberKey(rows.KindOutcome, earlier.Number))
 		if err != nil {
@@ -53,15 +59,68 @@ func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	case earlier.Status != rows.StatusRunning:
 		return x.startChild(r, c, earlier)
 	}
+	cause := byte(afterRepair)
+	if afresh {
+		cause = afreshInRetry
+	}
+	if err := x.startAfter(earlier, r, c.Seq, cause, command); err != nil {
+		return err
+	}
+	return x.cancelRun(earlier, []byte(history.ParentReset))
+}
+
+// startAfter stores the start of r's child, which startNextChild executes when the earlier child has ended.
+func (x *execution) startAfter(earlier, r *rows.Run, seq uint64, cause byte, command []byte) error {
 	if err := r.Opens(); err != nil {
 		return err
 	}
 	r.Marks |= rows.MarkRetried
-	x.tx.Put(rows.PairKey(rows.KindNextChild, r.Number, c.Seq), append([]byte{rows.BoolByte(afresh)}, command...))
-	if err := adopt(x.tx, r, c.Seq, earlier, runop.CloseCancel); err != nil {
+	x.tx.Put(rows.PairKey(rows.KindNextChild, r.Number, seq), append([]byte{cause}, command...))
+	return adopt(x.tx, r, seq, earlier, runop.CloseCancel)
+}
+
+// startOrWaitForID starts a child, unless the child must first wait for its id.
+func (x *execution) startOrWaitForID(r *rows.Run, c runop.StartChild, command []byte) error {
+	ending, err := x.endingChild(r, &c)
+	if err != nil {
 		return err
 	}
-	return x.cancelRun(earlier, []byte(history.ParentReset))
+	if ending == nil {
+		return x.startChild(r, c, nil)
+	}
+	if err := x.startAfter(ending, r, c.Seq, afterContinue, command); err != nil {
+		return err
+	}
+	return x.cancelRun(ending, []byte(history.ParentEnded))
+}
+
+// endingChild finds the child for whose id the new child c waits. A predecessor of r has started that child, and it is
+// canceled or about to be canceled. The result is nil if there is no such child.
+func (x *execution) endingChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
+	if !c.WaitForID || r.First == r.Number {
+		return nil, nil
+	}
+	last, err := rows.LatestRun(x.tx, c.Start.ID)
+	if last == 0 || err != nil {
+		return nil, err
+	}
+	child, err := x.Run(last)
+	if child == nil || child.Status != rows.StatusRunning || child.Parent < r.First || child.Parent == r.Number && child.Seq != 0 {
+		return nil, err
+	}
+	// Retention may have deleted the child's parent, so compare the parent's name.
+	d, err := rows.ReadDetails(x.tx, child.Number)
+	if err != nil || string(d.Parent) != fmt.Sprintf("%s/%d", r.ID, child.Parent) {
+		return nil, err
+	}
+	if taken, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
+		return nil, err // startChild refuses the duplicate sequence number.
+	}
+	row, err := x.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
+	if child.Is(rows.FlagCanceling) || row != nil && runop.CancelsOnClose(rows.LastNumber(row)) {
+		return child, err
+	}
+	return nil, err
 }
 
 // earlierChild finds the old child that still has the run id of the new child c. The parent r started the old child
@@ -88,6 +147,29 @@ func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, e
 	return child, err
 }
 
+// cancelNextChild drops the pending start of a child that its parent cancels. After a repair, the old child's outcome
+// stands for the new child's. After continue-as-new it belongs to other work, so the parent stops waiting for it.
+func (x *execution) cancelNextChild(r *rows.Run, c runop.CancelChild) error {
+	key := rows.PairKey(rows.KindNextChild, r.Number, c.Seq)
+	row, err := x.tx.Get(key)
+	isOtherWork := len(row) > 0 && row[0] == afterContinue
+	x.tx.Delete(key)
+	if !isOtherWork || err != nil {
+		return err
+	}
+	old, err := x.openChild(r, c.Seq)
+	if old == nil || err != nil {
+		return err
+	}
+	if err := disown(x.tx, old); err != nil {
+		return err
+	}
+	old.Seq, old.Dirty = 0, true // A retry of r must not take it for r's child.
+	r.Open--
+	childEnded(x.tx, r, c.Seq, rows.StatusCanceled, rows.Outcome{Failure: history.Failure(workflows.ErrorCanceled, string(c.Reason))})
+	return nil
+}
+
 // startNextChild starts a new child that had to wait until an old child with the same id had ended. It reports whether
 // it has executed such a start.
 func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
@@ -110,7 +192,10 @@ func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("%w: start of a child: %v", rows.ErrCorrupt, err)
 	}
-	if afresh := row[0] != 0; afresh {
+	switch row[0] {
+	case afterContinue:
+		return true, x.startChild(parent, c, nil)
+	case afreshInRetry:
 		if ended.Status == rows.StatusCompleted {
 			return false, nil
 		}

@@ -35,6 +35,10 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	if came > r.Read && !c.Insist {
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.Name(), r.Last-r.Read)
 	}
+	failed := c.Status == rows.StatusFailed || c.Status == rows.StatusCanceled
+	if failed && r.Marked(rows.MarkOverdue) {
+		return x.endOverdue(r, c, o)
+	}
 	if err := x.record(r, string(o.Kind), o.Time, rows.Clone(o.Data)); err != nil {
 		return err
 	}
@@ -66,6 +70,10 @@ func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 		}
 	}
 	ahead, err := x.endCarry(r, c.Carried)
+	if err != nil {
+		return err
+	}
+	deadline, err := passedDeadline(x.tx, r, c)
 	if err != nil {
 		return err
 	}
@@ -105,6 +113,9 @@ func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 		return err
 	}
 	if err := x.keepEnded(r); err != nil || next == nil {
+		return err
+	}
+	if err := x.carryDeadline(next, deadline); err != nil || next.Status != rows.StatusRunning {
 		return err
 	}
 	if paused {
@@ -334,13 +345,4 @@ func (x *execution) terminate(o runop.WithNote) ([]byte, error) {
 		return nil, err
 	}
 	return changed(r), x.end(r, stopped(rows.StatusTerminated, string(o.Note)))
-}
-
-// timeOut ends a run whose timeout has expired.
-func (x *execution) timeOut(r *rows.Run) error {
-	if r == nil || r.Status != rows.StatusRunning {
-		return fmt.Errorf("%w: timeout of a run that has ended", rows.ErrCorrupt)
-	}
-	x.timers.OwnFired(r)
-	return x.end(r, stopped(rows.StatusTimedOut, "the run took longer than it may"))
 }

@@ -85,6 +85,9 @@ func EventJSON(encoded []byte) ([]byte, error) {
 // ParentEnded is the reason that is recorded when a child is canceled or terminated because its parent has ended.
 const ParentEnded = "the parent has ended"
 
+// TookTooLong is the reason for canceling or stopping a run that has exceeded its timeout.
+const TookTooLong = "the run took longer than it may"
+
 // ParentReset is the reason for canceling a child that its parent starts again after a reset.
 const ParentReset = "its parent was reset, and starts it again"
 

@@ -77,3 +77,6 @@ func (c *cancellation) takeBack(open *openWork) {
 		o.closed = o.closed || o.seq > c.asked && o.sort != sortStep
 	}
 }
+
+// isTimeout reports whether a cancel request comes from the run's timeout, and so is nobody's decision.
+func isTimeout(cancel *event.Event) bool { return jsonread.Member(cancel.Data, "timed_out").Kind != 0 }

@@ -38,7 +38,8 @@ func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) 
 	}
 	k := runop.KeptWork{Mode: runop.KeptAsIs, OnClose: closePolicyOf(o)}
 	// undone is true if the child was canceled in connection with the failure, and so may have cleaned up.
-	undone := child.Is(rows.FlagCanceling) && !o.canceled && (o.givenUp || o.failed || k.OnClose == runop.CloseCancel)
+	undone := !o.canceled && (o.givenUp || o.failed || runop.CancelsOnClose(k.OnClose)) && child.Is(rows.FlagCanceling)
+	undone = undone || !o.canceled && (o.givenUp || o.failed) && child.Marked(rows.MarkOverdue) // its timeout has canceled it
 	closed := child.Status == rows.StatusTerminated && jsonread.TextIn(end.Failure, "message") == history.ParentEnded
 	// One outage can fail many children, but the parent ends at the first failure. Retry the other children with the
 	// same type of error too, or each would fail the parent again.
@@ -220,7 +221,9 @@ func (p *planner) checkNotCutOff(r, child, parent *rows.Run) error {
 	return err
 }
 
-var closePolicies = map[workflows.ClosePolicy]uint64{workflows.CloseCancel: runop.CloseCancel, workflows.CloseAbandon: runop.CloseAbandon}
+var closePolicies = map[workflows.ClosePolicy]uint64{
+	workflows.CloseCancel: runop.CloseCancel, workflows.CloseAbandon: runop.CloseAbandon, workflows.CloseDefault: runop.CloseDefault,
+}
 
 func closePolicyOf(child *operation) uint64 {
 	return closePolicies[workflows.ClosePolicy(jsonread.TextIn(child.data, "on_close"))]

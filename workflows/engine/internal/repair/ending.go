@@ -76,6 +76,9 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 		n.err = history.ReadRecord(e.Data).ErrorType
 		n.compensated = jsonread.Member(e.Data, "compensated").Kind != 0
 		n.cuts = append(n.cuts, n.last)
+	case workflows.KindTimedOut:
+		n.compensated = jsonread.Member(e.Data, "compensated").Kind != 0
+		return nil // A replay ignores this event.
 	case workflows.KindChildCanceled:
 		n.canceled[jsonread.NumberOf(e.Data, "seq")] = true
 		n.cuts = append(n.cuts, n.last)

@@ -148,10 +148,12 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	kept := uint64(at) <= c.op.Revision && !slices.Contains(c.op.Failures, uint64(at))
 	switch {
-	case ends[kind]:
+	case ends[kind], kind == workflows.KindTimedOut:
 		c.end = rows.Clone(e.Data)
 	case kind == workflows.KindCancelRequested && kept:
 		c.keptCancel = true
+	case kind == workflows.KindCancelRequested && isTimeout(e):
+		c.stop = cmp.Or(c.stop, "its timeout")
 	case kind == workflows.KindCancelRequested:
 		c.stop = cmp.Or(c.stop, "its cancel")
 		c.cutCancel = true
@@ -304,7 +306,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	var cancel *log.Record
 	reason := ""
 	err := history.EachRecord(p.v, child, func(at *log.Record, e *event.Event) error {
-		if cancel == nil && e.Type == workflows.HistoryPrefix+workflows.KindCancelRequested {
+		if cancel == nil && e.Type == workflows.HistoryPrefix+workflows.KindCancelRequested && !isTimeout(e) {
 			cancel, reason = at, jsonread.TextIn(e.Data, "reason")
 		}
 		return nil
@@ -312,7 +314,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	byPolicy := reason == history.ParentEnded || reason == history.ParentReset || cancel == nil && closePolicyOf(o) == runop.CloseCancel
+	byPolicy := reason == history.ParentEnded || reason == history.ParentReset || cancel == nil && runop.CancelsOnClose(closePolicyOf(o))
 	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
 	if cancel != nil && !byPolicy && !byCode {
 		p.riskCancel(child)

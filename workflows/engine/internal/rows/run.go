@@ -22,6 +22,7 @@ import (
 // The same holds for the row with a run's Details. rootedVersion adds Root, for a child. scheduledVersion adds the
 // scheduled time (from feature level 2 on), and rankedVersion adds the priority. actorsVersion adds who paused or
 // canceled the run. lineageVersion adds the Lineage after a retry or reset (from feature level 6 on).
+// graceVersion adds the grace period (from feature level 7 on).
 const (
 	Version          = 1
 	runVersion       = 3
@@ -33,6 +34,7 @@ const (
 	rankedVersion    = 4
 	actorsVersion    = 5
 	lineageVersion   = 6
+	graceVersion     = 7
 )
 
 // ErrCorrupt is the error for a row that cannot be decoded or that breaks an invariant.
@@ -105,9 +107,13 @@ const (
 // MarkRules7 says that the run uses replayrules.Defaults07. It exists from the level feature.Defaults07 on.
 const MarkRules7 = 1 << 20
 
+// MarkOverdue says that the run has exceeded its timeout, and is in its grace period. It exists from the level
+// feature.SettledEndings on.
+const MarkOverdue = 1 << 24
+
 // MarkKept holds the flags in Run.Marks that stay set when a worker commits the run's progress.
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
-	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7
+	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7 | MarkOverdue
 
 // Run is the main row of a run. It has the fields that change when a worker commits the run's progress. The stored
 // layout is:

@@ -12,7 +12,8 @@ import (
 //
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
 //	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
-//	from version 5 on texts: pausedBy, canceledBy | in version 6 lineage | attributes
+//	from version 5 on texts: pausedBy, canceledBy | from version 6 on lineage |
+//	in version 7 uvarint grace period | attributes
 type Details struct {
 	Timeout    int64
 	Memo       []byte         // the user's JSON that is shown with the run
@@ -25,12 +26,17 @@ type Details struct {
 	// PausedBy and CanceledBy name the principals who paused or canceled the run. They are empty if none is known.
 	PausedBy, CanceledBy string
 	Lineage              Lineage
+	// GracePeriod is how long the run may clean up after its timeout. It is 0 if the run has no timeout, or must
+	// stop at once.
+	GracePeriod int64
 }
 
 // Append appends the encoded row to dst.
 func (d *Details) Append(dst []byte) []byte {
 	layout := byte(Version)
 	switch {
+	case d.GracePeriod != 0:
+		layout = graceVersion
 	case d.Lineage.Original != 0:
 		layout = lineageVersion
 	case d.PausedBy != "" || d.CanceledBy != "":
@@ -58,8 +64,11 @@ func (d *Details) Append(dst []byte) []byte {
 	if layout >= actorsVersion {
 		dst = wire.AppendText(wire.AppendText(dst, d.PausedBy), d.CanceledBy)
 	}
-	if layout == lineageVersion {
+	if layout >= lineageVersion {
 		dst = d.Lineage.append(dst)
+	}
+	if layout == graceVersion {
+		dst = binary.AppendUvarint(dst, uint64(d.GracePeriod))
 	}
 	return AppendValues(dst, d.Attributes)
 }
@@ -78,7 +87,7 @@ func ParseDetails(row []byte) (Details, error) {
 		d.Root = event.Position(b.Uvarint())
 	case scheduledVersion:
 		d.Root, d.Scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
-	case rankedVersion, actorsVersion, lineageVersion:
+	case rankedVersion, actorsVersion, lineageVersion, graceVersion:
 		d.Root, d.Scheduled, d.Priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
 	default:
 		b.Fail()
@@ -86,8 +95,11 @@ func ParseDetails(row []byte) (Details, error) {
 	if layout >= actorsVersion {
 		d.PausedBy, d.CanceledBy = string(b.Text()), string(b.Text())
 	}
-	if layout == lineageVersion {
+	if layout >= lineageVersion {
 		d.Lineage = readLineage(&b)
+	}
+	if layout == graceVersion {
+		d.GracePeriod = int64(b.Uvarint())
 	}
 	d.Attributes = readValues(&b)
 	return d, b.Done(ErrCorrupt, "details of a run")

@@ -23,7 +23,7 @@ func (list UnfinishedWork) Only(kind string) UnfinishedWork {
 
 // OnlyInterrupted reports whether all the work is interrupted calls. A cancel routinely leaves such calls.
 func (list UnfinishedWork) OnlyInterrupted() bool {
-	return len(list.Only(unfinished.CallInterrupted)) == len(list)
+	return len(list.Only(unfinished.CallInterrupted))+len(list.Only(unfinished.CallOpen)) == len(list)
 }
 
 // Summary describes the work without its counts.

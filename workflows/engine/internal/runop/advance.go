@@ -26,6 +26,7 @@ type Advance struct {
 	Trace                       Trace
 	Unread                      []UnreadName // the counts of unreceived signals, by name
 	Unfinished                  rows.UnfinishedWork
+	GracePeriod                 int64 // in nanoseconds; see ../apply/timeout.go
 }
 
 // FirstUnconsumed returns the number of r's first input, such as a signal, that is still pending after this commit.
@@ -132,6 +133,8 @@ func DecodeAdvance(b []byte) (Advance, error) {
 			u, err := decodeUnfinished(f.Bytes)
 			f.Fail(err)
 			o.Unfinished = append(o.Unfinished, u)
+		case f.Number == 40:
+			f.SetInt64(&o.GracePeriod)
 		default:
 			f.Unknown()
 		}

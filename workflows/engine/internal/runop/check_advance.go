@@ -48,8 +48,10 @@ func (a AdvanceChecker) Check(o Advance) error {
 		return check.Invalid("rules: %d are not known, or do not come with the first advance", o.Rules)
 	case o.Version != 0 && o.Rules == 0:
 		return check.Invalid("version: comes with rules")
+	case o.GracePeriod != 0 && o.Advance != 1:
+		return check.Invalid("grace_period: comes with the first advance")
 	}
-	if err := cmp.Or(checkUnread(&o), checkUnfinished(o.Unfinished)); err != nil {
+	if err := cmp.Or(checkUnread(&o), checkUnfinished(o.Unfinished), check.Duration("grace_period", o.GracePeriod)); err != nil {
 		return err
 	}
 	for i := range o.Records {
@@ -117,7 +119,7 @@ func (a AdvanceChecker) checkCommand(r *Record) error {
 		return DecodeAndCheck(r.Command, DecodeAwaitEvent, CheckAwait)
 	case DoStartChild:
 		return DecodeAndCheck(r.Command, DecodeStartChild, func(c StartChild) error {
-			if c.OnClose > CloseAbandon {
+			if c.OnClose > CloseDefault {
 				return check.Invalid("on_close: there is no %d", c.OnClose)
 			}
 			return cmp.Or(checkSeq(c.Seq), CheckStart(c.Start))

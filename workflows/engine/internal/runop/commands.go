@@ -112,13 +112,19 @@ const (
 	CloseTerminate = 0
 	CloseCancel    = 1
 	CloseAbandon   = 2
+	CloseDefault   = 3
 )
+
+// CancelsOnClose reports whether a close policy cancels the child of a parent that is not terminated.
+func CancelsOnClose(policy uint64) bool { return policy == CloseCancel || policy == CloseDefault }
 
 // StartChild is the decoded protobuf message edri.v1.StartChildRun.
 type StartChild struct {
 	Seq     uint64
 	Start   Start
 	OnClose uint32
+	// WaitForID delays the start until an ending child of the parent's predecessor has freed the id.
+	WaitForID bool
 }
 
 // DecodeStartChild decodes an edri.v1.StartChildRun.
@@ -139,6 +145,8 @@ func DecodeStartChild(b []byte) (StartChild, error) {
 			}
 		case 3:
 			f.SetUint32(&c.OnClose)
+		case 4:
+			f.SetBool(&c.WaitForID)
 		default:
 			f.Unknown()
 		}

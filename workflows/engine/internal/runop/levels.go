@@ -62,6 +62,8 @@ func LevelOfAdvance(o Advance) uint32 {
 	switch {
 	case o.Rules == replayrules.Defaults07:
 		level = feature.Defaults07
+	case o.GracePeriod != 0:
+		level = feature.SettledEndings
 	case len(o.Unfinished) > 0:
 		level = feature.KeepFailures
 	case len(o.Unread) > 0:
@@ -111,6 +113,9 @@ func levelOfCommand(r *Record) uint32 {
 		}
 	case DoStartChild:
 		c, _ := DecodeStartChild(r.Command)
+		if c.OnClose == CloseDefault || c.WaitForID {
+			return feature.SettledEndings
+		}
 		return LevelOfStart(c.Start)
 	case DoEnd:
 		end, _ := DecodeEnd(r.Command)
@@ -135,6 +140,9 @@ func levelOfCommand(r *Record) uint32 {
 
 // LevelOfReset returns the feature level that an edri.v1.ResetRun needs.
 func LevelOfReset(o Reset) uint32 {
+	if o.hasDefaultPolicy() {
+		return feature.SettledEndings
+	}
 	if o.hasDecisions() {
 		return feature.RepairRisks
 	}
@@ -157,4 +165,11 @@ func (o *Reset) Repairs() bool {
 // this operation by hand, so a child may have the field although o lacks it.
 func (o *Reset) hasDecisions() bool {
 	return o.Decisions != nil || o.Retry != nil && slices.ContainsFunc(o.Retry.Work, func(k KeptWork) bool { return k.Retry != nil && k.Retry.hasDecisions() })
+}
+
+// hasDefaultPolicy reports whether a retry continues a child, at any depth, whose close policy is CloseDefault.
+func (o *Reset) hasDefaultPolicy() bool {
+	return o.Retry != nil && slices.ContainsFunc(o.Retry.Work, func(k KeptWork) bool {
+		return k.OnClose == CloseDefault || k.Retry != nil && k.Retry.hasDefaultPolicy()
+	})
 }

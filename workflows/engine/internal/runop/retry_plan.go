@@ -159,7 +159,7 @@ func checkPlan(p *RetryPlan) error {
 	}
 	last := uint64(0)
 	for _, k := range p.Work {
-		if k.Seq <= last || k.Mode < KeptAsIs || k.Mode > KeptAfresh || k.OnClose > CloseAbandon || int64(k.Value) < 0 {
+		if k.Seq <= last || k.Mode < KeptAsIs || k.Mode > KeptAfresh || k.OnClose > CloseDefault || int64(k.Value) < 0 {
 			return check.Invalid("retry: operation %d is not valid", k.Seq)
 		}
 		last = k.Seq
