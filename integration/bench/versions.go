@@ -65,7 +65,7 @@ func (b *bench) chosenTrials() (trials []trial, _ error) {
 		"appends":    {b.appendRates},
 		"keys":       {b.keyRates},
 		"deliveries": {b.deliveryRates, b.sdkEventRates},
-		"runs":       {b.runRates, b.sdkRunRates},
+		"runs":       {b.runRates, b.declaredRunRates, b.sdkRunRates},
 		"searches":   b.searchTrials(),
 	}
 	for name := range strings.SplitSeq(b.rates, ",") {

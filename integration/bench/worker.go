@@ -17,11 +17,15 @@ type worker struct {
 }
 
 func (b *bench) work(ctx context.Context, flows ...workflows.Defined) (*worker, error) {
-	c, err := client.New(client.Config{Servers: b.cluster.URLs()})
+	return startWorker(ctx, b.cluster.URLs(), workflows.Config{}, flows...)
+}
+
+func startWorker(ctx context.Context, servers []string, cfg workflows.Config, flows ...workflows.Defined) (*worker, error) {
+	c, err := client.New(client.Config{Servers: servers})
 	if err != nil {
 		return nil, err
 	}
-	r, err := workflows.NewRunner(workflows.Config{}, flows...)
+	r, err := workflows.NewRunner(cfg, flows...)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
