@@ -138,7 +138,6 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 }
 
 func TestTheFailureOfAChildThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
-	t.Parallel()
 	var bank keyedBank
 	kid := workflows.Define("kid", 1, func(ctx workflows.Context, _ string) (string, error) {
 		_ = workflows.Sleep(ctx, time.Hour) // until the cancel

@@ -138,7 +138,7 @@ func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) erro
 	if r.Status.IsFailure() && !abandoned && x.tx.Feature() >= feature.ResolveFailures {
 		r.Marks |= rows.MarkResolved
 	}
-	if started, err := x.startNextChild(parent, r); started || err != nil {
+	if started, err := x.startNextChild(parent, r, o); started || err != nil {
 		return err
 	}
 	childEnded(x.tx, parent, r.Seq, r.Status, o)

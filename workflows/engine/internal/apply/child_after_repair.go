@@ -172,7 +172,7 @@ func (x *execution) cancelNextChild(r *rows.Run, c runop.CancelChild) error {
 
 // startNextChild starts a new child that had to wait until an old child with the same id had ended. It reports whether
 // it has executed such a start.
-func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
+func (x *execution) startNextChild(parent, ended *rows.Run, o rows.Outcome) (bool, error) {
 	if !parent.Marked(rows.MarkRetried) {
 		return false, nil
 	}
@@ -185,6 +185,9 @@ func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
 	x.tx.Delete(key)
 	parent.Dirty = true
 	if row[0] == noNextChild {
+		if ended.Status.IsFailure() { // so that the parent lists the failure
+			childEnded(x.tx, parent, ended.Seq, ended.Status, o)
+		}
 		callDropped(x.tx, parent, ended.Seq)
 		return true, nil
 	}
