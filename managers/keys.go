@@ -30,6 +30,8 @@ type KeyChange struct {
 	// Expected, if not nil, is the revision that the key must have; 0: it must not exist. Otherwise
 	// all effects are refused.
 	Expected *event.Position
+	// CheckOnly leaves the key unchanged, and only requires the revision in Expected.
+	CheckOnly bool
 }
 
 // Put sets a key. value is encoded as JSON; a []byte or a string is copied as it is.

@@ -33,6 +33,8 @@ type workerPut struct {
 	// TTLMs is after how many milliseconds it expires; 0: never; absent: as the bucket says.
 	TTLMs    *int64       `json:"ttlMs"`
 	Expected expectedJSON `json:"expected"`
+	// CheckOnly replaces the value. An older host refuses a put without a value.
+	CheckOnly bool `json:"checkOnly"`
 }
 
 type workerDelete struct {
@@ -106,6 +108,9 @@ func (w *workerPut) change() (KeyChange, error) {
 		}
 	}
 	switch {
+	case w.CheckOnly && len(w.Value) == 0 && w.ValueBase64 == nil:
+		c.CheckOnly = true
+		return c, nil
 	case (len(w.Value) > 0) == (w.ValueBase64 != nil):
 		return c, event.Errorf(event.CodeInvalid, "key %q: give one of value and valueBase64", w.Key)
 	case len(w.Value) == 0:

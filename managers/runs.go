@@ -35,6 +35,9 @@ type RunChange struct {
 	// Once starts nothing if the workflow already has a run with the ID, even an ended run. It stands for ConflictUse,
 	// ReuseNever and SameWorkflow. A Signal for an ended run is refused. It needs feature level 7.
 	Once bool
+	// Cancel asks the last run with the ID to end, and Terminate ends it at once. They exclude the fields above.
+	Cancel, Terminate bool
+	Reason            string // why the run is canceled or terminated
 }
 
 // CheckPassSignal refuses PassSignal if the other fields would lose the signal or its work. Workers call it before
@@ -109,6 +112,10 @@ type workerSignal struct {
 	ID    name            `json:"id"`
 	Name  name            `json:"name"`
 	Input json.RawMessage `json:"input"`
+	// End is "cancel" or "terminate" instead of Name. An older host would ignore another list, but refuses a signal
+	// without a name.
+	End    string `json:"end"`
+	Reason string `json:"reason"`
 }
 
 // runEffects appends the starts and signals of an ack.
@@ -127,7 +134,11 @@ func (a *workerAck) runEffects(e *Effects) error {
 		if err := checkNames(w.ID, w.Name); err != nil {
 			return fmt.Errorf("signal %d: %w", i, err)
 		}
-		e.Runs = append(e.Runs, RunChange{ID: string(w.ID), Signal: string(w.Name), SignalInput: w.Input})
+		c := RunChange{ID: string(w.ID), Signal: string(w.Name), SignalInput: w.Input}
+		if w.Name == "" {
+			c.Cancel, c.Terminate, c.Reason = w.End == "cancel", w.End == "terminate", w.Reason
+		}
+		e.Runs = append(e.Runs, c)
 	}
 	return nil
 }

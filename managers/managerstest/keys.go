@@ -46,6 +46,9 @@ func (c *Cluster) checkKeysLocked(changes []managers.KeyChange) error {
 
 func (c *Cluster) changeKeysLocked(changes []managers.KeyChange) {
 	for _, k := range changes {
+		if k.CheckOnly {
+			continue
+		}
 		c.keyChanges++
 		place := placeOf(k)
 		c.buckets[place[0]] = true

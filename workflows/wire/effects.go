@@ -48,12 +48,7 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return encodeRunChange(&effects.Runs[i-n])
 	}
 	if n := len(effects.Appends); i >= n {
-		k := effects.Keys[i-n]
-		k.Bucket = cmp.Or(k.Bucket, managers.DefaultBucket)
-		if k.Delete {
-			return EncodeOp(ops.DeleteKey, &edriv1.DeleteKey{Bucket: k.Bucket, Key: k.Key, Revision: (*uint64)(k.Expected)})
-		}
-		return EncodeOp(ops.PutKey, PutKey(&k))
+		return encodeKeyChange(effects.Keys[i-n])
 	}
 	a := &effects.Appends[i]
 	e, err := WithID(a.Event)
@@ -70,6 +65,20 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return nil, err
 	}
 	return EncodeOp(ops.AppendLater, later)
+}
+
+func encodeKeyChange(k managers.KeyChange) ([]byte, error) {
+	k.Bucket = cmp.Or(k.Bucket, managers.DefaultBucket)
+	switch {
+	case k.CheckOnly && k.Expected == nil:
+		return nil, event.Errorf(event.CodeInvalid, "the check of key %q needs an expected revision", k.Key)
+	case k.CheckOnly:
+		revision := &edriv1.CompareKey_Revision{Revision: uint64(*k.Expected)}
+		return EncodeOp(ops.CompareKey, &edriv1.CompareKey{Bucket: k.Bucket, Key: k.Key, Condition: revision})
+	case k.Delete:
+		return EncodeOp(ops.DeleteKey, &edriv1.DeleteKey{Bucket: k.Bucket, Key: k.Key, Revision: (*uint64)(k.Expected)})
+	}
+	return EncodeOp(ops.PutKey, PutKey(&k))
 }
 
 func laterMessage(a *managers.Append) (*edriv1.AppendLater, error) {
@@ -90,6 +99,14 @@ func laterMessage(a *managers.Append) (*edriv1.AppendLater, error) {
 }
 
 func encodeRunChange(c *managers.RunChange) ([]byte, error) {
+	switch {
+	case (c.Cancel || c.Terminate) && (c.Workflow != "" || c.Signal != "" || c.Cancel == c.Terminate):
+		return nil, event.Errorf(event.CodeInvalid, "run %q: use separate changes to start, signal, cancel or terminate a run", c.ID)
+	case c.Cancel:
+		return EncodeOp(ops.CancelRun, &edriv1.CancelRun{Id: c.ID, Reason: c.Reason})
+	case c.Terminate:
+		return EncodeOp(ops.TerminateRun, &edriv1.TerminateRun{Id: c.ID, Reason: c.Reason})
+	}
 	var signal *workflows.Signal
 	if c.Signal != "" {
 		signal = &workflows.Signal{Name: c.Signal, Input: c.SignalInput}

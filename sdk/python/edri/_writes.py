@@ -10,7 +10,9 @@ from ._delayed import delay_for_cluster, encode_due
 from ._ops import (
     Append,
     AppendLater,
+    Cancel,
     CancelLater,
+    Check,
     CheckStream,
     Conflict,
     Delete,
@@ -18,6 +20,7 @@ from ._ops import (
     Put,
     Signal,
     Start,
+    Terminate,
     encode_op,
     encode_start,
     start_input,
@@ -58,18 +61,25 @@ def worker_effects(ops: Iterable[Op]) -> Message:
             effect["ttlMs"] = None if op.ttl is None else math.ceil(op.ttl * 1000)
         elif isinstance(op, Delete):
             kind, effect = "delete", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
+        elif isinstance(op, Check):
+            kind, effect = "put", {"bucket": op.bucket, "key": op.key, "expected": op.expected, "checkOnly": True}
         elif isinstance(op, Start):
             kind, effect = "start", _worker_start(op)
         elif isinstance(op, Signal):
-            if not isinstance(op.run, str) and op.run.number:
-                raise ValueError("here a signal goes to the last run with an id: give the id instead of the run")
-            kind, effect = "signal", {"id": encode_run(op.run)["id"], "name": op.name, "input": op.input}
+            kind, effect = "signal", {"id": _run_id(op, "a signal"), "name": op.name, "input": op.input}
+        elif isinstance(op, (Cancel, Terminate)):
+            end = "cancel" if isinstance(op, Cancel) else "terminate"
+            kind, effect = "signal", {"id": _run_id(op, "a request to " + end), "end": end, "reason": op.reason}
         else:
-            raise TypeError(
-                f"{op!r} cannot be committed here: use Append, AppendLater, CancelLater, CheckStream, Put, Delete, Start or Signal"
-            )
+            raise TypeError(f"{op!r} cannot be committed here: use an operation, such as Append, Put, Start or Signal")
         effects.setdefault(kind, []).append({name: value for name, value in effect.items() if value is not None})
     return effects
+
+
+def _run_id(op: Signal | Cancel | Terminate, what: str) -> object:
+    if not isinstance(op.run, str) and op.run.number:
+        raise ValueError(f"here {what} goes to the last run with an id: give the id instead of the run")
+    return encode_run(op.run)["id"]
 
 
 def _worker_start(op: Start) -> Message:

@@ -53,6 +53,11 @@ function encode(write: Write, judge: Judge): [string, Message] {
     }
     case "delete":
       return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
+    case "check":
+      return ["put", { bucket: write.bucket, key: write.key, expected: write.expected, checkOnly: true }];
+    case "cancel":
+    case "terminate":
+      return ["signal", { id: write.run, end: write.op, reason: write.reason }];
     case "start": {
       const { workflow, input, id, attributes, priority, signal } = write;
       if ((write as StartOptions).passSignal) throw new TypeError("commit does not support passSignal: use ctx.spawn");
@@ -65,7 +70,7 @@ function encode(write: Write, judge: Judge): [string, Message] {
       return ["signal", fromJSON(toJSON({ id: write.run, name: write.name, input: write.input })) as Message];
     default:
       throw new TypeError(
-        `${describe(write)} is not an effect: op is append, appendLater, cancelLater, checkStream, put, delete, start or signal`,
+        `${describe(write)} is not an effect: op is append, appendLater, cancelLater, checkStream, put, delete, check, start, signal, cancel or terminate`,
       );
   }
 }

@@ -314,6 +314,21 @@ row("effects that a step returns", async ({ t, defaults, client, name }) => {
   }
 });
 
+row("effects that check keys and end runs", async ({ t, defaults, client, name }) => {
+  const runs = [await client.start(idle), await client.start(idle)];
+  const effects = [{ op: "check", key: name, expected: 0 }, { op: "cancel", run: runs[0].id }, { op: "terminate", run: runs[1].id, reason: "late" }];
+  const ends = step(name, { retry: { attempts: 1 } }, (_, attempt) => void attempt.commit(...effects));
+  const calls = workflow(name, 1, (ctx) => ctx.run(ends, null));
+  await startWorker(t, { defaults, workflows: [calls], steps: [ends] });
+  await client.put(name, 1);
+  await rejects(cluster.result(await client.start(calls)), /revision/);
+  equal((await client.describe(runs[1])).status, "running");
+  await client.delete(name);
+  await cluster.result(await client.start(calls));
+  equal((await client.describe(runs[1])).status, "terminated");
+  await until(async () => (await client.describe(runs[0])).status === "canceled");
+});
+
 row("handles", async ({ t, defaults, client, name }) => {
   const monthly = workflow(name, 1, (ctx, month) => {
     ctx.onQuery("month", () => month);

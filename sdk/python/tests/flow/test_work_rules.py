@@ -76,6 +76,31 @@ class Rules(Case):
             self.assertEqual(len(list(cluster.client.runs('id = "once"'))), 1)
             self.assertRaisesRegex(edri.Error, "exists", cluster.client.commit, start)
 
+    def test_a_step_checks_keys_and_ends_runs(self):
+        app = edri.App()
+        effects = edri.Check("lock", 0), edri.Cancel("a", "no longer needed"), edri.Terminate("b")
+        step = app.step("ends", retry=edri.RetryPolicy(attempts=1))(lambda: edri.attempt().commit(*effects))
+
+        @app.workflow()
+        async def waits():
+            await flow.receive("never")
+
+        @app.workflow()
+        async def code():
+            await step()
+
+        with Cluster(app) as cluster:
+            client = cluster.client
+            runs = [client.start(waits, id=id) for id in "ab"]
+            client.put("lock", 1)
+            self.assertRaisesRegex(edri.Failure, "revision", cluster.result, client.start(code))
+            self.assertEqual([client.describe(run).status for run in runs], ["running"] * 2)
+            client.delete("lock")
+            cluster.result(client.start(code))
+            cluster.now()
+            self.assertEqual([client.describe(run).status for run in runs], ["canceled", "terminated"])
+            self.assertIsNone(client.get("lock"))
+
     def test_updates(self):
         self.open_run()
         slow = f"handled: [a-z: ]*run {self.name} has not answered update"
