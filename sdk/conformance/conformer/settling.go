@@ -32,6 +32,19 @@ func settlingFlows() []workflows.Defined {
 			_, err := workflows.First(ctx, startTrip(ctx, "saga", nil, ""), workflows.After(ctx, time.Hour))
 			return nil, cmp.Or(err, workflows.ContinueAsNew(true))
 		}),
+		define("listens", func(ctx flow, again bool) (any, error) {
+			if again {
+				return receive(ctx, "item")
+			}
+			workflows.Go(ctx, func(ctx flow) (any, error) { return receive(ctx, "item") })
+			startTrip(ctx, "sleep", 30, "")
+			return nil, workflows.ContinueAsNew(true)
+		}),
+		define("interrupts", func(ctx flow, _ any) (any, error) {
+			workflows.Compensate(ctx, recordUndo)
+			stubborn.Start(ctx, nil)
+			return nil, cmp.Or[error](awaitSignal(ctx, "fail"), workflows.NewError("rejected", "no", nil))
+		}),
 		define("watches", func(ctx flow, _ any) (any, error) {
 			return nil, workflows.All(ctx, startTrip(ctx, "saga", nil, ""))
 		}),

@@ -57,6 +57,24 @@
   result: done
   history: [child.started, timer.set, timer.fired, completed]
 
+- name: settle-keeps-signals-for-the-next-run
+  workflow: listens
+  input: false
+  defaults: "0.7"
+  do: [{signal: item, input: kept}]
+  result: kept
+  history: [child.started, timer.set, signal.received item, child.completed, continued]
+
+- name: settle-failure-cancels-a-step
+  workflow: interrupts
+  defaults: "0.7"
+  do: [{during: stubborn, signal: fail}]
+  status: failed
+  error: {type: rejected, message: "no"}
+  ledger: [finished, undo]
+  history: [signal.received fail, step.completed stubborn, step.completed record, failed]
+  lost: [{status: failed, error: {type: rejected, message: "no"}, ledger: [undo]}]
+
 - name: settle-failure-cancels-a-child
   workflow: strands
   input: ""

@@ -139,7 +139,7 @@ def stubborn():
 
 
 conformance_cleanup.declare(app, record, stubborn, fail, echo)
-conformance_settling.declare(app, begin, record, echo)
+conformance_settling.declare(app, begin, record, echo, stubborn)
 
 
 def workflow(name, **options):

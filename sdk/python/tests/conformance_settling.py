@@ -12,7 +12,7 @@ def start_trip(workflow: str, value: Any = None, **options: Any) -> "asyncio.Fut
     return flow.child(workflow, value, id=flow.info().id + "/trip", **options)
 
 
-def declare(app: App, begin: Callable[[str], object], record: Any, echo: Any) -> None:
+def declare(app: App, begin: Callable[[str], object], record: Any, echo: Any, stubborn: Any) -> None:
     @app.step()
     def inflate(length: int) -> str:
         begin("inflate")
@@ -66,6 +66,21 @@ def declare(app: App, begin: Callable[[str], object], record: Any, echo: Any) ->
             return await start_trip("parallel", ["next"])
         await flow.first(start_trip("saga"), flow.sleep(3600))
         raise flow.ContinueAsNew(True)
+
+    @app.workflow()
+    async def listens(again: bool) -> Any:
+        if again:
+            return await flow.receive("item")
+        flow.branch(flow.receive, "item")
+        start_trip("sleep", 30)
+        raise flow.ContinueAsNew(True)
+
+    @app.workflow()
+    async def interrupts() -> None:
+        flow.compensate(record, "undo")
+        stubborn()
+        await flow.receive("fail")
+        raise Failure("rejected", "no")
 
     @app.workflow()
     async def watches() -> None:

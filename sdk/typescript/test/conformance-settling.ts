@@ -7,7 +7,7 @@ function startTrip(ctx: Context, name: string, input: unknown = null, options: C
 
 export function settlingWorkflows(steps: Step[]): Workflow[] {
   const named = (name: string) => steps.find((step) => step.name === name) as Step<unknown, unknown>;
-  const [record, echo, inflate] = ["record", "echo", "inflate"].map(named);
+  const [record, echo, inflate, stubborn] = ["record", "echo", "inflate", "stubborn"].map(named);
   const forgets = async (ctx: Context, what: string): Promise<string> => {
     if (what === "step") void ctx.run(record, "paid");
     if (what === "branch") void ctx.run(echo, null).then(() => ctx.run(record, "paid"));
@@ -38,6 +38,18 @@ export function settlingWorkflows(steps: Step[]): Workflow[] {
       if (again) return startTrip(ctx, "parallel", ["next"]);
       await Promise.race([startTrip(ctx, "saga"), ctx.sleep("1h")]);
       return ctx.continueAsNew(true);
+    }),
+    workflow("listens", 1, async (ctx, again: boolean) => {
+      if (again) return ctx.receive("item");
+      void ctx.receive("item").then(() => {});
+      void startTrip(ctx, "sleep", 30);
+      return ctx.continueAsNew(true);
+    }),
+    workflow("interrupts", 1, async (ctx) => {
+      ctx.compensate(record, "undo");
+      void ctx.run(stubborn, null);
+      await ctx.receive("fail");
+      throw new Failure("rejected", "no");
     }),
     workflow("watches", 1, (ctx) => Promise.all([startTrip(ctx, "saga")])),
     workflow("careless", 1, async (ctx) => {
