@@ -24,6 +24,10 @@ const (
 	failover    verb = "failover"
 	loseAdvance verb = "lose an advance"
 	deploy      verb = "deploy"
+	feed        verb = "feed"
+	approach    verb = "approach the edit"
+	release     verb = "release"
+	mend        verb = "mend"
 	restore     verb = "restore"
 	retry       verb = "retry"
 	retryAll    verb = "retry all"
@@ -38,7 +42,8 @@ var verbs = map[verb]func(*world, act) error{
 	terminate: (*world).terminate, endOutage: (*world).endOutage, crash: (*world).crash, failover: (*world).failover,
 	loseAdvance: (*world).loseAdvance, deploy: (*world).deploy, restore: (*world).restore, retry: (*world).retry,
 	retryAll: (*world).repairAll, reset: (*world).reset, complete: (*world).complete, dismiss: (*world).dismiss,
-	dismissAll: (*world).repairAll,
+	dismissAll: (*world).repairAll, feed: (*world).feed, approach: (*world).approach, release: (*world).release,
+	mend: (*world).mend,
 }
 
 var errNoTarget = errors.New("the act has no target")
@@ -100,7 +105,7 @@ func (w *world) start(act) error {
 	p := w.program.parts[w.started]
 	w.started++
 	w.log("start %s", p.label)
-	options := workflows.StartOptions{ID: p.runID, Reuse: p.reuse, Memo: p.label}
+	options := workflows.StartOptions{ID: p.runID, Reuse: p.reuse, Memo: p.label, Timeout: p.limit}
 	_, err := w.code.define(w.retention).Start(w.t.Context(), w.cluster, runInput{Input: p.input}, options)
 	before := w.lastWhere(func(r *run) bool { return r.ID == p.runID && !r.forgotten })
 	if err == nil && before != nil && p.reuse == workflows.ReuseIfFailed {
@@ -137,7 +142,7 @@ func (w *world) sendUpdate(a act) error {
 }
 
 func (w *world) cancel(a act) error {
-	fits := func(r *run) bool { return isRunning(r) && len(r.events(workflows.KindCancelRequested)) == 0 }
+	fits := func(r *run) bool { return isRunning(r) && !r.wasCanceled() }
 	return w.onRun(a, fits, func(r *run) error {
 		err := w.cluster.Cancel(r.ID, "by the customer")
 		if err == nil {
@@ -148,7 +153,10 @@ func (w *world) cancel(a act) error {
 }
 
 func (w *world) terminate(a act) error {
-	return w.onRun(a, isRunning, func(r *run) error { return w.cluster.Terminate(r.ID, "by the operator") })
+	return w.onRun(a, isRunning, func(r *run) error {
+		w.facts.add(fact{kind: terminated, flow: r.flow})
+		return w.cluster.Terminate(r.ID, "by the operator")
+	})
 }
 
 func (w *world) endOutage(act) error {

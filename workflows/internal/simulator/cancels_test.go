@@ -11,7 +11,7 @@ import (
 // drawUndoable draws an order that can undo all its work, and fails in the end.
 func drawUndoable(seed uint64) scenario {
 	g := newGenerator(seed, time.Second)
-	return newScenario(g.part(order, g.undoable(3, false), g.part(fail)))
+	return g.scenario(g.part(order, g.undoable(3, false), g.part(fail)))
 }
 
 func (g *generator) undoable(depth int, inChild bool) *part {

@@ -14,27 +14,37 @@ const workflowName = "shop"
 
 // code is the one workflow of a worker. It interprets the flow that a run's memo names; no id depends on a memo.
 type code struct {
-	parts   map[string]*part // by label
-	bank    *bank
-	facts   *facts
-	change  change
-	crashed chan struct{} // closed when the worker's process is gone
+	parts    map[string]*part // by label
+	bank     *bank
+	facts    *facts
+	post     *post
+	change   change
+	finished []*part       // the calls that had their results when this code was deployed
+	released bool          // the code has the program's edit
+	crashed  chan struct{} // closed when the worker's process is gone
 }
 
-type runInput struct{ Input, Round int }
+type runInput struct {
+	Input, Round int
+	After        string `json:",omitempty"` // the label of the restart that has begun the run
+	SoFar        result `json:",omitzero"`  // at that restart
+}
 
 // result is the result of a run.
 type result struct {
 	Required   []string // the labels that the code takes for booked
 	Refundable []string // those with a compensation
 	Seen       []string // the outcomes of waits
+	Mails      []mail   // that the code has taken
 }
 
 // execution is the state of one run's code.
 type execution struct {
 	*code
 	result
-	flow *part
+	flow    *part
+	input   runInput
+	misread []*part // the waits that have got the approval of another part
 }
 
 func (c *code) define(retention time.Duration) *workflows.Function[runInput, result] {
@@ -50,7 +60,7 @@ func (c *code) flowOf(memo []byte, in runInput) *part {
 }
 
 func (c *code) run(ctx workflows.Context, in runInput) (result, error) {
-	x := &execution{code: c, flow: c.flowOf(workflows.Info(ctx).Memo, in)}
+	x := &execution{code: c, flow: c.flowOf(workflows.Info(ctx).Memo, in), input: in, result: in.SoFar}
 	updates := x.flow.first().find(update)
 	for _, p := range updates {
 		workflows.HandleUpdate(ctx, p.label, func(ctx workflows.Context, _ struct{}) (string, error) {
@@ -58,7 +68,8 @@ func (c *code) run(ctx workflows.Context, in runInput) (result, error) {
 			return x.step(ctx, p).Get(ctx)
 		}, nil)
 	}
-	err := x.series(ctx, x.flow.parts)
+	done := slices.IndexFunc(x.flow.parts, func(p *part) bool { return p.label == in.After })
+	err := x.series(ctx, x.flow.parts[done+1:])
 	if err == nil && len(updates) > 0 {
 		err = workflows.DrainUpdates(ctx)
 	}
@@ -67,15 +78,15 @@ func (c *code) run(ctx workflows.Context, in runInput) (result, error) {
 	}
 	slices.Sort(x.Required)
 	slices.Sort(x.Seen)
-	c.facts.add(fact{kind: succeeded, flow: x.flow, labels: slices.Clone(x.Required)})
+	c.facts.add(fact{kind: succeeded, flow: x.flow, labels: slices.Clone(x.Required), mails: slices.Clone(x.Mails)})
 	if slices.ContainsFunc(x.flow.parts, func(p *part) bool { return p.is(continued) }) {
-		return result{}, workflows.ContinueAsNew(runInput{in.Input, in.Round + 1})
+		return result{}, workflows.ContinueAsNew(runInput{Input: in.Input, Round: in.Round + 1})
 	}
 	return x.result, nil
 }
 
 func (x *execution) series(ctx workflows.Context, parts []*part) error {
-	for _, p := range parts {
+	for p := range x.inOrder(ctx, parts) {
 		if err := x.do(ctx, p); err != nil {
 			return err
 		}
@@ -89,6 +100,15 @@ func (x *execution) do(ctx workflows.Context, p *part) (err error) {
 		return x.pay(ctx, p)
 	case sleep, alarm, await, signal:
 		return x.wait(ctx, p)
+	case approval, signOff:
+		return x.awaitApproval(ctx, p)
+	case batch:
+		return x.deliver(ctx, p)
+	case restart:
+		return workflows.ContinueAsNew(runInput{x.input.Input, x.input.Round, p.label, x.result})
+	case branch:
+		x.requireCalls(p)
+		workflows.Go(ctx, func(ctx workflows.Context) (int, error) { return 0, x.series(ctx, p.parts) })
 	case all, race:
 		return x.together(ctx, p)
 	case joinEnd, joinWait, joinCancel:
@@ -96,7 +116,7 @@ func (x *execution) do(ctx workflows.Context, p *part) (err error) {
 	case child, detached:
 		return x.child(ctx, p)
 	case spawn:
-		_, err = workflows.SpawnNamed(ctx, workflowName, runInput{Input: p.input}, workflows.StartOptions{Memo: p.label})
+		_, err = workflows.SpawnNamed(ctx, workflowName, runInput{Input: x.inputOf(ctx, p)}, workflows.StartOptions{Memo: p.label})
 	case note:
 		workflows.Upsert(ctx, map[string]any{"note": p.label})
 	case fail, decline:
@@ -117,17 +137,33 @@ func (x *execution) do(ctx workflows.Context, p *part) (err error) {
 	return err
 }
 
+// requireCalls requires the calls of a branch up to its first other part, since a run's success waits for them.
+func (x *execution) requireCalls(branch *part) {
+	for _, p := range branch.parts {
+		if !p.is(charge, book, request) || branch.mayBeCanceled() {
+			return
+		}
+		x.Required = append(x.Required, p.label)
+		if p.fault == refused || p.fault == answerLost {
+			return
+		}
+	}
+}
+
 func (x *execution) pay(ctx workflows.Context, p *part) (err error) {
+	var got string
 	switch {
 	case x.change == change{skipStep, p}:
 		return nil
 	case p.is(unawaited):
 		x.step(workflows.WithoutCancel(ctx), p)
 	case p.is(request):
-		_, err = workflows.NewRequest[string, string]("quote", workflows.RequestOptions{Timeout: time.Hour}).Do(ctx, p.label)
+		ask := workflows.NewRequest[quote, string](x.nameOf(ctx, p, "quote"), workflows.RequestOptions{Timeout: time.Hour})
+		got, err = ask.Do(ctx, quote{p.label, x.inputOf(ctx, p)})
 	default:
-		_, err = x.step(ctx, p).Get(ctx)
+		got, err = x.step(ctx, p).Get(ctx)
 	}
+	x.excuseFinishedCall(p, got)
 	switch {
 	case err != nil:
 		return err
@@ -167,8 +203,8 @@ func (x *execution) wait(ctx workflows.Context, p *part) (err error) {
 }
 
 func (x *execution) child(ctx workflows.Context, p *part) error {
-	options := workflows.ChildOptions{OnClose: p.onClose, Reuse: p.reuse, Memo: p.label}
-	started := workflows.StartChildNamed[result](ctx, workflowName, runInput{Input: p.input}, options)
+	options := workflows.ChildOptions{OnClose: p.onClose, Reuse: p.reuse, Memo: p.label, Timeout: p.limit}
+	started := workflows.StartChildNamed[result](ctx, workflowName, runInput{Input: x.inputOf(ctx, p)}, options)
 	if p.is(detached) {
 		return nil
 	}
@@ -188,7 +224,7 @@ func (x *execution) child(ctx workflows.Context, p *part) error {
 
 func (x *execution) together(ctx workflows.Context, p *part) error {
 	var branches []workflows.Awaitable
-	for _, inner := range p.parts {
+	for inner := range x.inOrder(ctx, p.parts) {
 		branches = append(branches, workflows.Go(ctx, func(ctx workflows.Context) (int, error) { return 0, x.do(ctx, inner) }))
 	}
 	if len(branches) == 0 {

@@ -11,33 +11,33 @@ import (
 // recordedWithin is how long a step may run before its history has its id.
 const recordedWithin = time.Second
 
-// edit is what a developer does about a step that does not finish.
-type edit string
+// fix is what a developer does about a step that does not finish.
+type fix string
 
 const (
-	renameStep   edit = "rename"
-	skipStep     edit = "skip"
-	insertStep   edit = "insert a step before"
-	changeInputs edit = "change the inputs of all steps like"
+	renameStep   fix = "rename"
+	skipStep     fix = "skip"
+	insertStep   fix = "insert a step before"
+	changeInputs fix = "change the inputs of all steps like"
 )
 
 // change is the difference between the deployed code and the program. The zero value is none.
 type change struct {
-	edit edit
+	fix  fix
 	step *part
 }
 
 // apply returns the name and the input of a step, after any work that was inserted before it.
-func (c change) apply(ctx workflows.Context, p *part) (name string, input int) {
+func (c change) apply(ctx workflows.Context, p *part, name string, input int) (string, int) {
 	switch {
 	case c == change{renameStep, p}:
-		return "renamed", p.input
+		return "renamed", input
 	case c == change{insertStep, p}:
 		_, _ = workflows.NewStep("inserted", func(context.Context, int) (int, error) { return 0, nil }).Do(ctx, -1)
-	case c.edit == changeInputs && c.step.kind == p.kind:
-		return p.stepName(), p.input + 1000
+	case c.fix == changeInputs && c.step.kind == p.kind:
+		return name, input + 1000
 	}
-	return p.stepName(), p.input
+	return name, input
 }
 
 // deploy changes the code of a step that the bank has booked, and whose run has no result for it.
@@ -46,22 +46,26 @@ func (w *world) deploy(a act) error {
 		r := w.lastRun(c.work.flow())
 		return c.work.is(charge) && r != nil && !r.hasResult(c.work)
 	}))
-	if !ok || w.code.change.edit != "" {
+	if !ok || w.code.change.fix != "" {
 		return errNoTarget
 	}
-	edits := []edit{changeInputs}
-	if open.work.input != 0 { // only their count tells calls with equal inputs apart, and these edits change it
-		edits = append(edits, renameStep, skipStep, skipStep, insertStep)
+	fixes := []fix{changeInputs}
+	if open.work.input != 0 { // only their count tells calls with equal inputs apart, and these fixes change it
+		fixes = append(fixes, renameStep, skipStep, skipStep, insertStep)
 	}
-	e, _ := choose(a.variant, edits)
+	e, _ := choose(a.variant, fixes)
 	w.log("deploy: %s %s", e, open.work.label)
 	w.judgeReplays()
 	r := w.lastRun(open.work.flow())
 	own := where(r.flow.find(charge), func(p *part) bool { return p.flow() == r.flow })
-	if e == skipStep && !slices.ContainsFunc(own, r.hasResult) {
+	if !w.isStrict() && e == skipStep && !slices.ContainsFunc(own, r.hasResult) {
 		w.excuse("a deploy that looks like a changed input", []*part{open.work}, sharedID)
 	}
-	w.excuseYoungCalls()
+	if w.isStrict() {
+		w.excuseFirstSecond()
+	} else {
+		w.excuseYoungCalls()
+	}
 	w.stopWorker()
 	w.code.change = change{e, open.work}
 	w.startWorker()

@@ -1,4 +1,4 @@
-// Package simulator tests workflows with random programs, faults and repairs. The steps call a simulated bank,
+// Package simulator tests workflows with random programs, faults, deploys and repairs. The steps call a simulated bank,
 // whose records show whether work was lost or repeated.
 //
 // It has only tests. Each scenario runs on a workflowstest.Cluster in virtual time:
@@ -13,17 +13,26 @@
 // requests carry the label in their input, and the bank ignores their ids. Attempts of a request count as one only
 // if they overlap and have the same effect id. The bank survives restores, and treats ids as opaque.
 //
+// In a scenario with a release, one part has an edit: the released code adds, removes, moves or renames it, or gives
+// it another input. A person then answers the questions of a paused run truthfully, or rolls the release back.
+//
+// The workers of a scenario declare the defaults of 0.7, or none, or take turns.
+//
 // # Invariants
 //
 //  1. No id comes with two labels.
 //  2. No label is booked again unless it was refunded, or refunded twice. No at-most-once step reaches the bank twice.
-//  3. A successful run has each required label booked and not refunded. Other ended runs owe no refund.
+//  3. A successful run has each required label booked and not refunded. Other ended runs owe no refund. With
+//     the defaults of 0.7, this covers the steps and children that the code has not awaited.
 //  4. No repair revives canceled or dismissed work. An update's id has one execution and one answer.
 //  5. Each failure is handled by code, expected, repaired, dismissed, listed or counted. No run is stuck unlisted.
-//  6. Every history replays with unchanged code.
+//  6. Every history replays with unchanged code, and with code that has changed behind workflows.Version.
 //  7. A plain failure is retried without a question, and ends like a run with a slow step. Without this
 //     invariant, an edri that refuses every repair would pass. The only question allowed is about a step that
 //     may have been a cleanup.
+//  8. Each signal reaches one step, or stays unread. A payment follows only its own approval.
+//  9. A release pauses only the runs whose check has failed, and they go on after the person's repair.
+//     workflows.Version chooses the old code at each place that a run has passed.
 //
 // # Excuses
 //
@@ -32,8 +41,19 @@
 //
 //   - If a person has accepted a risk or was warned of it, the run at risk and its descendants are excused.
 //   - After a reset, the work that the reset has discarded may be repeated.
-//   - If edri lists unfinished work for a run, that kind of work is excused in that run.
 //   - After a restore, the calls that the backup has not recorded are excused.
+//
+// With the defaults of 0.7, only these limits excuse a deploy or an ending:
+//
+//   - The deploy comes in a run's first second, before its ids are stored.
+//   - The new code makes another call in the place of a finished one, and differs only in its input or match.
+//   - The run is listed, and a step was interrupted, or a step or compensation has failed.
+//   - A person or an explicit close policy has terminated the run.
+//   - The run is listed, and its grace period has run out.
+//
+// Other scenarios have wider excuses:
+//
+//   - If edri lists unfinished work for a run, that kind of work is excused in that run.
 //   - After a deploy, the calls that were not recorded yet are excused. So is a call that the new code skips, if it
 //     is the first call with its name.
 //

@@ -12,12 +12,25 @@ import (
 // longRetention forgets no run of a scenario.
 const longRetention = 1000 * time.Hour
 
+// version says which defaults the workers of a scenario declare.
+type version string
+
+const (
+	alternating version = "alternating" // each new worker adds or removes the declaration
+	defaults06  version = "0.6"
+	defaults07  version = "0.7"
+)
+
 // scenario is one case: a program, and what happens to it.
 type scenario struct {
 	program   *part // its inner parts are the orders
 	acts      []act
 	retention time.Duration
+	defaults  version
 }
+
+// isStrict reports whether only the limits of 0.7 excuse a deploy or an ending.
+func (s scenario) isStrict() bool { return s.defaults == defaults07 }
 
 func (s scenario) clone() scenario {
 	s.program, s.acts = s.program.clone(nil), slices.Clone(s.acts)
@@ -27,6 +40,7 @@ func (s scenario) clone() scenario {
 // generator draws scenarios.
 type generator struct {
 	*rand.Rand
+	defaults    version
 	labels      int
 	equalInputs bool
 	unit        time.Duration // parts take a few whole units, so that many end at the same moment
@@ -36,6 +50,7 @@ type generator struct {
 
 func newGenerator(seed uint64, unit time.Duration) *generator {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), unit: unit}
+	g.defaults, _ = choose(int(seed%4), []version{alternating, defaults07, defaults06, defaults07})
 	g.equalInputs = g.oneIn(2)
 	return g
 }
@@ -55,7 +70,7 @@ func (g *generator) part(k kind, inner ...*part) *part {
 	if !g.equalInputs && (p.isStep() || p.isFlow()) {
 		p.input = g.labels
 	}
-	if p.isStep() || p.is(sleep, timeout, await, signal, request) {
+	if p.isStep() || p.is(sleep, timeout, await, signal, request, batch) {
 		p.takes = time.Duration(oneOf(g, 1, 1, 1, 2, 2, 3, 5)) * g.unit
 	}
 	switch {
@@ -63,14 +78,19 @@ func (g *generator) part(k kind, inner ...*part) *part {
 		p.onCancel = oneOf(g, stops, hurries, ignores)
 	case p.is(child, detached):
 		p.onClose = oneOf(g, workflows.CloseTerminate, workflows.CloseCancel, workflows.CloseAbandon)
+		if g.defaults == defaults07 && !g.oneIn(3) {
+			p.onClose = ""
+		}
+	case p.is(batch):
+		p.size = 1 + g.IntN(3)
 	case p.is(order):
 		p.runID = "a"
 	}
 	return p
 }
 
-func newScenario(orders ...*part) scenario {
-	return scenario{program: &part{label: "program", parts: orders}, retention: longRetention}.clone()
+func (g *generator) scenario(orders ...*part) scenario {
+	return scenario{program: &part{label: "program", parts: orders}, retention: longRetention, defaults: g.defaults}.clone()
 }
 
 // drawMixed draws any program with any acts.
@@ -78,11 +98,14 @@ func drawMixed(seed uint64) scenario {
 	g := newGenerator(seed, time.Second)
 	g.leaves = append(someOf(g, book, book, book, wire, wire, request, sleep, signal, oneOf(g, await, note), oneOf(g, unawaited, fail, decline)), charge, charge)
 	g.nodes = append(someOf(g, child, detached, spawn, lock, timeout, catch, oneOf(g, all, race), oneOf(g, joinEnd, joinWait, joinCancel)), child, child)
+	if g.defaults == defaults07 {
+		g.nodes = append(g.nodes, someOf(g, branch)...)
+	}
 	var orders []*part
 	for range oneOf(g, 1, 1, 1, 2, 3) {
 		orders = append(orders, g.order())
 	}
-	s := newScenario(orders...)
+	s := g.scenario(orders...)
 	if g.oneIn(6) {
 		s.retention = oneOf(g, 30*time.Second, time.Minute)
 	}
@@ -94,6 +117,9 @@ func (g *generator) order() *part {
 	p := g.tree(order, oneOf(g, 0, 1, 1, 2, 2))
 	p.runID = oneOf(g, "a", "a", "b")
 	p.reuse = oneOf(g, "", "", workflows.ReuseIfFailed)
+	if g.defaults == defaults07 && g.oneIn(8) {
+		p.limit = time.Duration(2+g.IntN(8)) * g.unit
+	}
 	if g.oneIn(4) {
 		p.parts = slices.Insert(p.parts, 0, g.part(update))
 	}
@@ -122,6 +148,9 @@ func (g *generator) tree(k kind, depth int) *part {
 		} else {
 			p.parts = append(p.parts, g.part(oneOf(g, g.leaves...)))
 		}
+	}
+	if p.is(branch) {
+		p.parts = where(p.parts, func(p *part) bool { return len(p.parts) == 0 })
 	}
 	if p.isFlow() && g.oneIn(8) {
 		p.parts = append(p.parts, g.tree(continued, depth-1))

@@ -10,14 +10,19 @@ import (
 type factKind int
 
 const (
-	promised   factKind = iota // flow has registered a compensation for work
-	succeeded                  // flow has returned, and relies on labels
-	errorRead                  // the parent's code has got the error of flow
-	accepted                   // the handler of the update work has begun
-	answered                   // the caller of the update work has got answer
-	canceled                   // a person has canceled run
-	dismissed                  // a person has dismissed run
-	superseded                 // a start with ReuseIfFailed has followed run
+	promised        factKind = iota // flow has registered a compensation for work
+	succeeded                       // flow has returned, and relies on labels
+	errorRead                       // the parent's code has got the error of flow
+	accepted                        // the handler of the update work has begun
+	answered                        // the caller of the update work has got answer
+	canceled                        // a person has canceled run
+	terminated                      // a person has terminated a run of flow
+	passedOld                       // the code before the release has come to the edit of work
+	passedNew                       // workflows.Version has chosen the edit of work
+	answeredChanges                 // a person has said what the release means
+	rolledBack                      // a person has rolled back the release that paused run
+	dismissed                       // a person has dismissed run
+	superseded                      // a start with ReuseIfFailed has followed run
 )
 
 type fact struct {
@@ -26,6 +31,7 @@ type fact struct {
 	run        uint64
 	newest     uint64 // the highest number of a run at that time
 	labels     []string
+	mails      []mail
 	answer     string
 	at         time.Time
 }

@@ -8,13 +8,18 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// judge checks invariants 3 to 6 at the end of a scenario. The bank checks 1 and 2 at each call.
+// judge checks the other invariants at the end of a scenario. The bank checks 1 and 2 at each call.
 func (w *world) judge() {
 	w.judgeReplays()
 	w.judgeDecisions()
 	w.judgeForgotten()
+	w.judgeRelease()
 	for _, r := range w.runs {
-		w.excuseUnfinished(r)
+		if w.isStrict() {
+			w.excuseEnding(r)
+		} else {
+			w.excuseUnfinished(r)
+		}
 	}
 	for _, r := range w.runs {
 		if r != w.lastRun(r.flow) {
@@ -25,6 +30,8 @@ func (w *world) judge() {
 			w.judgeOpen(r)
 		case workflows.Completed, workflows.Continued:
 			w.judgeBookings(r)
+			w.judgeMail(r)
+			w.judgeChildren(r)
 		default:
 			w.judgeRefunds(r)
 		}
@@ -58,7 +65,8 @@ func (w *world) judgeBookings(r *run) {
 		adopted := slices.ContainsFunc(w.facts.like(fact{kind: promised, work: work}), func(f fact) bool { return !f.flow.within(r.flow) })
 		switch {
 		case w.bank.balance(work) > 0:
-		case work.is(unawaited) && work.fault == refused: // it may have begun
+		case work.parent.is(branch) && w.lastRun(work.flow()).wasCanceled():
+		case !w.isStrict() && work.is(unawaited) && work.fault == refused: // it may have begun
 		case len(w.bank.callsWhere(func(c call) bool { return c.work == work })) == 0:
 			w.breach(notBooked, work, "%v relies on it", r)
 		case adopted:
@@ -72,6 +80,10 @@ func (w *world) judgeBookings(r *run) {
 
 // judgeRefunds checks the compensations of a run that has not succeeded.
 func (w *world) judgeRefunds(r *run) {
+	if w.isStrict() {
+		w.judgeSettled(r)
+		return
+	}
 	for _, work := range r.flow.find(book) {
 		// The code may have seen a result whose advance was lost.
 		recorded := w.lastWhere(func(other *run) bool { return other.flow == r.flow && other.hasResult(work) }) != nil
@@ -115,7 +127,7 @@ func (w *world) judgeDecisions() {
 			if w.repairsOtherSpawn(r, f) {
 				continue
 			}
-			if r.flow == f.flow && r.is(workflows.Completed, workflows.Continued, workflows.Failed) && len(r.events(workflows.KindCancelRequested)) == 0 {
+			if r.flow == f.flow && r.is(workflows.Completed, workflows.Continued, workflows.Failed) && !r.wasCanceled() {
 				w.breach(uncanceled, f.flow, "by %v", r)
 			}
 		}
@@ -162,9 +174,9 @@ func (w *world) judgeAnswer(p *part, answer string) {
 	w.facts.add(fact{kind: answered, work: p, answer: answer})
 }
 
-// judgeReplays replays all histories, unless the code has changed.
+// judgeReplays replays all histories, unless the code has changed without workflows.Version.
 func (w *world) judgeReplays() {
-	if w.code.change.edit != "" {
+	if w.code.change.fix != "" || w.forecasts != nil && !w.edited().guarded {
 		return
 	}
 	c := w.code

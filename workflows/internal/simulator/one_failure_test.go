@@ -35,7 +35,7 @@ func drawOneFailure(seed uint64) scenario {
 		return !slices.ContainsFunc(root.find(spawn), func(s *part) bool { return s.parts[0] == p })
 	})...)
 	step.fault = answerLost
-	return newScenario(g.part(order, root))
+	return g.scenario(g.part(order, root))
 }
 
 // branches draws a join. Only parts that begin with the order look at the clock, since a failure delays the others.

@@ -21,17 +21,21 @@ const (
 	unawaited kind = "unawaited" // a step whose result the code never reads
 	request   kind = "request"
 	update    kind = "update" // the handler of an update, which charges
+	batch     kind = "batch"  // takes a batch of mails, which are signals, and gives them to a step
 )
 
 // Other parts without inner parts.
 const (
-	sleep   kind = "sleep"
-	alarm   kind = "alarm"  // sleeps, and puts the time into the result
-	await   kind = "await"  // waits for an event, with a timeout
-	signal  kind = "signal" // waits for a signal, with a timeout
-	note    kind = "note"   // sets an attribute
-	fail    kind = "fail"
-	decline kind = "decline" // fails with an expected error
+	sleep    kind = "sleep"
+	alarm    kind = "alarm"    // sleeps, and puts the time into the result
+	await    kind = "await"    // waits for an event, with a timeout
+	signal   kind = "signal"   // waits for a signal, with a timeout
+	approval kind = "approval" // waits for its own event
+	signOff  kind = "signOff"  // waits for its own signal
+	restart  kind = "restart"  // continues as new with the rest of its flow
+	note     kind = "note"     // sets an attribute
+	fail     kind = "fail"
+	decline  kind = "decline" // fails with an expected error
 )
 
 // Parts that arrange their inner parts.
@@ -39,6 +43,7 @@ const (
 	series     kind = "series"
 	timeout    kind = "timeout"
 	catch      kind = "catch"      // tries one after the other, until one succeeds
+	branch     kind = "branch"     // a series in a branch that the code never waits for
 	all        kind = "all"        // branches, joined by workflows.All
 	race       kind = "race"       // the same, but it fails if the first branch to end has failed
 	joinEnd    kind = "joinEnd"    // branches; the first failure leaves the others behind
@@ -87,6 +92,12 @@ type part struct {
 	onCancel reaction
 	pauses   bool // the step pauses its run after the last attempt
 
+	size int // of a batch
+
+	edit    edit // what the release changes
+	guarded bool // the edit is behind workflows.Version
+
+	limit   time.Duration // the timeout of a flow's run
 	onClose workflows.ClosePolicy
 	adopts  bool   // the parent compensates the bookings of this child once it has completed
 	runID   string // of an order
@@ -134,6 +145,19 @@ func (p *part) within(outer *part) bool {
 	return p != nil && (p == outer || p.parent.within(outer))
 }
 
+// outward returns p and the parts around it, up to its order.
+func (p *part) outward() []*part {
+	if p.is(order) {
+		return []*part{p}
+	}
+	return append([]*part{p}, p.parent.outward()...)
+}
+
+// mayBeCanceled reports whether the code of p's run may cancel p, or give it up.
+func (p *part) mayBeCanceled() bool {
+	return p.parent.is(timeout, race, joinEnd, joinCancel) || !p.parent.isFlow() && p.parent.mayBeCanceled()
+}
+
 // walk returns p and all parts within it.
 func (p *part) walk() []*part {
 	list := []*part{p}
@@ -161,7 +185,8 @@ func (p *part) clone(parent *part) *part {
 func (p *part) String() string {
 	text := p.label + field("id", p.runID) + field("reuse", p.reuse) + field("input", p.input) + field("takes", p.takes) +
 		field("outage", p.fault) + field("onCancel", p.onCancel) + field("pauses", p.pauses) +
-		field("onClose", p.onClose) + field("adopts", p.adopts)
+		field("onClose", p.onClose) + field("adopts", p.adopts) + field("limit", p.limit) + field("size", p.size) +
+		field("edit", p.edit) + field("guarded", p.guarded)
 	for _, inner := range p.parts {
 		text += strings.ReplaceAll("\n"+inner.String(), "\n", "\n  ")
 	}

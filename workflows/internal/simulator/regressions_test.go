@@ -21,7 +21,7 @@ func (g *generator) failing(k kind) *part {
 func playScript(t *testing.T, parts func(*generator) []*part, script func(*world)) {
 	t.Parallel()
 	g := newGenerator(0, time.Second)
-	s := newScenario(g.part(order, parts(g)...))
+	s := g.scenario(g.part(order, parts(g)...))
 	for _, p := range where(s.program.walk(), (*part).isStep) {
 		p.takes, p.onCancel = 5*time.Second, ignores
 	}
@@ -149,7 +149,7 @@ func TestAStepThatOutlastsTheRunsEndIsBookedOnceInAConfirmedRetry(t *testing.T) 
 	}
 	endsLate := g.part(joinWait, taking(g.failing(charge), 1), taking(g.part(sleep), 10))
 	beginsLate := g.part(series, taking(g.part(sleep), 9), taking(g.part(charge), 2))
-	s := newScenario(g.part(order, g.part(joinEnd, endsLate, beginsLate)))
+	s := g.scenario(g.part(order, g.part(joinEnd, endsLate, beginsLate)))
 	if r := playOneFailure(t, s); len(r.breaches) > 0 {
 		t.Error(describe(s, r))
 	}

@@ -19,6 +19,7 @@ const (
 	notPaid       rule = "3: completed despite a refund"
 	undoneByChild rule = "3: completed despite a refund in a child"
 	refundOwed    rule = "3: ended without a refund"
+	cutShort      rule = "3: completed without its child"
 	uncanceled    rule = "4: canceled work revived"
 	undismissed   rule = "4: dismissed work revived"
 	updatedTwice  rule = "4: update executed twice"
@@ -29,6 +30,12 @@ const (
 	noReplay      rule = "6: history does not replay"
 	notRetried    rule = "7: plain retry refused"
 	endsOtherwise rule = "7: retried run ends unlike a slow one"
+	mailLost      rule = "8: signal lost"
+	mailTwice     rule = "8: signal delivered twice"
+	wrongApproval rule = "8: paid on another approval"
+	pastChanged   rule = "9: new version for a place that the run has passed"
+	notForecast   rule = "9: paused although the check has passed"
+	notMended     rule = "9: still paused after the right repair"
 )
 
 type breach struct {
@@ -73,7 +80,9 @@ func (r *report) logLocked(line string) {
 func (r *report) excuse(why string, parts []*part, rules ...rule) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.excuses = append(r.excuses, excuse{why, parts, rules})
+	if len(parts) > 0 {
+		r.excuses = append(r.excuses, excuse{why, parts, rules})
+	}
 }
 
 func (r *report) breach(broken rule, work *part, format string, args ...any) {

@@ -49,6 +49,11 @@ func (w *world) unrecordedCalls() []call {
 
 // excuseLostWork applies the limits that docs/guarantees.md states. A call that the backup has recorded keeps its id.
 func (w *world) excuseLostWork(b backup) {
+	for _, c := range w.bank.callsWhere(func(c call) bool { return w.isStrict() && c.at.After(b.at) }) {
+		if r := w.lastRun(c.work.flow()); r == nil || !r.hasResult(c.work) {
+			w.excuse("a lost result", []*part{c.work}, refundOwed)
+		}
+	}
 	for _, c := range w.unrecordedCalls() {
 		work := []*part{c.work}
 		switch {

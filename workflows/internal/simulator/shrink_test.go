@@ -62,11 +62,14 @@ func (p *part) simplifications() (edits []func(*part)) {
 	if !p.is(order) || len(p.parent.parts) > 1 {
 		edits = append(edits, func(p *part) { p.replaceWith(nil) })
 	}
-	if len(p.parts) > 0 && !p.is(order) && (p.is(continued) || !p.round(1).is(continued)) {
+	if len(p.parts) > 0 && len(p.find(restart)) == 0 && !p.is(order) && (p.is(continued) || !p.round(1).is(continued)) {
 		edits = append(edits, func(p *part) { p.replaceWith(p.parts) })
 	}
 	if p.fault != "" {
 		edits = append(edits, func(p *part) { p.fault = "" })
+	}
+	if p.limit != 0 {
+		edits = append(edits, func(p *part) { p.limit = 0 })
 	}
 	if p.pauses {
 		edits = append(edits, func(p *part) { p.pauses = false })

@@ -34,7 +34,15 @@ func (s seeds) count(t *testing.T) uint64 {
 }
 
 func TestAnyProgramKeepsTheBooksRightUnderAnyActs(t *testing.T) {
-	simulate(t, seeds{100, 550, 100_000}, drawMixed, playMixed)
+	simulate(t, seeds{70, 500, 100_000}, drawMixed, playMixed)
+}
+
+func TestAfterAnyChangeOfCodeTheBooksAreRightOrTheRunIsPaused(t *testing.T) {
+	simulate(t, seeds{20, 130, 20_000}, drawRelease, playMixed)
+}
+
+func TestEveryEndingSettlesTheRunsWork(t *testing.T) {
+	simulate(t, seeds{20, 130, 20_000}, drawEnding, playMixed)
 }
 
 func TestARetriedRunEndsLikeOneWithASlowStep(t *testing.T) {
@@ -53,7 +61,7 @@ func TestWithoutItsExcuseABreachIsFoundAndShrunk(t *testing.T) {
 		return r
 	}
 	g := newGenerator(0, time.Second)
-	s := newScenario(g.part(order, g.part(sleep), g.part(child, g.part(book), g.failing(charge)), g.part(note)))
+	s := g.scenario(g.part(order, g.part(sleep), g.part(child, g.part(book), g.failing(charge)), g.part(note)))
 	s.acts = []act{{verb: failover}, {verb: retryAll, after: time.Minute, consent: consent{workflows.AllRisks, true}}, {verb: notify}}
 	r := play(t, s)
 	if !r.breaks(bookedTwice) {
@@ -92,10 +100,10 @@ func simulate(t *testing.T, n seeds, draw func(seed uint64) scenario, play playe
 	}
 	t.Logf("%d scenarios, %d with an excuse, %d that needed it; acts: %v", count, withExcuse, excused, done)
 	for broken, list := range failed {
-		t.Errorf("invariant %s, for the seeds %v", broken, list)
+		t.Errorf("invariant %s, for the %d seeds %v", broken, len(list), list)
 	}
 }
 
 func describe(s scenario, r *report) string {
-	return fmt.Sprintf("%v\n%v\nretention: %v\n%s", r.breaches[0], s.program, s.retention, strings.Join(r.lines, "\n"))
+	return fmt.Sprintf("%v\n%v\ndefaults: %s, retention: %v\n%s", r.breaches[0], s.program, s.defaults, s.retention, strings.Join(r.lines, "\n"))
 }

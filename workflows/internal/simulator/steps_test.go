@@ -28,7 +28,7 @@ func (p *part) stepName() string {
 func (p *part) refundName() string { return "undo-" + p.stepName() }
 
 // step starts the step of a part. Its result is the label, so the judge can see which work a history has finished.
-func (c *code) step(ctx workflows.Context, p *part) *workflows.Future[string] {
+func (x *execution) step(ctx workflows.Context, p *part) *workflows.Future[string] {
 	options := twice
 	if p.is(wire) {
 		options.Retry.Attempts = 1
@@ -37,9 +37,13 @@ func (c *code) step(ctx workflows.Context, p *part) *workflows.Future[string] {
 	if p.pauses {
 		options.Retry.Exhausted = workflows.Pause
 	}
-	name, input := c.change.apply(ctx, p)
+	name, input := x.change.apply(ctx, p, x.nameOf(ctx, p, p.stepName()), x.inputOf(ctx, p))
+	misread := x.misread
 	return workflows.NewStep(name, func(ctx context.Context, _ int) (string, error) {
-		return p.label, c.callBank(ctx, p)
+		for _, approval := range misread {
+			x.bank.report.breach(wrongApproval, approval, "%s is paid", p.label)
+		}
+		return p.label, x.callBank(ctx, p)
 	}, options).Start(ctx, input)
 }
 

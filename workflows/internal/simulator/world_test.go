@@ -23,6 +23,7 @@ type world struct {
 	t     *testing.T
 	bank  *bank
 	facts *facts
+	post  *post
 	code  code
 
 	cluster    *workflowstest.Cluster
@@ -34,6 +35,9 @@ type world struct {
 	runs    []*run // by number, including the forgotten runs
 	started int    // how many orders
 	backups []backup
+
+	releasedAt time.Time
+	forecasts  map[uint64]forecast // by the number of a run that was open at the release
 }
 
 // inWorld starts the first order, calls play, and judges the outcome.
@@ -43,7 +47,8 @@ func inWorld(t *testing.T, s scenario, play func(*world)) *report {
 		r.began = time.Now()
 		w := &world{scenario: s, report: r, t: t, facts: new(facts)}
 		w.bank = &bank{report: r, fixed: make(chan struct{}), balances: map[string]int{}}
-		w.code = code{parts: map[string]*part{}, bank: w.bank, facts: w.facts}
+		w.post = &post{report: r, calls: map[string][]mail{}}
+		w.code = code{parts: map[string]*part{}, bank: w.bank, facts: w.facts, post: w.post}
 		for _, p := range s.program.walk() {
 			w.code.parts[p.label] = p
 		}
@@ -66,6 +71,7 @@ func (w *world) playActs() {
 	}
 	w.pass(30 * time.Second)
 	w.do(act{verb: endOutage})
+	w.feedUntil(func() bool { return false })
 	w.pass(5 * time.Minute)
 }
 
@@ -81,12 +87,12 @@ func (w *world) open(entries []hooks.Entry) {
 	w.cluster = workflowstest.NewCluster()
 	w.must(hooks.Of(w.cluster).Restore(entries))
 	w.hooks = hooks.Of(w.cluster)
-	w.cluster.Handle("quote", w.quotes())
+	w.handleQuotes(w.quotes())
 	w.startWorker()
 }
 
 func (w *world) close() {
-	w.cluster.Handle("quote", nil)
+	w.handleQuotes(nil)
 	w.stopWorker()
 	for _, stop := range w.callers {
 		stop()
@@ -111,9 +117,11 @@ func (c *connection) Work(ctx context.Context, w workflows.Worker) (workflows.Se
 func (w *world) startWorker() {
 	c := w.code
 	c.crashed = make(chan struct{})
-	// Each new worker adds or removes the declaration, so runs of both versions meet every act.
 	w.workers++
-	declared := [...]string{"", "0.7"}[(w.workers+len(c.parts))%2]
+	var declared string
+	if w.defaults == defaults07 || w.defaults == alternating && (w.workers+len(c.parts))%2 == 1 {
+		declared = string(defaults07)
+	}
 	runner, err := workflows.NewRunner(workflows.Config{Name: "worker", Defaults: declared, Logger: slog.New(slog.DiscardHandler)}, c.define(w.retention))
 	w.must(err)
 	conn := &connection{Cluster: w.cluster}
