@@ -219,7 +219,7 @@
   version: "0.7"
   before: A delayed event that reuses an id is refused or dropped. Canceling an event that has come fails the commit with `not_found`.
   after: Each due time makes [another event](../schedules.md#delayed-events), so an event with your own id is appended as `ID@TIME`. Canceling an event that has come is no error.
-  check: Look for code that reads a delayed event's id, or that relies on `not_found`. In a call that you may repeat, give a time instead of a delay.
+  check: Look for code that reads a delayed event's id, or that relies on `not_found`. In a call that you may repeat, give a time instead of a delay. Finish such repeats before you switch, because an event that has come under its plain id is no duplicate of `ID@TIME`.
   tests:
     - sdk/python/tests/flow/test_work_rules.py test_delayed_events
     - sdk/typescript/test/defaults.mjs row("delayed events"
