@@ -15,6 +15,7 @@ import (
 	report "github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // rates are the results of one round, by names for people.
@@ -30,7 +31,7 @@ func (b *bench) versions(ctx context.Context) (err error) {
 	if b.old == "" {
 		return errors.New("-old: name the folder of the other version's edri and edri-server")
 	}
-	var both [2]contender
+	both := [2]contender{1: {defaults: defaults.V07.String()}}
 	if b.oldSDK != "" {
 		if both[0].languages, err = languagesIn(ctx, b.oldSDK); err != nil {
 			return err
@@ -82,6 +83,7 @@ type contender struct {
 	cluster   *cluster.Cluster
 	env       []string   // further environment of the command line, as NAME=value
 	languages []language // whose rates are measured too
+	defaults  string     // the declaration for declaredRunRates
 }
 
 // A trial measures some rates once. It is short, so that both contenders meet the machine at one speed.

@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -23,23 +21,15 @@ var approvedSteps = workflows.Define("bench-approved", 1, func(ctx workflows.Con
 	return n, err
 })
 
-// declaredRunRates measures runs with and without a signal, with the newest defaults that the cluster supports. The
-// worker is in this process, so both clusters get today's library.
+// declaredRunRates measures runs with and without a signal, with the contender's defaults. The worker is in this
+// process, so both clusters get today's library.
 func (b *bench) declaredRunRates(ctx context.Context, c contender, found rates) (err error) {
 	caller, err := client.New(client.Config{Servers: c.cluster.URLs()})
 	if err != nil {
 		return err
 	}
 	defer caller.Close()
-	status, err := caller.Status(ctx)
-	if err != nil {
-		return err
-	}
-	var cfg workflows.Config
-	if status.FeatureLevel >= feature.Defaults07 {
-		cfg.Defaults = defaults.V07.String()
-	}
-	w, err := startWorker(ctx, c.cluster.URLs(), cfg, approvedSteps)
+	w, err := startWorker(ctx, c.cluster.URLs(), workflows.Config{Defaults: c.defaults}, approvedSteps)
 	if err != nil {
 		return err
 	}
