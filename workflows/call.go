@@ -219,7 +219,8 @@ func (m *machine) noteCall(inputs int, held bool) {
 		// If this worker crashes, the next worker must ask for the same steps. But steps start at once if there is
 		// nothing to commit. So force a commit with a KindCalled record if the steps may depend on the time or on
 		// signals.
-		if note != (CallRecord{}) || len(m.out) == 0 && (c.saw || m.waitsAtOnce()) {
+		forced := len(m.out) == 0 && (c.saw || m.waitsAtOnce())
+		if note != (CallRecord{}) || forced || !held && m.needsEventForTaken(m.out[c.from:inputs]) {
 			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)
 			inputs++

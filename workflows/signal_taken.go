@@ -70,20 +70,43 @@ func (t *takenSignals) cut(at event.Revision) {
 	t.changed = true
 }
 
-// recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.
-func (m *machine) recordTaken(records []Record) {
-	t, last := &m.taken, lastEventOf(records)
-	if !t.changed || last == nil || m.end != nil || !m.hashed() || m.run.Feature < feature.SafeDeploys {
-		return
+// unrecordedTaken returns the counts that the history must still get.
+func (m *machine) unrecordedTaken() (counts []ids.Taken) {
+	t := &m.taken
+	if !t.changed || m.end != nil || !m.hashed() || m.run.Feature < feature.SafeDeploys {
+		return nil
 	}
-	t.changed = false
+	room := maxTakenNames - len(t.recorded)
 	for _, name := range slices.Sorted(maps.Keys(t.counts)) {
 		was, known := t.recorded[name]
-		if count := (ids.Taken{Name: name, Count: t.counts[name]}); was != count.Count && (known || len(t.recorded) < maxTakenNames) {
-			t.note(count)
-			last.addWords(count.String())
+		if was == t.counts[name] || !known && room <= 0 {
+			continue
 		}
+		if !known {
+			room--
+		}
+		counts = append(counts, ids.Taken{Name: name, Count: t.counts[name]})
 	}
+	return counts
+}
+
+// needsEventForTaken reports whether a call of the code has taken signals, and has no record to carry the counts. That
+// happens if the history has its inputs already, such as the signals that came with the run's start.
+func (m *machine) needsEventForTaken(records []Record) bool {
+	return lastEventOf(records) == nil && m.defaults() >= defaults.V07 && len(m.unrecordedTaken()) > 0
+}
+
+// recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.
+func (m *machine) recordTaken(records []Record) {
+	last := lastEventOf(records)
+	if last == nil {
+		return
+	}
+	for _, count := range m.unrecordedTaken() {
+		m.taken.note(count)
+		last.addWords(count.String())
+	}
+	m.taken.changed = false
 }
 
 // compareTaken is called when a replay has given the code all inputs before the next one, which is zero at the
