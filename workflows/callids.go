@@ -199,7 +199,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 	}
 	for call := range ids.CallsOf(&e.Event) {
 		id := callID{call.Hash, call.Name, call.Value, call.Input, e.Revision, beganMs(e)}
-		if !m.answerID(call.Seq, &id) {
+		if !m.answerID(call.Seq, &id, e.Position) {
 			continue
 		}
 		m.inputs.read(call.Seq, id)

@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -53,8 +54,10 @@ type answers struct {
 	held map[uint64]bool
 	// begunOnce has the hashes of the dropped at-most-once steps, which the code may call again.
 	begunOnce map[ids.Hash]bool
-	dropped   map[uint64]ids.Hash // the hashes of the dropped calls, by number
-	end       func()              // ends the run, if the code has ended while a call was held
+	dropped   map[uint64]callID // by number
+	// waitedSince has the position at which each dropped wait for an event began, in case the code waits for it again.
+	waitedSince map[ids.Hash]event.Position
+	end         func() // ends the run, if the code has ended while a call was held
 	// due is true if a call that is the same work must be recorded again.
 	due bool
 }
@@ -91,7 +94,10 @@ func (m *machine) readAnswers(e *event.Recorded) error {
 
 // newAnswers returns the state with which a replay begins.
 func newAnswers(bySeq map[uint64]callAnswer) answers {
-	a := answers{bySeq: bySeq, held: map[uint64]bool{}, begunOnce: map[ids.Hash]bool{}, dropped: map[uint64]ids.Hash{}}
+	a := answers{
+		bySeq: bySeq, held: map[uint64]bool{}, begunOnce: map[ids.Hash]bool{},
+		dropped: map[uint64]callID{}, waitedSince: map[ids.Hash]event.Position{},
+	}
 	for seq, answer := range bySeq {
 		if answer.otherAt != 0 {
 			a.held[seq] = true
@@ -101,13 +107,15 @@ func newAnswers(bySeq map[uint64]callAnswer) answers {
 }
 
 // answerID applies the answers to a call whose hash the replay has read. It reports false if the call was dropped.
-func (m *machine) answerID(seq uint64, id *callID) bool {
+func (m *machine) answerID(seq uint64, id *callID, position event.Position) bool {
 	switch a := m.answers.bySeq[seq]; {
 	case id.at < a.otherAt:
-		m.answers.dropped[seq] = id.hash
+		m.answers.dropped[seq] = *id
 		switch a.kind {
 		case changes.Child:
 			m.ids.reserve(id.hash) // the canceled child may have undone the work that it did under its ids
+		case changes.Event:
+			m.answers.waitedSince[id.hash] = cmp.Or(m.answers.waitedSince[id.hash], position)
 		case changes.Step, changes.Request:
 			// The call may have taken effect. Its hash stays free, in case the code makes the same call later.
 			m.unfinished.recorded = append(m.unfinished.recorded, *id)
@@ -153,7 +161,7 @@ func (m *machine) skipDropped() int {
 		case r.kind == KindAttributesSet, r.revision >= a.bySeq[seq].otherAt:
 			m.replay.expected = append(m.replay.expected, r)
 		case r.kind == KindStepStarted:
-			a.begunOnce[a.dropped[seq]] = true
+			a.begunOnce[a.dropped[seq].hash] = true
 		}
 	}
 	return len(all) - len(m.replay.expected)
@@ -204,16 +212,21 @@ func (m *machine) applyToDropped(in input) bool {
 		m.release(seq, in.at)
 		return true
 	}
-	if m.answers.held[seq] && in.kind == KindChildFailed {
+	if m.answers.held[seq] && (in.kind == KindChildFailed || in.kind == KindChildCompleted) {
 		decodeInput(m, in, m.noteDroppedChild)
 	}
 	return m.answers.held[seq]
 }
 
-// noteDroppedChild lists the failure of a dropped child, because no code can read its error.
+// noteDroppedChild lists the outcome of a dropped child, because no code can read it.
 func (m *machine) noteDroppedChild(c ChildEnded) {
-	if c.Status == Failed || c.Status == TimedOut {
+	switch id, known := m.answers.dropped[c.Seq]; {
+	case c.Status == Failed || c.Status == TimedOut:
 		m.unfinished.add(unfinished.ChildFailureUnread, "", 1)
+	case c.Status == Completed && known:
+		// The child's work stands. If the code starts the same child later, its steps must get the same effect ids.
+		m.ids.release(id.hash)
+		m.unfinished.recorded = append(m.unfinished.recorded, id)
 	}
 }
 

@@ -187,6 +187,7 @@ var changedCalls = map[string]struct {
 	"a dropped child":            {"pay:a child.kid:b", "pay:a", other("kid"), "a b undo-b"},
 	"a removed wait":             {"event.approved:team event.approved:finance", "event.approved:finance", other("approved"), "finance"},
 	"a kept match":               {"event.approved:team", "event.approved:finance", same("approved"), "team"},
+	"a step before a wait":       {"event.approved:team", "pay:a event.approved:team", other("approved"), "a team"},
 	"a dropped wait":             {"event.approved:team", "pay:a", other("approved"), "a"},
 	"a dropped timer":            {"sleep pay:a", "pay:a", other("timer"), "a"},
 }
@@ -324,6 +325,40 @@ func TestAnEventForADroppedWaitReachesNoOtherWait(t *testing.T) {
 		completed[int](w, "r")
 		bank.has(t, "finance")
 	}, bank.script("event.approved:team event.approved:finance")...)
+}
+
+func TestWorkThatEndsDuringThePauseIsNeitherLostNorRepeated(t *testing.T) {
+	for _, call := range []string{"child.kid:team", "event.approved:team"} {
+		t.Run(call, func(t *testing.T) {
+			var bank keyedBank
+			inDeclaredWorld(t, func(w *world) {
+				w.start("shop", "r", false)
+				time.Sleep(5 * time.Second)
+				w.redeploy(bank.script("pay:a " + call))
+				w.Append("approvals", event.Event{Source: "/desk", Type: "approved", Subject: "team"})
+				time.Sleep(5 * time.Minute)
+				w.answer(other("kid"), other("approved"))
+				w.succeeds(w.Retry("r"))
+				completed[int](w, "r")
+				bank.has(t, "a team")
+			}, bank.script(call)...)
+		})
+	}
+}
+
+func TestARunThatTookSignalsBeforeItsEndReplaysWithoutThatEnd(t *testing.T) {
+	var bank keyedBank
+	code := bank.script("go go continue")
+	inDeclaredWorld(t, func(w *world) {
+		w.start("shop", "r", false)
+		w.succeeds(w.Signal("r", "go", nil))
+		synctest.Wait()
+		first, _ := w.Look("r")
+		w.succeeds(w.Signal("r", "go", nil))
+		completed[int](w, "r")
+		history := w.Recorded(first.Number) // a large backlog of signals puts the end into a later commit
+		w.succeeds(workflows.Check(code[0], history[:len(history)-1]))
+	}, code...)
 }
 
 func TestADroppedAtMostOnceStepDoesNotBeginAgainUnderAnotherNumber(t *testing.T) {

@@ -60,6 +60,10 @@ func (m *machine) withIDs(o *op, do Command) Command {
 			c.Event.ID = m.effectIDs(o).event(strconv.Itoa(o.attempt))
 		}
 		return c
+	case AwaitEvent:
+		// A wait that was dropped and is made again must not miss the events in between.
+		c.After = cmp.Or(c.After, m.answers.waitedSince[m.hashOf(o)])
+		return c
 	case Send:
 		if c.Start != nil && c.Start.Cause == "" && m.hashed() {
 			start := *c.Start

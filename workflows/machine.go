@@ -320,6 +320,7 @@ func (m *machine) open(s *scope, kind opKind, name string) *op {
 	switch {
 	case s.err != nil:
 		o.done, o.err = true, s.err
+		m.noteRefusedCall(o)
 	case m.isLong():
 		o.done, o.err = true, longHistory(m.events)
 	case kind == opStep && m.mustWait():

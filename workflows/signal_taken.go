@@ -73,7 +73,7 @@ func (t *takenSignals) cut(at event.Revision) {
 // unrecordedTaken returns the counts that the history must still get.
 func (m *machine) unrecordedTaken() (counts []ids.Taken) {
 	t := &m.taken
-	if !t.changed || m.end != nil || !m.hashed() || m.run.Feature < feature.SafeDeploys {
+	if !t.changed || !m.hashed() || m.run.Feature < feature.SafeDeploys {
 		return nil
 	}
 	room := maxTakenNames - len(t.recorded)
@@ -93,7 +93,7 @@ func (m *machine) unrecordedTaken() (counts []ids.Taken) {
 // needsEventForTaken reports whether a call of the code has taken signals, and has no record to carry the counts. That
 // happens if the history has its inputs already, such as the signals that came with the run's start.
 func (m *machine) needsEventForTaken(records []Record) bool {
-	return lastEventOf(records) == nil && m.defaults() >= defaults.V07 && len(m.unrecordedTaken()) > 0
+	return lastEventOf(records) == nil && m.end == nil && m.defaults() >= defaults.V07 && len(m.unrecordedTaken()) > 0
 }
 
 // recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.

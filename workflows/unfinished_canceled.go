@@ -56,6 +56,14 @@ func (m *machine) countOpenCall(o *op, change int) {
 	}
 }
 
+// noteRefusedCall is called when an operation fails at once, because its Context is canceled. If the code never reads
+// that error and succeeds, the run lists the call.
+func (m *machine) noteRefusedCall(o *op) {
+	if m.cancelled && m.settles() && (o.kind == opStep || o.kind == opRequest || o.kind == opChild) {
+		m.noteFailure(o, unfinished.StepFailureUnread, o.err)
+	}
+}
+
 // noteInterruption is called when an operation ends with an error. If the workflow's own code has canceled the
 // operation, the interruption counts only if the run fails.
 func (m *machine) noteInterruption(o *op) {

@@ -157,6 +157,24 @@ func TestTheFailureOfAChildThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 	}, bank.script("child.kid:b")[0], kid)
 }
 
+func TestACallThatACancelRefusesIsListedIfTheRunSucceeds(t *testing.T) {
+	var bank keyedBank
+	inDeclaredWorld(t, func(w *world) {
+		report := w.watchReports()
+		w.start("shop", "m", false)
+		<-time.After(time.Minute)
+		w.succeeds(w.Cancel("m", ""))
+		completed[int](w, "m")
+		if got, want := report(), "step_failure_unread:payout:1"; got != want {
+			w.Errorf("the report is %q, want %q", got, want)
+		}
+	}, shop(func(ctx workflows.Context) error {
+		_ = workflows.Sleep(ctx, time.Hour)
+		bank.step("payout").Start(ctx, "a")
+		return nil
+	}))
+}
+
 func TestARecordedCallThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 	t.Parallel()
 	calling := func(steps string) workflows.Defined {

@@ -185,7 +185,7 @@ func (x *execution) startNextChild(parent, ended *rows.Run, o rows.Outcome) (boo
 	x.tx.Delete(key)
 	parent.Dirty = true
 	if row[0] == noNextChild {
-		if ended.Status.IsFailure() { // so that the parent lists the failure
+		if ended.Status.IsFailure() || ended.Status == rows.StatusCompleted { // so that the parent lists the child
 			childEnded(x.tx, parent, ended.Seq, ended.Status, o)
 		}
 		callDropped(x.tx, parent, ended.Seq)
