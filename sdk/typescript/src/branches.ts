@@ -15,6 +15,8 @@ export interface Awaited {
   onClose?: string;
   canceled?: boolean;
   promise?: object;
+  /** A compensation has used the promise. Without the defaults of 0.7, nothing shows whether it has lost a race. */
+  isUsed?: boolean;
   /** Ends the wait for a child that is left to its close policy. */
   release?: () => void;
 }
@@ -34,6 +36,8 @@ export class Branches {
   /** The run was asked to end. */
   runCanceled = false;
   stopping = false;
+  /** The compensations have begun. */
+  compensates = false;
 
   #waits = 0;
   /** The code has had two waits at a time. A branch may be between two waits now. */

@@ -319,6 +319,7 @@ export class Copy implements Guarded {
   }
 
   #cancel({ reason, timedOut = false }: Message): void {
+    if (this.#mailboxIsClosed && !timedOut) return; // the function has succeeded earlier in this turn
     this.branches.runCanceled = true;
     this.timedOut = timedOut;
     this.root.cancel(new Failure(canceled, reason || "the run was canceled"));

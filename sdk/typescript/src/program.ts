@@ -6,7 +6,7 @@ import type { Context } from "./context.js";
 import { accept, type Copy, type Program } from "./copy.js";
 import { encodeFailure, failureOf } from "./failures.js";
 import { isPlaying } from "./guards.js";
-import { awaitOpenWork, hasOwedWork, mustAwaitCompensation } from "./settle.js";
+import { awaitCompensation, awaitOpenWork, mustAwaitCompensation } from "./settle.js";
 import type { Message } from "./wire.js";
 import type { Workflow } from "./workflow.js";
 
@@ -48,6 +48,7 @@ async function compensate(copy: Copy, error: Message): Promise<Message> {
     for (let undo = compensations.pop(); undo; undo = compensations.pop()) {
       if (!undoing) copy.command({ op: "undo" });
       undoing = true;
+      branches.compensates = true;
       const { name } = undo;
       const before = copy.seq;
       await undo.call().catch((thrown: unknown) => {
@@ -56,7 +57,7 @@ async function compensate(copy: Copy, error: Message): Promise<Message> {
         failed.push(`${why.type}: ${why.message}`);
         copy.unfinished.count("compensation_failed", name, 1);
       });
-      if (mustAwaitCompensation(copy, before)) await branches.whenAllWait(() => !hasOwedWork(copy, before));
+      if (mustAwaitCompensation(copy, before)) await awaitCompensation(copy, before);
       copy.unfinished.count("compensation_owed", name, -1);
     }
     if (branches.needStop()) await branches.stop();

@@ -7,7 +7,7 @@ import type { Copy } from "./copy.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure } from "./errors.js";
 import { canceled, timedOut } from "./failures.js";
-import { track } from "./interest.js";
+import { onFirstUse, track } from "./interest.js";
 import type { Scope, Waiter } from "./scope.js";
 import { type ErrorClass, errorOf } from "./thrown.js";
 import type { Message } from "./wire.js";
@@ -33,6 +33,8 @@ export class Waits {
     const promise = this.wait(signal, undefined, command.op === "timer" ? "timer" : "", this.begins(command, read, throws, begun));
     const awaited = this.#copy.branches.awaited.get(begun.seq ?? 0);
     if (awaited) awaited.promise = promise;
+    if (awaited && this.#copy.branches.compensates && !this.#copy.settles && !["child", "timer"].includes(awaited.op))
+      onFirstUse(promise, () => (awaited.isUsed = true));
     if (command.op === "child" && begun.seq) this.#copy.unfinished.watchChild(begun.seq, promise);
     return promise;
   }

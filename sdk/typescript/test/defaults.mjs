@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventType, handler, queue, requestType, Retry, step, tunnelType, workflow } from "edri";
+import { eventType, Failure, handler, queue, requestType, Retry, step, tunnelType, workflow } from "edri";
 import { cluster, connect, idle, startProxy, startWorker, unique, until } from "./rig.mjs";
 
 /** `refused` expects a call to fail only with the declaration. */
@@ -327,6 +327,22 @@ row("effects that check keys and end runs", async ({ t, defaults, client, name }
   await cluster.result(await client.start(calls));
   equal((await client.describe(runs[1])).status, "terminated");
   await until(async () => (await client.describe(runs[0])).status === "canceled");
+});
+
+row("a race in a compensation", async ({ t, defaults, client, name }) => {
+  const refund = step(name, { retry: { initial: "1h" } }, () => Promise.reject(new Error("the bank is down")));
+  const undone = [];
+  const races = workflow(name, 1, (ctx, wrapped) => {
+    const call = wrapped ? async () => await ctx.run(refund, null) : () => ctx.run(refund, null);
+    ctx.compensate(async () => void undone.push(wrapped));
+    ctx.compensate(() => Promise.race([call(), ctx.sleep("10s")]));
+    throw new Failure("rejected");
+  });
+  await startWorker(t, { defaults, workflows: [races], steps: [refund] });
+  for (const wrapped of [false, true]) {
+    await rejects(cluster.result(await client.start(races, wrapped)), /rejected/);
+    ok(undone.includes(wrapped));
+  }
 });
 
 row("handles", async ({ t, defaults, client, name }) => {
