@@ -173,16 +173,16 @@ const respond = { data: anything, type: text, http: optional(reply), attributes:
 export const effects = listOf(byOp<types.Effect>({ ...ops, respond }));
 
 const startOnce = { conflict: is.lenient(start.conflict), reuse: is.lenient(start.reuse) };
-const runId = is.rule("the id of a run", is.asText);
+const onlyId = is.rule("the id of a run", is.asText);
 export const writes = listOf(
   byOp<Write>({
     ...shared,
     cancelLater: ops.cancelLater,
     start: { workflow, input: anything, id: text, attributes: start.attributes, priority: integer, signal: firstSignal, ...startOnce },
-    signal: { run: runId, name: is.text, input: anything },
+    signal: { run: onlyId, name: is.text, input: anything },
     check: ops.check,
-    cancel: { ...ops.cancel, run: runId },
-    terminate: { ...ops.terminate, run: runId },
+    cancel: { ...ops.cancel, run: onlyId },
+    terminate: { ...ops.terminate, run: onlyId },
   }),
 );
 
