@@ -10,20 +10,20 @@ class Interest {
   /** The interest in each promise that was made from this promise. */
   readonly derived = new Set<Interest>();
   hasAwait = false;
-  wasInSettledRace = false;
+  /** How a combinator has ended without this promise: "lost" after a race, and "left" after a rejected Promise.all. */
+  givenUp?: "lost" | "left";
 
   /** A promise from `then` has a callback, which wants the value even if no code uses that promise. */
   constructor(private readonly hasCallback = false) {}
 
-  get state(): "awaited" | "lost" | "unused" {
+  get state(): "awaited" | "lost" | "left" | "unused" {
     if (this.hasAwait) return "awaited";
-    let hasLost = this.wasInSettledRace;
+    let { givenUp } = this;
     for (const { state } of this.derived) {
       if (state === "awaited") return state;
-      hasLost ||= state === "lost";
+      if (state !== "unused" && givenUp !== "lost") givenUp = state;
     }
-    if (hasLost) return "lost";
-    return this.hasCallback ? "awaited" : "unused";
+    return givenUp ?? (this.hasCallback ? "awaited" : "unused");
   }
 }
 
@@ -93,7 +93,7 @@ export function tracking(real: Combinator, isRace: boolean): Combinator {
     const giveUp = () => {
       for (const member of members) {
         const source = interests.get(member);
-        if (source?.derived.delete(interest)) source.wasInSettledRace = true;
+        if (source?.derived.delete(interest)) source.givenUp = isRace ? "lost" : "left";
       }
     };
     return derive(members, interest, () => {

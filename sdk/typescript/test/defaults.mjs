@@ -345,6 +345,19 @@ row("a race in a compensation", async ({ t, defaults, client, name }) => {
   }
 });
 
+row("the other members of a rejected Promise.all", async ({ t, defaults, client, name }) => {
+  const paid = [];
+  const pay = step(name, { retry: { initial: "10s" } }, (who, attempt) => {
+    if (who === "declined") throw new Failure("declined", "no funds", { final: true });
+    if (attempt.number === 1) throw new Error("not yet");
+    paid.push(who);
+  });
+  const pays = workflow(name, 1, (ctx) => Promise.all([ctx.run(pay, "declined"), ctx.run(pay, "ann")]).catch(() => null));
+  await startWorker(t, { defaults, workflows: [pays], steps: [pay] });
+  await cluster.result(await client.start(pays));
+  deepEqual(paid, defaults ? ["ann"] : []);
+});
+
 row("handles", async ({ t, defaults, client, name }) => {
   const monthly = workflow(name, 1, (ctx, month) => {
     ctx.onQuery("month", () => month);
