@@ -70,7 +70,11 @@ func (m *machine) give(in input) {
 			return
 		}
 	}
-	switch in.kind {
+	kind := in.kind
+	if m.belongsToDropped(in) {
+		kind = "" // never postponed, because the new call with that number must not get it
+	}
+	switch kind {
 	case KindUpdate:
 		// Apply the update last, because the other inputs may make the workflow's code register its handler.
 		c.late = append(c.late, late{in, place})

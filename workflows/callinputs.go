@@ -111,7 +111,7 @@ func (m *machine) compareInputs() {
 	}
 	missing := m.findMissing()
 	astray := m.findAstray()
-	d := cmp.Or(c.findMoved(c.takeAsked()), m.misplacedSignal(), astray)
+	d := cmp.Or(m.findMoved(c.takeAsked(), astray), m.misplacedSignal(), astray)
 	if c.strict {
 		d = cmp.Or(d, missing, c.firstChange())
 	}
@@ -189,9 +189,12 @@ func (c *callInputs) takeAsked() (suspects []askedCall) {
 	return suspects
 }
 
-func (c *callInputs) findMoved(suspects []askedCall) *Divergence {
+// findMoved describes the first call that has got another call's recorded input. It leaves an input that moves between
+// unfinished calls to the question in astray, if there is one.
+func (m *machine) findMoved(suspects []askedCall, astray *Divergence) *Divergence {
+	asks := astray != nil && astray.question != nil
 	for _, call := range suspects {
-		if from, ok := c.displaced[call.id.input]; ok {
+		if from, ok := m.inputs.displaced[call.id.input]; ok && (!asks || m.hasResult(call) || m.hasResult(from)) {
 			return &Divergence{
 				Seq: call.seq, Revision: from.id.at, Input: InputMoved,
 				Recorded: "the input of " + from.String(), Asked: call.String() + " with that input",

@@ -52,11 +52,15 @@ type answers struct {
 	bySeq map[uint64]callAnswer // never changes during a replay
 	// held has the numbers of the calls that are other work, until the replay reaches their KindCallDropped.
 	held map[uint64]bool
+	// ended has the held calls whose KindCallDropped has come, and that still wait for a dropped child.
+	ended []uint64
+	// results has the results of the dropped children that have completed, in case the code starts them again.
+	results map[ids.Hash]json.RawMessage
 	// begunOnce has the hashes of the dropped at-most-once steps, which the code may call again.
 	begunOnce map[ids.Hash]bool
 	dropped   map[uint64]callID // by number
-	// waitedSince has the position at which each dropped wait for an event began, in case the code waits for it again.
-	waitedSince map[ids.Hash]event.Position
+	// waitedSince has the position at which each dropped wait for an event began, by number.
+	waitedSince map[uint64]event.Position
 	end         func() // ends the run, if the code has ended while a call was held
 	// due is true if a call that is the same work must be recorded again.
 	due bool
@@ -96,7 +100,7 @@ func (m *machine) readAnswers(e *event.Recorded) error {
 func newAnswers(bySeq map[uint64]callAnswer) answers {
 	a := answers{
 		bySeq: bySeq, held: map[uint64]bool{}, begunOnce: map[ids.Hash]bool{},
-		dropped: map[uint64]callID{}, waitedSince: map[ids.Hash]event.Position{},
+		dropped: map[uint64]callID{}, waitedSince: map[uint64]event.Position{}, results: map[ids.Hash]json.RawMessage{},
 	}
 	for seq, answer := range bySeq {
 		if answer.otherAt != 0 {
@@ -115,7 +119,7 @@ func (m *machine) answerID(seq uint64, id *callID, position event.Position) bool
 		case changes.Child:
 			m.ids.reserve(id.hash) // the canceled child may have undone the work that it did under its ids
 		case changes.Event:
-			m.answers.waitedSince[id.hash] = cmp.Or(m.answers.waitedSince[id.hash], position)
+			m.answers.waitedSince[seq] = position
 		case changes.Step, changes.Request:
 			// The call may have taken effect. Its hash stays free, in case the code makes the same call later.
 			m.unfinished.recorded = append(m.unfinished.recorded, *id)
@@ -209,7 +213,8 @@ func (m *machine) applyToDropped(in input) bool {
 	}
 	seq := identityOf(in.data).Seq
 	if in.kind == KindCallDropped {
-		m.release(seq, in.at)
+		m.answers.ended = append(m.answers.ended, seq)
+		m.releaseEnded(in.at)
 		return true
 	}
 	if m.answers.held[seq] && (in.kind == KindChildFailed || in.kind == KindChildCompleted) {
@@ -224,14 +229,59 @@ func (m *machine) noteDroppedChild(c ChildEnded) {
 	case c.Status == Failed || c.Status == TimedOut:
 		m.unfinished.add(unfinished.ChildFailureUnread, "", 1)
 	case c.Status == Completed && known:
-		// The child's work stands. If the code starts the same child later, its steps must get the same effect ids.
-		m.ids.release(id.hash)
+		m.ids.release(id.hash) // so that reuseResult finds the child
+		m.answers.results[id.hash] = c.Result
 		m.unfinished.recorded = append(m.unfinished.recorded, id)
 	}
 }
 
+// reuseResult ends a child with the result of an equal child that has completed after it was dropped.
+func (m *machine) reuseResult(o *op) bool {
+	if o.kind != opChild || len(m.answers.results) == 0 {
+		return false
+	}
+	result, ok := m.answers.results[m.hashOf(o)]
+	if ok {
+		o.resolve(result, nil)
+	}
+	return ok
+}
+
+// waitStart returns the position after which a new wait searches for its event, or 0 for later events only. A wait that
+// replaces or repeats a dropped wait must not miss the events in between.
+func (m *machine) waitStart(o *op) (start event.Position) {
+	for seq, since := range m.answers.waitedSince {
+		if seq == o.seq || m.answers.dropped[seq].hash == m.hashOf(o) {
+			start = min(cmp.Or(start, since), since)
+		}
+	}
+	return start
+}
+
+// releaseEnded starts the held operations whose dropped calls have ended. It first waits for all dropped children,
+// because a new child may need the id of any of them. The revision is 0 for a new input.
+func (m *machine) releaseEnded(at event.Revision) {
+	a := &m.answers
+	for seq := range a.held {
+		answer := a.bySeq[seq]
+		if answer.kind == changes.Child && (at == 0 || answer.otherAt < at) && !slices.Contains(a.ended, seq) {
+			return
+		}
+	}
+	for _, seq := range slices.Sorted(slices.Values(a.ended)) {
+		m.release(seq, at)
+	}
+	a.ended = nil
+}
+
+// belongsToDropped reports whether an input is about a dropped call.
+func (m *machine) belongsToDropped(in input) bool {
+	return len(m.answers.held) > 0 && m.answers.held[identityOf(in.data).Seq]
+}
+
 // releaseAll is called at a reset, which ends all calls of the old run in the cluster.
 func (m *machine) releaseAll(at event.Revision) {
+	m.answers.ended = nil
 	for _, seq := range slices.Sorted(maps.Keys(m.answers.held)) {
 		m.release(seq, at)
 	}

@@ -36,7 +36,7 @@ func (d *Divergence) details() any {
 }
 
 // ask adds a question to d, and the commands that answer it.
-func (d *Divergence) ask(workflow string, calls []changes.Call) {
+func (m *machine) ask(d *Divergence, calls []changes.Call) {
 	d.Input, d.question = InputAstray, &question{calls}
 	var same, other []string
 	mayBeSame := true
@@ -54,9 +54,12 @@ func (d *Divergence) ask(workflow string, calls []changes.Call) {
 	}
 	answer := func(flag string, names []string) shell.Command {
 		slices.Sort(names)
-		return shell.Edri("workflow answer", workflow).Flag(flag, slices.Compact(names)...)
+		return shell.Edri("workflow answer", m.def.name).Flag(flag, slices.Compact(names)...)
 	}
 	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
+	if m.end != nil && m.end.Status == Continued || d.Asked == KindContinued {
+		d.Remedy = "if the next run would repeat the call, deploy the earlier code and use a version block, because the call would get another idempotency key\n" + d.Remedy
+	}
 	if mayBeSame {
 		d.Remedy = fmt.Sprintf("if it is the same work, run: %s\n%s", answer("same-work", same), d.Remedy)
 	}
@@ -72,6 +75,7 @@ func (m *machine) findChangedCalls() *Divergence {
 		made[call.seq] = call
 		inUse[m.ids.bySeq[call.seq].hash] = true
 	}
+	shifted := c.shiftedInputs(made)
 	var d *Divergence
 	var calls []changes.Call
 	for _, seq := range slices.Sorted(maps.Keys(c.recorded)) {
@@ -83,7 +87,10 @@ func (m *machine) findChangedCalls() *Divergence {
 		case ok && call.id.name == was.name && m.keepsWork(call, was):
 			continue
 		case ok && call.id.name == was.name:
-			changed.Kind, changed.Name, changed.Becomes = call.kind, call.name, call.name
+			changed.Kind, changed.Name = call.kind, call.name
+			if !shifted[was.input] && !shifted[call.id.input] {
+				changed.Becomes = call.name
+			}
 			asked = call.String() + " with another input"
 		case m.followsRetriedFailure(was.at), c.protection.failed != nil:
 			continue // the code's reaction to a failure, which a retry discards
@@ -103,9 +110,27 @@ func (m *machine) findChangedCalls() *Divergence {
 		}
 	}
 	if d != nil {
-		d.ask(m.def.name, calls)
+		m.ask(d, calls)
 	}
 	return d
+}
+
+// shiftedInputs returns the inputs that the history records for one call, and that the code passes to another call.
+// Neither of these calls can be the same work.
+func (c *callInputs) shiftedInputs(made map[uint64]askedCall) map[uint64]bool {
+	left := map[uint64]bool{}
+	for seq, was := range c.recorded {
+		if made[seq].id.input != was.input {
+			left[was.input] = true
+		}
+	}
+	shifted := map[uint64]bool{}
+	for seq, call := range made {
+		if left[call.id.input] && c.recorded[seq].input != call.id.input {
+			shifted[call.id.input] = true
+		}
+	}
+	return shifted
 }
 
 // keepsWork reports whether a call with its recorded name needs no question about its input.
@@ -155,7 +180,7 @@ func (m *machine) askAtDivergence(history iter.Seq2[event.Recorded, error]) erro
 	if o := m.ops[call.Seq]; o != nil && o.kind != opTimer && callKinds[o.kind] == call.Kind && !m.isSameWork(o, d.Revision) {
 		call.Becomes = o.name
 	}
-	d.ask(m.def.name, []changes.Call{call.Call})
+	m.ask(d, []changes.Call{call.Call})
 	return nil
 }
 

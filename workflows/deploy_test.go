@@ -23,6 +23,8 @@ import (
 //	final.NAME:INPUT     a step that fails the run after it has booked the input "b"
 //	request.NAME:INPUT   a request
 //	child.NAME:INPUT     a child that books its input, and books "undo" and its input if it is canceled
+//	named.NAME:INPUT     such a child, with its input in its id
+//	queued.NAME:INPUT    a step in a queue for one step at a time
 //	event.NAME:BY        a wait for an event, whose approver is then booked
 //	batch:N              books the next N signals "item" in one step
 //	go, sleep, continue  waits for the signal "go"; sleeps for a day; continues as new once
@@ -40,7 +42,8 @@ func (b *keyedBank) script(list string) []workflows.Defined {
 			word, goesOn := strings.CutSuffix(word, "&")
 			name, input, _ := strings.Cut(word, ":")
 			if goesOn {
-				started = append(started, b.step(name).Start(ctx, input))
+				started = append(started, workflows.Go(ctx, func(ctx workflows.Context) (any, error) { return nil, b.execute(ctx, name, input) }))
+				_ = workflows.Await(ctx, turnOf(new(int)))
 			} else if err := b.execute(ctx, name, input); err != nil {
 				return 0, err
 			}
@@ -53,6 +56,16 @@ func (b *keyedBank) script(list string) []workflows.Defined {
 	}
 	return []workflows.Defined{shop, workflows.Define("kid", 1, child), workflows.Define("renamed", 1, child)}
 }
+
+// turnOf returns a condition that holds once the other coroutines have had their turn.
+func turnOf(calls *int) func() bool {
+	return func() bool {
+		*calls++
+		return *calls > 1
+	}
+}
+
+var oneAtOnce = workflows.NewQueue("one at once", workflows.Limits{AtOnce: 1})
 
 func (b *keyedBank) execute(ctx workflows.Context, word, input string) (err error) {
 	kind, name, _ := strings.Cut(word, ".")
@@ -78,6 +91,10 @@ func (b *keyedBank) execute(ctx workflows.Context, word, input string) (err erro
 		if answer, err = workflows.NewRequest[string, string](name, workflows.RequestOptions{Timeout: 600 * time.Hour}).Do(ctx, input); err == nil {
 			err = b.execute(ctx, "pay", answer)
 		}
+	case "queued":
+		_, err = b.step(name).With(workflows.StepOptions{Queue: oneAtOnce}).Do(ctx, input)
+	case "named":
+		_, err = workflows.StartChildNamed[string](ctx, name, input, workflows.ChildOptions{ID: "r/" + input}).Get(ctx)
 	case "child":
 		_, err = workflows.StartChildNamed[string](ctx, name, input, workflows.ChildOptions{}).Get(ctx)
 	case "event":
@@ -160,36 +177,40 @@ var changedCalls = map[string]struct {
 	answer    workflows.ChangeAnswer
 	booked    string
 }{
-	"a mended input":             {"pay:a pay:b", "pay:a pay:B", same("pay"), "a b"},
-	"a skipped item":             {"take:a pay:b pay:c", "take:a pay:c", other("pay"), "a b c"},
-	"an inserted item":           {"pay:a pay:b", "pay:a pay:z pay:b", other("pay"), "a b z"},
-	"a renamed step":             {"pay:a pay:b", "pay:a wire:B", same("pay", "wire"), "a b"},
-	"a step before it":           {"pay:a pay:b", "pay:a check:x pay:b", other("pay"), "a b x"},
-	"a timer before it":          {"pay:a pay:b", "pay:a sleep pay:b", other("pay"), "a b"},
-	"a dropped last step":        {"pay:a pay:b", "pay:a", other("pay"), "a b"},
-	"continue-as-new":            {"pay:a pay:b", "pay:a continue", other("pay"), "a b"},
-	"a dropped parallel step":    {"pay:a mail:x& pay:b", "pay:a pay:b", other("mail"), "a b x"},
-	"a dropped parallel item":    {"take:a pay:x& pay:b", "take:a pay:b", other("pay"), "a b x"},
-	"a failing step is mended":   {"pay:a flaky.wire:b", "pay:a flaky.wire:B", same("wire"), "a b"},
-	"a failing step is renamed":  {"pay:a flaky.wire:b", "pay:a flaky.send:B", same("wire", "send"), "a b"},
-	"a failing step is skipped":  {"pay:a flaky.wire:b flaky.wire:c", "pay:a flaky.wire:c", other("wire"), "a b c"},
-	"a failing step is dropped":  {"pay:a flaky.wire:b", "pay:a", other("wire"), "a b"},
-	"a failing step is replaced": {"pay:a flaky.wire:b", "pay:a child.kid:c", other("wire"), "a b c"},
-	"an at-most-once step":       {"pay:a once.wire:b", "pay:a once.wire:c", other("wire"), "a b c"},
-	"a mended request":           {"request.ship:b", "request.ship:B", same("ship"), "b"},
-	"a skipped request":          {"request.ship:b request.ship:c", "request.ship:c", other("ship"), "c"},
-	"a renamed request":          {"request.ship:b", "request.send:c", same("ship", "send"), "b"},
-	"a step before a request":    {"request.ship:b", "pay:a request.ship:b", other("ship"), "a b"},
-	"a mended child":             {"pay:a child.kid:b", "pay:a child.kid:B", same("kid"), "a b"},
-	"a skipped child":            {"pay:a child.kid:b child.kid:c", "pay:a child.kid:c", other("kid"), "a b c undo-b"},
-	"a replaced child":           {"pay:a child.kid:b", "pay:a child.renamed:c", other("kid"), "a b c undo-b"},
-	"a step before a child":      {"pay:a child.kid:b", "pay:a pay:x child.kid:b", other("kid"), "a b b undo-b x"},
-	"a dropped child":            {"pay:a child.kid:b", "pay:a", other("kid"), "a b undo-b"},
-	"a removed wait":             {"event.approved:team event.approved:finance", "event.approved:finance", other("approved"), "finance"},
-	"a kept match":               {"event.approved:team", "event.approved:finance", same("approved"), "team"},
-	"a step before a wait":       {"event.approved:team", "pay:a event.approved:team", other("approved"), "a team"},
-	"a dropped wait":             {"event.approved:team", "pay:a", other("approved"), "a"},
-	"a dropped timer":            {"sleep pay:a", "pay:a", other("timer"), "a"},
+	"a mended input":                {"pay:a pay:b", "pay:a pay:B", same("pay"), "a b"},
+	"a skipped item":                {"take:a pay:b pay:c", "take:a pay:c", other("pay"), "a b c"},
+	"an inserted item":              {"pay:a pay:b", "pay:a pay:z pay:b", other("pay"), "a b z"},
+	"a renamed step":                {"pay:a pay:b", "pay:a wire:B", same("pay", "wire"), "a b"},
+	"a step before it":              {"pay:a pay:b", "pay:a check:x pay:b", other("pay"), "a b x"},
+	"a timer before it":             {"pay:a pay:b", "pay:a sleep pay:b", other("pay"), "a b"},
+	"a dropped last step":           {"pay:a pay:b", "pay:a", other("pay"), "a b"},
+	"continue-as-new":               {"pay:a pay:b", "pay:a continue", other("pay"), "a b"},
+	"a dropped parallel step":       {"pay:a mail:x& pay:b", "pay:a pay:b", other("mail"), "a b x"},
+	"a dropped parallel item":       {"take:a pay:x& pay:b", "take:a pay:b", other("pay"), "a b x"},
+	"a shifted fan-out":             {"take:a pay:b& pay:c& pay:d", "take:a pay:c& pay:d", other("pay"), "a b c d"},
+	"a longer fan-out":              {"take:a pay:c& pay:d", "take:a pay:b& pay:c& pay:d", other("pay"), "a b c d"},
+	"a step before queued steps":    {"take:a queued.pay:b& queued.pay:c", "take:a take:x queued.pay:b& queued.pay:c", other("pay"), "a b c x"},
+	"a shifted fan-out of children": {"take:a named.kid:b& named.kid:c", "take:a named.kid:c", other("kid"), "a b c c undo-b undo-c"},
+	"a failing step is mended":      {"pay:a flaky.wire:b", "pay:a flaky.wire:B", same("wire"), "a b"},
+	"a failing step is renamed":     {"pay:a flaky.wire:b", "pay:a flaky.send:B", same("wire", "send"), "a b"},
+	"a failing step is skipped":     {"pay:a flaky.wire:b flaky.wire:c", "pay:a flaky.wire:c", other("wire"), "a b c"},
+	"a failing step is dropped":     {"pay:a flaky.wire:b", "pay:a", other("wire"), "a b"},
+	"a failing step is replaced":    {"pay:a flaky.wire:b", "pay:a child.kid:c", other("wire"), "a b c"},
+	"an at-most-once step":          {"pay:a once.wire:b", "pay:a once.wire:c", other("wire"), "a b c"},
+	"a mended request":              {"request.ship:b", "request.ship:B", same("ship"), "b"},
+	"a skipped request":             {"request.ship:b request.ship:c", "request.ship:c", other("ship"), "c"},
+	"a renamed request":             {"request.ship:b", "request.send:c", same("ship", "send"), "b"},
+	"a step before a request":       {"request.ship:b", "pay:a request.ship:b", other("ship"), "a b"},
+	"a mended child":                {"pay:a child.kid:b", "pay:a child.kid:B", same("kid"), "a b"},
+	"a skipped child":               {"pay:a child.kid:b child.kid:c", "pay:a child.kid:c", other("kid"), "a b c undo-b"},
+	"a replaced child":              {"pay:a child.kid:b", "pay:a child.renamed:c", other("kid"), "a b c undo-b"},
+	"a step before a child":         {"pay:a child.kid:b", "pay:a pay:x child.kid:b", other("kid"), "a b b undo-b x"},
+	"a dropped child":               {"pay:a child.kid:b", "pay:a", other("kid"), "a b undo-b"},
+	"a removed wait":                {"event.approved:team event.approved:finance", "event.approved:finance", other("approved"), "finance"},
+	"a kept match":                  {"event.approved:team", "event.approved:finance", same("approved"), "team"},
+	"a step before a wait":          {"event.approved:team", "pay:a event.approved:team", other("approved"), "a team"},
+	"a dropped wait":                {"event.approved:team", "pay:a", other("approved"), "a"},
+	"a dropped timer":               {"sleep pay:a", "pay:a", other("timer"), "a"},
 }
 
 func TestAChangedUnfinishedCallPausesItsRunUntilAPersonAnswers(t *testing.T) {
@@ -275,6 +296,7 @@ func TestAnAnswerCoversOnlyWhatThePersonHasSaid(t *testing.T) {
 		"another rename":          {"pay:a wire:b", same("pay", "send"), 0},
 		"a dropped call":          {"pay:a", same("pay"), 0},
 		"a call of a later day":   {"pay:a pay:B", same("pay"), 61 * time.Minute},
+		"a shifted fan-out":       {"pay:a pay:z& pay:b", same("pay"), 0},
 		"an input that has moved": {"pay:b pay:c", other("pay"), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -341,6 +363,9 @@ func TestWorkThatEndsDuringThePauseIsNeitherLostNorRepeated(t *testing.T) {
 				w.succeeds(w.Retry("r"))
 				completed[int](w, "r")
 				bank.has(t, "a team")
+				if started := slices.DeleteFunc(w.kinds("r"), func(kind string) bool { return kind != workflows.KindChildStarted }); len(started) > 1 {
+					t.Errorf("the history is %v", w.kinds("r"))
+				}
 			}, bank.script(call)...)
 		})
 	}

@@ -61,8 +61,7 @@ func (m *machine) withIDs(o *op, do Command) Command {
 		}
 		return c
 	case AwaitEvent:
-		// A wait that was dropped and is made again must not miss the events in between.
-		c.After = cmp.Or(c.After, m.answers.waitedSince[m.hashOf(o)])
+		c.After = cmp.Or(c.After, m.waitStart(o))
 		return c
 	case Send:
 		if c.Start != nil && c.Start.Cause == "" && m.hashed() {

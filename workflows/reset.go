@@ -23,6 +23,9 @@ func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
 		o.opened = asked{kind: kind, data: data, do: do}
 		return
 	}
+	if m.reuseResult(o) {
+		return
+	}
 	m.replay.compareWait(o, kind, data)
 	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
