@@ -93,7 +93,7 @@ class Rules(Case):
             client = cluster.client
             runs = [client.start(waits, id=id) for id in "ab"]
             client.put("lock", 1)
-            self.assertRaisesRegex(edri.Failure, "revision", cluster.result, client.start(code))
+            self.assertRaisesRegex(edri.RunFailed, "revision", cluster.result, client.start(code))
             self.assertEqual([client.describe(run).status for run in runs], ["running"] * 2)
             client.delete("lock")
             cluster.result(client.start(code))
