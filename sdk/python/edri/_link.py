@@ -232,6 +232,7 @@ class Link:
                     part.receive(kind, message)
                 elif kind == "hello":
                     self._take_hello(message)
+                    self._wire.heard += 1
                     on_hello()
                     logger.info("worker: connected to %s", connection.url)
                 elif kind == "log":
@@ -257,7 +258,6 @@ class Link:
         for part in self._parts:
             part.welcomed()
         self._welcomes += 1
-        self._wire.heard += 1
         self.connected.set()
 
 
