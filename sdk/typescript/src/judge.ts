@@ -2,7 +2,7 @@
 //
 // Each client has a judge, which its worker shares. Workflow code and steps have a judge with their run's defaults.
 
-import { AsyncLocalStorage } from "node:async_hooks";
+import asyncHooks from "node:async_hooks";
 import { deepTypeError } from "./guards.js";
 import { unsendable } from "./unsendable.js";
 
@@ -36,7 +36,7 @@ export function onConsole(judge: Judge): Judge {
 }
 
 /** Is set only in a step whose run has other defaults than its worker, because it slows every promise in older Node.js. */
-const step = new AsyncLocalStorage<{ worker?: string; run?: string }>();
+const step = new asyncHooks.AsyncLocalStorage<{ worker?: string; run?: string }>();
 
 /** Calls a step's function. The clients that share the worker's declaration follow the run's defaults there. */
 export function followingRun<T>({ defaults: worker }: Judge, run: string | undefined, call: () => T): T {

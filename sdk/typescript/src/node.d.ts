@@ -33,12 +33,10 @@ declare module "node:http" {
   export function request(url: string, options: object): ClientRequest;
 }
 
+// Programs that are compiled with this file declare the module's named exports themselves.
 declare module "node:async_hooks" {
-  export class AsyncLocalStorage<Store> {
-    run<T>(store: Store, call: () => T): T;
-    getStore(): Store | undefined;
-    disable(): void;
-  }
+  const hooks: { AsyncLocalStorage: new <Store>() => { run<T>(store: Store, call: () => T): T; getStore(): Store | undefined } };
+  export default hooks;
 }
 
 declare module "node:https" {

@@ -31,5 +31,10 @@ declare module "node:fs/promises" {
 }
 
 declare module "node:async_hooks" {
+  export class AsyncLocalStorage<T> {
+    run<R>(store: T, call: () => R): R;
+    getStore(): T | undefined;
+    disable(): void;
+  }
   export function createHook(callbacks: { init(): void }): { enable(): void; disable(): void };
 }
