@@ -11,7 +11,7 @@ import (
 
 // ErrNoBucket is wrapped by the error of a read of keys whose bucket does not exist, with the defaults of 0.7. That
 // error has the code invalid, so that a test for not_found matches only a missing key.
-var ErrNoBucket = nobucket.Cause
+var ErrNoBucket = nobucket.ErrMissing
 
 // keyReadError returns the error that a program gets from a read of a bucket's keys.
 func (c *Client) keyReadError(ctx context.Context, bucket string, err error) error {

@@ -118,7 +118,7 @@ func TestDefaultsOfATestClustersBuckets(t *testing.T) {
 	for _, version := range []defaults.Version{defaults.Undeclared, defaults.V07} {
 		for bucket, isMissing := range map[string]bool{"default": false, "stock": false, "stokc": version == defaults.V07} {
 			_, err := c.ReadKey(defaults.With(t.Context(), version), bucket, "rice")
-			if errors.Is(err, nobucket.Cause) != isMissing || (event.CodeOf(err) == event.CodeNotFound) == isMissing {
+			if errors.Is(err, nobucket.ErrMissing) != isMissing || (event.CodeOf(err) == event.CodeNotFound) == isMissing {
 				t.Errorf("bucket %s with the defaults %q: got %v", bucket, version, err)
 			}
 		}

@@ -19,15 +19,15 @@ func Error(bucket string) *event.Error {
 	return e
 }
 
-// Cause is client.ErrNoBucket.
-var Cause = errors.New("the bucket does not exist; create it, or correct its name")
+// ErrMissing is client.ErrNoBucket.
+var ErrMissing = errors.New("the bucket does not exist; create it, or correct its name")
 
 // Refusal returns the error that a Go program with the defaults of 0.7 gets instead of Error. Its code is invalid, so
 // that a test for not_found matches only a missing key.
 func Refusal(bucket string) error {
 	e := event.Errorf(event.CodeInvalid, "read bucket %q", bucket)
 	e.Stream = event.KeyStreamPrefix + bucket
-	return fmt.Errorf("%w: %w", e, Cause)
+	return fmt.Errorf("%w: %w", e, ErrMissing)
 }
 
 // Is reports whether a read of keys has failed because the bucket does not exist.
