@@ -2,17 +2,13 @@ package gateway
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/managers"
 )
 
 const challenge = "WWW-Authenticate"
@@ -23,17 +19,17 @@ func (x *exchange) answer(rt *route, a *event.Recorded) error {
 	if err != nil {
 		return err
 	}
-	if rt.page != nil && prefersHTML(x.r) && reply.Status < http.StatusMultipleChoices {
+	if rt.page != nil && prefersHTML(x.r) && reply.status < http.StatusMultipleChoices {
 		x.setHeaders(reply)
-		return x.show(rt, max(reply.Status, http.StatusOK), map[string]any{"Answer": valueOf(a.DataContentType, a.Data)})
+		return x.show(rt, max(reply.status, http.StatusOK), map[string]any{"Answer": valueOf(a.DataContentType, a.Data)})
 	}
-	if rt.then != nil && reply.Status == 0 && x.goOn(rt, fieldsOf(a.Data)) {
-		reply.Status = http.StatusSeeOther
+	if rt.then != nil && reply.status == 0 && x.goOn(rt, fieldsOf(a.Data)) {
+		reply.status = http.StatusSeeOther
 	}
-	if reply.Status < http.StatusMultipleChoices {
+	if reply.status < http.StatusMultipleChoices {
 		x.noteAnswered()
 	}
-	x.reply(reply, a)
+	x.sendReply(reply)
 	return nil
 }
 
@@ -60,46 +56,23 @@ func (x *exchange) goOn(rt *route, answer fields) bool {
 	return true
 }
 
-// replyOf returns how a handler wants a client to be answered.
-func replyOf(a *event.Recorded) (managers.Reply, error) {
-	v, ok := a.Extensions[managers.ReplyAttribute]
-	if !ok {
-		return managers.Reply{}, nil
-	}
-	var reply managers.Reply
-	err := json.Unmarshal([]byte(v.String()), &reply)
-	if err == nil && reply.Status != 0 && (reply.Status < http.StatusOK || reply.Status > 599) {
-		err = fmt.Errorf("status %d must be 200 to 599", reply.Status)
-	}
-	if err != nil {
-		return reply, event.Errorf(event.CodeInternal, "the response's attribute %s is invalid: %v", managers.ReplyAttribute, err)
-	}
-	return reply, nil
-}
-
-// framing lists the headers that delimit an answer. Handlers cannot set them.
-var framing = []string{"Connection", "Content-Length", "Transfer-Encoding", "Trailer", "Upgrade"}
-
-func (x *exchange) setHeaders(reply managers.Reply) {
+func (x *exchange) setHeaders(reply reply) {
 	h := x.w.Header()
-	for name, value := range reply.Headers {
-		switch name = http.CanonicalHeaderKey(name); {
-		case isOwnHeader(name) || slices.Contains(framing, name):
-		case name == "Set-Cookie" || name == "Vary": // the gateway's own values must stay
-			h.Add(name, value)
+	for name, values := range reply.header {
+		switch name {
+		case "Vary": // the gateway's own values must stay
+			h[name] = append(h[name], values...)
+			continue
+		case "Location":
+			h.Set(name, x.locate(values[0]))
 		default:
-			if name == "Location" {
-				value = x.locate(value)
-			}
-			h.Set(name, value)
-			if len(h[exposeHeaders]) > 0 {
-				h.Add(exposeHeaders, name)
-			}
+			h.Set(name, values[0])
+		}
+		if len(h[exposeHeaders]) > 0 {
+			h.Add(exposeHeaders, name)
 		}
 	}
-	for _, cookie := range reply.Cookies {
-		h.Add("Set-Cookie", cookie)
-	}
+	x.setCookies(reply.cookies)
 }
 
 // setProblemHeaders sets the headers and cookies that came with a handler's problem, if err is one.
@@ -119,23 +92,23 @@ func writeStatus(w http.ResponseWriter, status int) {
 	w.WriteHeader(status)
 }
 
-// reply sends the data of an answer.
-func (x *exchange) reply(reply managers.Reply, a *event.Recorded) {
+// sendReply sends a handler's reply as it is.
+func (x *exchange) sendReply(reply reply) {
 	h := x.w.Header()
 	h["Cache-Control"] = noStore
-	if len(a.Data) > 0 {
+	if !reply.isEmpty {
 		h["Content-Type"] = typeJSON
-		if a.DataContentType != "" && a.DataContentType != contentJSON {
-			h.Set("Content-Type", a.DataContentType)
+		if reply.contentType != "" && reply.contentType != contentJSON {
+			h.Set("Content-Type", reply.contentType)
 		}
 	}
 	x.setHeaders(reply)
-	status := cmp.Or(reply.Status, http.StatusOK)
-	if status == http.StatusOK && len(a.Data) == 0 {
+	status := cmp.Or(reply.status, http.StatusOK)
+	if status == http.StatusOK && reply.isEmpty {
 		status = http.StatusNoContent
 	}
 	writeStatus(x.w, status)
 	if status != http.StatusNoContent && status != http.StatusNotModified {
-		_, _ = x.w.Write(a.Data) // fails only if the client has left
+		_, _ = x.w.Write(reply.body) // fails only if the client has left
 	}
 }

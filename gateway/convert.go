@@ -99,25 +99,32 @@ func readBox(texts []string) readings {
 	return readings{jsonTrue}
 }
 
-// readItems reads texts as an array. Empty texts count only where the items may be empty strings.
+// readItems reads texts as an array. An empty text is an empty string if the items may be strings. Otherwise it is
+// null if it must keep its index, and is left out if not.
 func (s shape) readItems(texts []string) readings {
 	var literal, converted []json.RawMessage
+	filled := 0 // the length of converted, without the nulls at its end
 	for _, text := range texts {
-		item, empty := readText(s.items, text, false), strings.TrimSpace(text) == ""
-		if len(item) == 0 && !empty {
-			item = readings{encoded(text)}
+		item := readText(s.items, text, false)
+		if strings.TrimSpace(text) != "" {
+			if len(item) == 0 {
+				item = readings{encoded(text)} // the check says what it must be
+			}
+			converted = append(converted, item[len(item)-1])
+			filled = len(converted)
+		} else if s.keepsIndexes {
+			item = append(item, jsonNull)
+			converted = append(converted, jsonNull)
 		}
 		if len(item) > 0 {
 			literal = append(literal, item[0])
 		}
-		if !empty {
-			converted = append(converted, item[len(item)-1])
-		}
 	}
-	if len(converted) == 0 {
+	if filled == 0 {
 		return readings{jsonNoItems, nil}
 	}
-	return slices.CompactFunc(readings{encoded(literal), encoded(converted)}, func(a, b json.RawMessage) bool { return slices.Equal(a, b) })
+	all := readings{encoded(literal), encoded(converted), encoded(converted[:filled])}
+	return slices.CompactFunc(all, func(a, b json.RawMessage) bool { return slices.Equal(a, b) })
 }
 
 // readText returns the strings, numbers and booleans that a text can mean. plain allows only the

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/edri-io/edri/schema/check"
 )
@@ -182,6 +183,33 @@ func TestAFieldInAnotherCaseCannotOverrideAFieldOfTheRoute(t *testing.T) {
 		var got struct{ UserID string }
 		if (err != nil) != c.refused || err == nil && (json.Unmarshal(data, &got) != nil || got.UserID != "ann") {
 			t.Errorf("got %s and the error %v, want refused: %t", data, err, c.refused)
+		}
+	}
+}
+
+func TestDefaultsOfEmptyInputsInAnArray(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ items, form, before, after string }{
+		{"{type: integer}", "a=1&a=&a=3", `{"a":[1,3]}`, "/a/1 must be an integer"},
+		{"{type: [integer, 'null']}", "a=1&a=&a=3&a=", `{"a":[1,3]}`, `{"a":[1,null,3,null]}`},
+		{"{type: boolean}", "a=&a=on", `{"a":[true]}`, "/a/0 must be"},
+		{"{type: string}", "a=x&a=&a=y", `{"a":["x","","y"]}`, `{"a":["x","","y"]}`},
+		{"{type: string, minLength: 1}", "a=x&a=&a=y", `{"a":["x","y"]}`, "/a/1 must have at least 1 character"},
+		{"{enum: [x, y, null]}", "a=x&a=&a=y", `{"a":["x","y"]}`, `{"a":["x",null,"y"]}`},
+		{"{type: integer}", "a=1&a=&a=", `{"a":[1]}`, `{"a":[1]}`},
+		{"{type: integer}", "a=&a=", `{"a":[]}`, `{"a":[]}`},
+	} {
+		for declaration, want := range map[string]string{"{}": c.before, "defaults: '0.7'": c.after} {
+			site, err := load(fstest.MapFS{
+				siteFile:  {Data: []byte(declaration)},
+				typesFile: {Data: []byte("set: s\ntypes: {sent: {data: {properties: {a: {type: array, items: " + c.items + "}}}}}")},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := dataOfForm(site.typeOf("sent"), c.form); !strings.HasPrefix(got, want) {
+				t.Errorf("%s for %s with %s: got %s, want %s", c.form, c.items, declaration, got, want)
+			}
 		}
 	}
 }

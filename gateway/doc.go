@@ -13,10 +13,10 @@
 // A request takes these steps:
 //
 //	limits, origin, rate   handler.go, origin.go, rate.go, prefix.go, method.go
-//	guard                  guard.go, account*.go
+//	guard                  guard.go, cookie.go, account*.go
 //	fields                 body.go, query.go, params.go, data.go, convert.go
 //	event or request       send.go, once.go, trace.go, buckets.go
-//	answer                 answer.go, later.go, message.go
+//	answer                 reply.go, answer.go, later.go, message.go
 //	errors                 problem.go, errorpage.go, refused.go, reason.go
 //	page                   cache.go, page.go, functions*.go, number.go, live.go
 //	data under with        read.go, list.go, paging.go, json.go

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -93,16 +92,13 @@ type question struct {
 }
 
 func newQuestion(r *http.Request) question {
-	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: map[string]string{}}
+	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: cookiesOf(r)}
 	q.Headers["host"] = r.Host // net/http removes it from the headers
 	for name, values := range r.Header {
 		// A trace differs with each request, so no answer could be cached. The event's attributes carry it.
 		if name != "Cookie" && name != spans.ParentHeader && name != spans.StateHeader && !isOwnHeader(name) {
 			q.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
 		}
-	}
-	for _, c := range slices.Backward(r.Cookies()) {
-		q.Cookies[c.Name] = c.Value // the first of a name counts, as everywhere
 	}
 	return q
 }
@@ -147,13 +143,14 @@ func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, pa
 	if err != nil {
 		return nil, false, err
 	}
-	if reply.Status != 0 {
+	if reply.status != 0 { // even 200: the guard answers the client itself
 		x.varyByAccept()
-		if !x.comesBack(reply.Status) {
-			x.reply(reply, &answer)
+		if !x.comesBack(reply.status) {
+			x.sendReply(reply)
 		}
 		return nil, false, nil
 	}
+	x.setGuardCookies(reply.cookies)
 	known, err := newUser(answer.Data)
 	if err != nil {
 		return nil, false, err
@@ -166,7 +163,9 @@ func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, pa
 		x.reporter.Once("null", t.name).Warn(warnings.GuardWithoutObject, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.name)
 		return nil, false, refusal{http.StatusForbidden, "access is denied"}
 	}
-	x.guards.put(key, known, time.Now())
+	if len(reply.cookies) == 0 { // otherwise the next client with the same headers would be this user, without the cookies
+		x.guards.put(key, known, time.Now())
+	}
 	return known, true, nil
 }
 

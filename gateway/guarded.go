@@ -167,6 +167,11 @@ func (p problem) mayPass() bool {
 	return p.Status > http.StatusInternalServerError || p.Status == http.StatusTooManyRequests
 }
 
+// isClientError reports whether the request is at fault, so that it would fail again.
+func (p problem) isClientError() bool {
+	return p.Status < http.StatusInternalServerError && !p.mayPass()
+}
+
 // closing is the end of a WebSocket that is no fault of the site or the cluster.
 type closing struct {
 	code   ws.Code

@@ -78,6 +78,7 @@ func (f *keptFile) serve(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	h["Content-Length"] = []string{strconv.Itoa(len(content))}
+	w.WriteHeader(http.StatusOK)
 	if r.Method != http.MethodHead {
 		_, _ = w.Write(content) // fails only if the client has left
 	}

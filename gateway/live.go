@@ -6,12 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"html/template"
 	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -202,6 +204,9 @@ func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[str
 	now.r.Header = nil // the blocks are for all clients, and belong to no client's trace
 	defer now.end()
 	dot, err := now.dot(rt, given)
+	if refused, ok := errors.AsType[*client.Problem](err); ok && answeredProblem(refused).isClientError() {
+		return nil, event.Errorf(event.CodeNotFound, "%v", err) // the browser reloads the page, which shows the problem
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -219,8 +224,13 @@ func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[str
 // channels returns the channels on which the route's page depends.
 func (rt *route) channels(given fields) ([]live.Channel, error) {
 	var list []live.Channel
-	for _, r := range slices.Concat(rt.with, rt.changes) {
+	hasOptionalRequest := slices.ContainsFunc(rt.with, func(r read) bool { return r.kind == "request" && r.optional })
+	for i, r := range slices.Concat(rt.with, rt.changes) {
 		at, err := r.at.fill(given.part)
+		isChange := i >= len(rt.with)
+		if (r.optional || isChange && hasOptionalRequest) && rt.lacksSources(err, given) {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}

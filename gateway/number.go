@@ -129,7 +129,7 @@ func ordered(lo, hi int) func(a, b any) (bool, error) {
 
 // equal reports whether a equals one of the other values.
 func equal(a, b any, more ...any) (bool, error) {
-	order, err := compare(a, b)
+	order, err := compare(asNames(a, b))
 	same := order == 0
 	switch x, y := reflect.ValueOf(a), reflect.ValueOf(b); {
 	case err == nil:
@@ -144,6 +144,16 @@ func equal(a, b any, more ...any) (bool, error) {
 		return same, nil
 	}
 	return equal(a, more[0], more[1:]...)
+}
+
+// asNames makes strings of two values, if one is a user and the other can be a user's name.
+func asNames(a, b any) (any, any) {
+	isUser := func(v any) bool { return reflect.TypeOf(v) == reflect.TypeFor[shownUser]() }
+	isName := func(v any) bool { return isUser(v) || exact(v) != nil || reflect.ValueOf(v).Kind() == reflect.String }
+	if isUser(a) && isName(b) || isUser(b) && isName(a) {
+		return fmt.Sprint(a), fmt.Sprint(b)
+	}
+	return a, b
 }
 
 func unequal(a, b any) (bool, error) {

@@ -184,11 +184,8 @@ func (s source) of(r *http.Request, user *User) (field, bool) {
 		}
 		return field{texts: values, inPath: true}, len(values) == 1
 	case "cookie":
-		cookie, err := r.Cookie(s.name)
-		if err != nil {
-			return field{}, false
-		}
-		return field{texts: []string{cookie.Value}}, true
+		value, ok := cookiesOf(r)[s.name]
+		return field{texts: []string{value}}, ok
 	}
 	value, ok := user.field(s.name)
 	return field{value: value}, ok

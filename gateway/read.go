@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"crypto/rand"
+	"errors"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -9,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
@@ -102,11 +105,46 @@ func (x *exchange) readAll(of *route, given fields) (data map[string]any, lists 
 		default:
 			data[r.name], err = x.read(of, r, at, given)
 		}
-		if err != nil {
+		switch {
+		case err == nil:
+		case r.optional && (isNotFound(err) || of.lacksSources(err, given)):
+			data[r.name] = of.nothing(r)
+		case event.CodeOf(err) == event.CodeNotFound || nobucket.Is(err):
+			return nil, nil, event.Errorf(event.CodeNotFound, "there is no such %s", r.name) // clients do not know the bucket
+		default:
 			return nil, nil, err
 		}
 	}
 	return data, lists, nil
+}
+
+// isNotFound reports whether a key or run is missing, or a handler has responded with 404.
+func isNotFound(err error) bool {
+	return nobucket.Is(err) || problemOf(err).Status == http.StatusNotFound
+}
+
+// lacksSources reports whether err only says that the client has not sent cookies, headers or parameters that from
+// names. A missing field of the user does not count: it may be the only reason why the client cannot see the page.
+func (rt *route) lacksSources(err error, given fields) bool {
+	wrong, ok := errors.AsType[invalid](err)
+	for _, f := range wrong {
+		name := fieldAt(f.Pointer)
+		ok = ok && given.text(name) == "" && slices.ContainsFunc(rt.from, func(s source) bool { return s.field == name && s.kind != "user" })
+	}
+	return ok
+}
+
+// nothing returns the value of an optional read that has found nothing.
+func (rt *route) nothing(r read) any {
+	switch {
+	case r.kind == "keys":
+		return []Entry{}
+	case r.kind == "events":
+		return []Happened{}
+	case rt.page == nil:
+		return nil
+	}
+	return map[string]any{} // {{if .order}} is false, and {{.order.total}} shows nothing
 }
 
 // read returns a key, a run or the response to a request.
@@ -123,17 +161,26 @@ func (x *exchange) read(of *route, r read, at string, given fields) (v any, err 
 	case "request":
 		var answer event.Recorded
 		answer, err = x.ask(r.request, given, of.ownNames())
+		if err == nil {
+			err = x.failureOf(r, answer)
+		}
 		v = decode(answer.DataContentType, answer.Data)
 	}
+	return v, err
+}
+
+// failureOf returns a response under with as a problem, if its status is an error. Before the defaults of 0.7, a page
+// ignores the status, except for the 404 of an optional request.
+func (x *exchange) failureOf(r read, answer event.Recorded) error {
+	reply, err := replyOf(&answer)
 	switch {
-	case event.CodeOf(err) != event.CodeNotFound && !nobucket.Is(err):
-		return v, err
-	case r.optional && of.page == nil:
-		return nil, nil
-	case r.optional:
-		return map[string]any{}, nil // {{if .order}} is false, and {{.order.total}} shows nothing
+	case r.optional && reply.status == http.StatusNotFound:
+	case x.site.defaults < defaults.V07:
+		return nil
+	case reply.status < http.StatusBadRequest:
+		return err
 	}
-	return nil, event.Errorf(event.CodeNotFound, "there is no such %s", r.name) // clients do not know the bucket
+	return problemWith(reply.status, answer)
 }
 
 // ShownRun is a run of a workflow as a page shows it.

@@ -38,6 +38,8 @@ type shape struct {
 	kinds, items kinds
 	// formatted: a string has a format, such as email. The check ignores formats, but handlers do not.
 	formatted bool
+	// keepsIndexes: an empty input keeps its place in an array.
+	keepsIndexes bool
 }
 
 // findProperties sets properties, open and others from the schema of the data.

@@ -166,6 +166,9 @@ func (l *loader) loadSite() {
 				r.fault(m.line, "%s", event.AsError(err).Message)
 			}
 			l.site.defaults = version
+			for _, t := range l.site.types {
+				t.keepsIndexes = version >= defaults.V07
+			}
 		case "silence":
 			l.site.silence = strings.Join(r.texts(m), ",")
 		case "cors":

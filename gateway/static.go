@@ -5,12 +5,20 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/oslimit"
+)
+
+const (
+	indexFile = "index.html"
+	wellKnown = ".well-known" // RFC 8615
 )
 
 // assets are a folder whose files are served as they are.
@@ -19,13 +27,15 @@ type assets struct {
 	files fs.FS                // which does not lead out of the site's folder, by symbolic links either
 	kept  map[string]*keptFile // small ones by their names
 	open  bool                 // exempt from the guard
+	// isWebRoot: as in a web server's root, a folder's URL gives its index.html, and .well-known is not hidden.
+	isWebRoot bool
 }
 
 func (a *assets) pattern() string { return "GET " + a.path }
 
 // parseAssets reads a member of static: the name of a folder, or {folder: NAME, open: true}.
 func (l *loader) parseAssets(r reader, m member) *assets {
-	made := &assets{path: m.name, kept: map[string]*keptFile{}}
+	made := &assets{path: m.name, kept: map[string]*keptFile{}, isWebRoot: l.site.defaults >= defaults.V07}
 	options := []member{m}
 	if options[0].value.Content != nil {
 		options = r.members(m.value, "folder", "open")
@@ -90,21 +100,52 @@ func (l *loader) readStatic(name string) (*keptFile, error) {
 	return newKeptFile(name, content), err
 }
 
-func (a *assets) isKept(r *http.Request) bool {
-	return a.kept[strings.TrimPrefix(r.URL.Path, a.path)] != nil
+// nameOf returns the name of the file that a request asks for.
+func (a *assets) nameOf(r *http.Request) string {
+	name := strings.TrimPrefix(r.URL.Path, a.path)
+	if a.isWebRoot && strings.HasSuffix(r.URL.Path, "/") {
+		return name + indexFile
+	}
+	return name
+}
+
+func (a *assets) isKept(r *http.Request) bool { return a.kept[a.nameOf(r)] != nil }
+
+// hides reports whether a file or one of its folders has a name that begins with a dot, as .git has.
+func (a *assets) hides(name string) bool {
+	return slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool {
+		return strings.HasPrefix(part, ".") && (part != wellKnown || !a.isWebRoot)
+	})
+}
+
+// redirectsToIndex adds the slash to the URL of a folder that has an index.html, so that the page's relative links work.
+func (a *assets) redirectsToIndex(w http.ResponseWriter, r *http.Request, folder string) bool {
+	if !a.isWebRoot {
+		return false
+	}
+	if info, err := fs.Stat(a.files, path.Join(folder, indexFile)); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	to := url.URL{Path: "./" + path.Base(folder) + "/", RawQuery: r.URL.RawQuery} // relative, so it keeps a proxy's prefix
+	w.Header().Set("Location", to.String())
+	w.WriteHeader(http.StatusTemporaryRedirect)
+	return true
 }
 
 var errNoFile = event.Errorf(event.CodeNotFound, "there is no such file")
 
 // serve sends a file. Browsers keep it, and ask each time whether it has changed.
 func (a *assets) serve(w http.ResponseWriter, r *http.Request) error {
-	name := strings.TrimPrefix(r.URL.Path, a.path)
+	name := a.nameOf(r)
 	if kept := a.kept[name]; kept != nil {
 		kept.serve(w, r)
 		return nil
 	}
-	if !fs.ValidPath(name) || strings.HasPrefix(name, ".") || strings.Contains(name, "/.") {
+	if !fs.ValidPath(name) || a.hides(name) {
 		return errNoFile
+	}
+	if a.redirectsToIndex(w, r, name) {
+		return nil
 	}
 	file, err := a.files.Open(name)
 	if err != nil {

@@ -19,6 +19,8 @@ type eventType struct {
 	properties map[string]shape
 	open       bool
 	others     shape
+	// keepsIndexes is set by the site's defaults, for all shapes.
+	keepsIndexes bool
 }
 
 // loadTypes reads types.yaml, if the site has one.
@@ -74,10 +76,12 @@ func (t *eventType) declares(field string) bool {
 func (t *eventType) takes(field string) bool { return t.open || t.declares(field) }
 
 func (t *eventType) shapeOf(field string) shape {
-	if s, ok := t.properties[field]; ok {
-		return s
+	s, ok := t.properties[field]
+	if !ok {
+		s = t.others
 	}
-	return t.others
+	s.keepsIndexes = t.keepsIndexes
+	return s
 }
 
 // isUnrecorded reports whether the type is a request that never enters the history.

@@ -252,3 +252,27 @@
   check: Code that reads such a value as a plain `dict`, or in another language, must allow for missing fields. The shorter JSON is another input, so a new run that repeats an older run gives such a call another effect id. Finish any repeated starts with the same `cause` first, and take a backup after the deploy.
   tests:
     - sdk/python/tests/flow/test_unset.py test_models_keep_their_unset_fields_inside_a_run
+
+- subject: Statuses under `with`
+  version: "0.7"
+  before: A gateway ignores the status of a response under `with`, and shows the page with the response's data.
+  after: A status of 400 or more becomes the page's status, and the client gets an error page.
+  check: If a page shows the data of such a response, let the handler respond without a status.
+  tests:
+    - gateway/reply_test.go TestDefaultsOfAStatusUnderWith
+
+- subject: Static files
+  version: "0.7"
+  before: A gateway responds with 404 for a static directory's URL, and for the files in `.well-known`.
+  after: A directory's URL serves its `index.html`, and the files in `.well-known` are served.
+  check: Make sure that these files may be public. If your guard decides by the path, it must treat `/admin/` like `/admin/index.html`.
+  tests:
+    - gateway/reply_test.go TestDefaultsOfStaticFiles
+
+- subject: Empty inputs of a form
+  version: "0.7"
+  before: A gateway omits an empty input from an array unless the items may be empty strings, so the later values move forward.
+  after: Each value keeps its index. An empty input before a value becomes `null`, or the form is rejected.
+  check: Allow `null` as an item if users may skip a row. Remove an empty hidden input that precedes a group of checkboxes.
+  tests:
+    - gateway/data_test.go TestDefaultsOfEmptyInputsInAnArray
