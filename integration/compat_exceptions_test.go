@@ -6,6 +6,7 @@ const warningHasCode = "a warning on standard error ends with its code"
 // exceptionKind belongs to the newest defaults. Empty the table after a release.
 var exceptions = map[string][]exception{
 	"edri": {
+		{"import", "txtar:25: no match", wrongResult, "a repeated import reports an id conflict again"},
 		{"input", "txtar:87: no match", textForPeople, warningHasCode},
 		{"input", "txtar:90: no match", textForPeople, warningHasCode},
 		{"input", "txtar:92: no match", textForPeople, warningHasCode},

@@ -4,11 +4,14 @@
 // The input is decompressed and converted to UTF-8 (text.go), then cut into lines or JSON values
 // (units.go, values.go). One goroutine parses these into batches (lines.go). The goroutine that
 // calls Run commits several batches at once (sender.go) and collects the bad lines (rejected.go).
-// Rows of CSV (table.go) and of Parquet (parquet.go) become lines of JSON first. Rows without ids
-// get their ids from the producer name (table_names.go).
+// Rows of Parquet (parquet.go) and of tables (table.go) become lines of JSON first. A table is CSV, or
+// has plain JSON records (records.go). Its rows without ids get their ids from the producer name
+// (table_names.go). A table is read whole and compared with the stored events (stored.go) before the first
+// commit, so all of its warnings come before anything is stored.
 //
 // Two things keep an event from being stored twice. Each commit saves its last line under a
 // producer name (producer.go), so an import continues after any failure (recover.go). And events
 // that are older than the deduplication window are looked up in the history first (history.go, known.go).
+// A repeated import finds the id conflicts of the lines that it skips in the history too (conflicts.go).
 // An import stays in one epoch: after a restore it fails, and names the lost lines (restore.go).
 package importer

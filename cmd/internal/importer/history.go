@@ -66,8 +66,16 @@ const (
 // find returns results for the lines whose events the history has: by index, the result
 // that the cluster would give if its window were larger.
 func (h *history) find(ctx context.Context, lines []line) (map[int]client.OpResult, error) {
-	if err := h.reach(ctx); err != nil || h.looked < max(h.first, 1) {
-		return nil, err // mostly: nothing is older than the window
+	if err := h.reach(ctx); err != nil {
+		return nil, err
+	}
+	return h.lookUp(ctx, lines)
+}
+
+// lookUp returns results for the lines whose events stand up to the position looked.
+func (h *history) lookUp(ctx context.Context, lines []line) (map[int]client.OpResult, error) {
+	if h.looked < max(h.first, 1) {
+		return nil, nil // mostly: nothing is older than the window
 	}
 	found := make(map[int]client.OpResult)
 	for i := range lines {

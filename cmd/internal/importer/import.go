@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -27,8 +28,10 @@ type Config struct {
 	Quiet    bool // leave out the note that a large file is being hashed
 	// KeepTimes gives no time to exported events that have none.
 	KeepTimes bool
-	// Table is set if the input is CSV.
+	// Table is set if the input is CSV, or has plain JSON records.
 	Table *table.Options
+	// FailOnWarning stores nothing if there is a warning about the table's columns or encoding, unless Silence has it.
+	FailOnWarning bool
 
 	// Note writes one line for the user. Required.
 	Note func(format string, args ...any)
@@ -46,13 +49,15 @@ func (cfg Config) newReporter() warnings.Reporter {
 type Import struct {
 	cfg      Config
 	in       *input
-	table    *table.Table // nil unless the input is CSV
+	table    *table.Table // nil unless the input is CSV or has plain JSON records
 	producer string
+	earlier  progress // of a table
+	warned   int      // warnings about the table that were not silenced
 	meter    meter
 }
 
 // Open opens the input. Without Config.Producer it reads the file once, to derive that name.
-// It always reads CSV once. ctx also ends later reads of CSV.
+// It always reads a table once. ctx also ends later reads of a table.
 func Open(ctx context.Context, cfg Config) (*Import, error) {
 	in, err := openInput(ctx, cfg.Path, cfg.Stdin)
 	if err != nil {
@@ -89,9 +94,9 @@ func (im *Import) Progress(took time.Duration) string { return im.meter.text(too
 
 // Run stores the events that the cluster lacks. Call it once. The summary is valid after an
 // error too. Bad lines are counted, and are an error only with Config.Strict.
-func (im *Import) Run(ctx context.Context, c *client.Client) (_ Summary, err error) {
-	if im.table != nil && im.cfg.Producer == "" {
-		if im.producer, err = im.adoptName(ctx, c); err != nil {
+func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
+	if im.table != nil {
+		if err := im.checkTable(ctx, c); err != nil {
 			return Summary{}, err
 		}
 	}
@@ -111,12 +116,28 @@ func (im *Import) Run(ctx context.Context, c *client.Client) (_ Summary, err err
 		err = o.confirm(ctx)
 	}
 	if im.table != nil && total.Skipped > 0 && im.cfg.Table.ConvertsCells() {
-		im.cfg.Note("skipped rows keep the values of their first import, even if flags such as --date-order, --decimal or --zone have changed; " +
+		im.cfg.Note("skipped rows keep the values of their first import, even if flags such as --date-order, --subject-column or --zone have changed; " +
 			"to store the rows again as new events, give another --type or --source")
 	}
 	err = total.nameLost(err)
 	total.Producer = im.producer
 	return total, err
+}
+
+// checkTable compares a table with the earlier imports and the stored events. It changes nothing in the cluster.
+func (im *Import) checkTable(ctx context.Context, c *client.Client) (err error) {
+	if im.cfg.Producer == "" {
+		if im.producer, err = im.adoptName(ctx, c); err != nil {
+			return err
+		}
+	}
+	if im.earlier, err = progressOf(ctx, c, im.producer); err != nil {
+		return err
+	}
+	if err := im.compareWithStored(ctx, c, im.earlier.done); err != nil {
+		return err
+	}
+	return im.checkWarnings()
 }
 
 // units begins to read the input. unit is "line", "event" or "row".
@@ -128,7 +149,11 @@ func (im *Import) units(ctx context.Context) (_ units, unit string, _ error) {
 	case im.in.parts != nil:
 		return &parquetUnits{parts: im.in.parts}, "event", nil
 	}
-	text, plain, err := textOf(im.in.reader)
+	var plain bool
+	text, err := interruptibly(ctx, func() (text *bufio.Reader, err error) { // waits for the first bytes
+		text, plain, err = textOf(im.in.reader)
+		return text, err
+	})
 	if err != nil {
 		return nil, "", err
 	}
@@ -164,20 +189,28 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	o.lines = unit == "line"
 	o.summed = o.summed || !o.lines // earlier versions counted lines
 	bad := rejects{note: im.cfg.Note, printable: im.cfg.Printable, unit: unit, path: im.in.rejectedPath(im.cfg.Rejected)}
+	report := func(r reject) {
+		if event.CodeOf(r.why) == event.CodeIDConflict {
+			im.rememberConflicts(ctx, o.client)
+		}
+		bad.add(r)
+	}
 	sd := &sender{
-		open: o.open, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
+		open: o.open, in: u, strict: im.cfg.Strict, report: report, meter: &im.meter,
 		times:   addedTimes{off: im.cfg.KeepTimes, reporter: im.cfg.newReporter()},
 		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
 	}
 	defer sd.history.known.close()
+	if im.rechecks() {
+		sd.skipped = &history{cluster: o.client, note: im.cfg.Note, anyTime: true}
+		defer sd.skipped.known.close()
+	}
 	sd.total.unit = unit
 	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)
 	bad.close()
-	if im.table != nil && sd.total.executed() > 0 {
-		for _, warning := range im.table.TypeChanges(sd.from.line) {
-			im.cfg.newReporter().Warn(warnings.CSVColumnType, warning)
-		}
+	if err == nil && sd.total.Unconfirmed > 0 { // the lost results may have been conflicts
+		im.rememberConflicts(ctx, o.client)
 	}
 	return sd.total, err
 }

@@ -28,7 +28,7 @@ func openInput(ctx context.Context, path string, stdin io.Reader) (*input, error
 	if path == "-" {
 		return &input{path: path, reader: stdin}, nil
 	}
-	file, err := os.Open(path)
+	file, err := interruptibly(ctx, func() (*os.File, error) { return os.Open(path) })
 	if err != nil {
 		return nil, fmt.Errorf("open input: %w", err)
 	}
@@ -67,18 +67,25 @@ func (in *input) content(ctx context.Context, unread io.Reader) (_ *io.SectionRe
 	if in.spool, err = unnamedFile(); err != nil {
 		return nil, err
 	}
-	var size int64
-	copied := make(chan error, 1)
-	go func() { // a read of a pipe cannot be interrupted; the goroutine then ends with the process
+	size, err := interruptibly(ctx, func() (int64, error) { return io.Copy(in.spool, unread) })
+	return io.NewSectionReader(in.spool, 0, size), err
+}
+
+// interruptibly returns the result of wait, or returns when ctx ends. Opening or reading a pipe cannot be
+// interrupted, so the goroutine then ends with the process.
+func interruptibly[T any](ctx context.Context, wait func() (T, error)) (none T, _ error) {
+	var result T
+	ended := make(chan error, 1)
+	go func() {
 		var err error
-		size, err = io.Copy(in.spool, unread)
-		copied <- err
+		result, err = wait()
+		ended <- err
 	}()
 	select {
-	case err := <-copied:
-		return io.NewSectionReader(in.spool, 0, size), err
+	case err := <-ended:
+		return result, err
 	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+		return none, context.Cause(ctx)
 	}
 }
 

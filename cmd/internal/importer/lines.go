@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -34,6 +35,8 @@ type batch struct {
 	lines  []line
 	bytes  int
 	offset int64 // of the input behind the last
+	// executed: earlier runs have executed these lines, so they are not sent.
+	executed bool
 }
 
 // end is the mark behind the batch.
@@ -51,7 +54,7 @@ var errOwn = errors.New("edri made this event itself")
 func (l *line) parse(text []byte, keepTimes bool) error {
 	r, err := event.DecodeExportedJSON(text)
 	if err != nil && isPlainRecord(text) {
-		return fmt.Errorf("%w; if this is a plain record, put it into the data of a CloudEvent, or import it as CSV", err)
+		return fmt.Errorf("%w; if this is a plain record, give --type or --type-column to store it as the data of a CloudEvent", err)
 	}
 	if err != nil {
 		return err
@@ -95,6 +98,7 @@ type found struct {
 type batcher struct {
 	in        units
 	done      mark // executed by earlier runs
+	recheck   bool // the lines up to done come in batches too
 	strict    bool
 	keepTimes bool
 	out       chan<- found
@@ -136,15 +140,17 @@ func (r *batcher) step(ctx context.Context) bool {
 	if err == nil && len(text) == 0 {
 		return r.in.buffered() || r.flush(ctx)
 	}
-	if r.batch.bytes+len(text) > maxBatchBytes && !r.flush(ctx) {
+	executed := at.number <= r.done.line
+	if (r.batch.bytes+len(text) > maxBatchBytes || r.batch.executed != executed) && !r.flush(ctx) {
 		return false
 	}
+	r.batch.executed = executed
 	n := len(r.batch.lines)
 	r.batch.lines = append(r.batch.lines, line{number: at.number, sum: r.sum & (1<<sumBits - 1)})
 	if err == nil {
 		err = r.batch.lines[n].parse(text, r.keepTimes)
 	}
-	if err == nil && at.number > r.done.line {
+	if err == nil && (!executed || r.recheck) {
 		r.batch.bytes += len(text)
 		r.batch.offset = at.offset
 		return !r.strict && n+1 < maxBatchLines && r.in.buffered() || r.flush(ctx)
@@ -168,7 +174,7 @@ func (r *batcher) end(ctx context.Context, why error) bool {
 }
 
 func (r *batcher) bad(ctx context.Context, at place, text []byte, why error) bool {
-	f := found{bad: why, line: at.number, text: append([]byte{}, text...)}
+	f := found{bad: why, line: at.number, text: bytes.Clone(text)}
 	if at.cut && !json.Valid(text) {
 		f.bad, f.text = fmt.Errorf("the input ends within this line: %w", why), nil
 	}

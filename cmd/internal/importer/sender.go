@@ -31,6 +31,8 @@ type sender struct {
 	open    func(context.Context) (producer, error)
 	in      units
 	history *history
+	// skipped checks the lines of earlier runs for conflicts. If it is nil, they are only counted.
+	skipped *history
 	strict  bool
 	report  func(reject)
 	meter   *meter
@@ -77,7 +79,7 @@ func (sd *sender) run(ctx context.Context) error {
 	// One batch is being read while one waits to be sent.
 	incoming := make(chan found, 1)
 	ctx, stopReading := context.WithCancel(ctx)
-	reader := batcher{in: sd.in, done: sd.from, strict: sd.strict, keepTimes: sd.times.off, out: incoming}
+	reader := batcher{in: sd.in, done: sd.from, recheck: sd.skipped != nil, strict: sd.strict, keepTimes: sd.times.off, out: incoming}
 	go reader.run(ctx)
 	// A read of a terminal or pipe cannot be interrupted; the goroutine then ends
 	// with the process.
@@ -145,6 +147,8 @@ func (sd *sender) take(ctx context.Context, f found) error {
 	case f.err != nil:
 		// The batches under way are stored all the same, so they must be counted.
 		return cmp.Or(sd.drain(ctx), f.err)
+	case f.batch != nil && f.batch.executed:
+		return sd.recheck(ctx, f.batch)
 	case f.batch != nil:
 		sd.times.warnOnce(f.batch)
 		sd.waiting = append(sd.waiting, f.batch)

@@ -1,12 +1,12 @@
 package importer
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"path/filepath"
 	"regexp"
@@ -16,17 +16,16 @@ import (
 	"github.com/edri-io/edri/internal/ui/table"
 )
 
-var (
-	beginsAsJSON = regexp.MustCompile(`^\s*(\[\s*)?\{\s*"`)
-	tableFile    = regexp.MustCompile(`(?i)\.[ct]sv(\.gz|\.zst)?$`)
-)
+var tableFile = regexp.MustCompile(`(?i)\.[ct]sv(\.gz|\.zst)?$`)
 
-// scanTable reads a CSV input once, and tells its warnings.
+// errNoTable is the error for an input whose events have their attributes already.
+var errNoTable = cli.Usagef("the input has CloudEvents or is Parquet, but --dry-run and the flags for rows and columns are for CSV and plain JSON records")
+
+// scanTable reads an input of CSV or of JSON records once, and tells its warnings.
 func (im *Import) scanTable(ctx context.Context) error {
 	if err := im.cfg.Table.Check(); err != nil {
 		return cli.Usagef("%w", err)
 	}
-	errNoTable := cli.Usagef("the input is JSON or Parquet, but --dry-run and the flags for rows and columns are for CSV; JSON must consist of CloudEvents")
 	if im.in.parts != nil {
 		return errNoTable
 	}
@@ -37,27 +36,43 @@ func (im *Import) scanTable(ctx context.Context) error {
 	if content.Size() >= largeInput/16 && !im.cfg.Quiet {
 		im.cfg.Note("reading the file to find the types of its columns")
 	}
-	im.table, err = table.Scan(func() (io.Reader, error) {
+	im.table, err = scan(im.in.path, *im.cfg.Table, func() (io.Reader, error) {
+		// Both sides of the decompression look at ctx, since either may read much and return little.
 		text, _, err := textOf(cancelable(ctx, io.NewSectionReader(content, 0, content.Size())))
-		if err != nil {
-			return nil, err
-		}
-		if begin := beginning(text, text.Buffered()); beginsAsJSON.Match(begin) || isParquet(begin) {
-			return nil, errNoTable
-		}
-		return text, nil
-	}, *im.cfg.Table)
-	if err != nil {
+		return cancelable(ctx, text), err
+	})
+	switch {
+	case err != nil:
 		return err
-	}
-	if im.cfg.Table.Type == "" && im.cfg.Table.TypeColumn == "" {
+	case im.cfg.Table.Type != "", im.cfg.Table.TypeColumn != "":
+	case im.table.IsJSON():
+		return cli.Usagef("the input has plain JSON records: %s", giveType)
+	default:
 		return errCSV
 	}
-	for _, found := range im.table.Warnings {
-		im.cfg.newReporter().Warn(found.Warning, found.Message)
-	}
+	im.warn(im.table.Warnings...)
 	im.meter.size = int64(im.table.Count)
 	return nil
+}
+
+// scan scans a text as CSV or as JSON records, by how it begins.
+func scan(path string, o table.Options, open func() (io.Reader, error)) (*table.Table, error) {
+	r, err := open()
+	if err != nil {
+		return nil, err
+	}
+	text := bufio.NewReaderSize(r, inputBuffer)
+	switch begin := beginning(text, inputBuffer); {
+	case isParquet(begin):
+		return nil, errNoTable
+	case !isJSON(path, begin, &o):
+		return table.Scan(open, o)
+	case hasCloudEvents(text):
+		return nil, errNoTable
+	case o.CSVFlag() != "":
+		return nil, cli.Usagef("the input is JSON, but %s is for CSV", o.CSVFlag())
+	}
+	return table.ScanJSON(open, cutRecords, o)
 }
 
 // isParquet also looks at the first byte of a page's header, since a table's first column may be named PAR1.
@@ -84,10 +99,15 @@ func (r *rowUnits) next() ([]byte, error) {
 	}
 	r.at = place{number: r.at.number + 1, offset: r.at.offset + 1, key: row.Key}
 	if row.Err != nil {
-		return row.JSON, fmt.Errorf("%w: %w", errUnreadable, row.Err)
+		return row.JSON, badRow{row.Err}
 	}
 	return row.JSON, nil
 }
+
+// badRow is errUnreadable with the row's own message.
+type badRow struct{ error }
+
+func (badRow) Is(target error) bool { return target == errUnreadable }
 
 // Preview is the result of a dry run. Its JSON form is stable.
 type Preview struct {
@@ -95,9 +115,12 @@ type Preview struct {
 	Rows    uint64          `json:"rows,string"`
 	Bad     uint64          `json:"bad,string"`
 	First   json.RawMessage `json:"first_event,omitempty"`
+
+	// Refusal is set if Config.FailOnWarning would forbid the import.
+	Refusal error `json:"-"`
 }
 
-// DryRun converts all rows of a CSV input without a cluster, and shows the first bad rows.
+// DryRun converts all rows without a cluster, and shows the first bad rows.
 func DryRun(ctx context.Context, cfg Config) (Preview, error) {
 	options := *cmp.Or(cfg.Table, &table.Options{})
 	if options.TypeColumn == "" {
@@ -115,17 +138,21 @@ func DryRun(ctx context.Context, cfg Config) (Preview, error) {
 	}
 	bad := rejects{note: cfg.Note, printable: cfg.Printable, unit: "row"}
 	defer bad.close()
-	p := Preview{Columns: im.table.Columns()}
+	p := Preview{Columns: im.table.Columns(), Refusal: im.checkWarnings()}
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
 			return p, nil
 		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return p, err
 		}
 		p.Rows++
-		if why := cmp.Or(row.Err, new(line).parse(row.JSON, true)); why != nil {
+		why := row.Err
+		if why == nil {
+			why = new(line).parse(row.JSON, true)
+		}
+		if why != nil {
 			p.Bad++
 			bad.add(reject{line: p.Rows, why: why})
 		} else if p.First == nil {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -17,16 +18,18 @@ import (
 // tableName is the default producer name of a table. It is the only record
 // of the file in the cluster, so it has the hashes by which a later version of the file is recognised.
 type tableName struct {
+	prefix                                    string // tablePrefix or recordsPrefix
 	header, all, unordered, first, last, path string
 	rows                                      uint64
 	hasIDs                                    bool // a column has the ids
 }
 
 const (
-	tablePrefix = "import-csv-"
-	tableFormat = tablePrefix + "%8s-%24s-%8s%8s%8s%8s-%d"
-	idsSuffix   = "-ids"
-	noPath      = "00000000" // of a pipe
+	tablePrefix   = "import-csv-"
+	recordsPrefix = "import-json-"
+	tableFormat   = "%8s-%24s-%8s%8s%8s%8s-%d"
+	idsSuffix     = "-ids"
+	noPath        = "00000000" // of a pipe
 )
 
 // ifNew is the remedy for a file that only looks like an imported file.
@@ -35,7 +38,7 @@ const ifNew = "If all of its rows are new events, give --producer with a new nam
 const allNew = "all rows of this file are stored as new events"
 
 func (n tableName) String() string {
-	name := fmt.Sprintf(tableFormat, n.header, n.all, n.unordered, n.first, n.last, n.path, n.rows)
+	name := n.prefix + fmt.Sprintf(tableFormat, n.header, n.all, n.unordered, n.first, n.last, n.path, n.rows)
 	if n.hasIDs {
 		name += idsSuffix
 	}
@@ -50,7 +53,11 @@ func (n tableName) resembles(other tableName) bool {
 }
 
 func parseTableName(name string) (n tableName, ok bool) {
-	_, err := fmt.Sscanf(name, tableFormat, &n.header, &n.all, &n.unordered, &n.first, &n.last, &n.path, &n.rows)
+	n.prefix = tablePrefix
+	if strings.HasPrefix(name, recordsPrefix) {
+		n.prefix = recordsPrefix
+	}
+	_, err := fmt.Sscanf(name, n.prefix+tableFormat, &n.header, &n.all, &n.unordered, &n.first, &n.last, &n.path, &n.rows)
 	n.hasIDs = strings.HasSuffix(name, idsSuffix)
 	return n, err == nil && n.String() == name
 }
@@ -59,8 +66,11 @@ func (im *Import) tableName() tableName {
 	d := &im.table.Digests
 	short := func(digest [sha256.Size]byte) string { return fmt.Sprintf("%.4x", digest) }
 	n := tableName{
-		header: short(d.Header), all: fmt.Sprintf("%.12x", d.All), unordered: fmt.Sprintf("%08x", d.Unordered),
+		prefix: tablePrefix, header: short(d.Header), all: fmt.Sprintf("%.12x", d.All), unordered: fmt.Sprintf("%08x", d.Unordered),
 		first: short(d.First), last: short(d.Last), path: noPath, rows: im.table.Count, hasIDs: !im.numbersRows(),
+	}
+	if im.table.IsJSON() {
+		n.prefix = recordsPrefix
 	}
 	if path, err := filepath.Abs(im.in.path); err == nil && im.in.file != nil {
 		n.path = short(sha256.Sum256([]byte(path)))
@@ -93,7 +103,7 @@ func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, erro
 	own := im.tableName()
 	var related []*earlierTable
 	var others []tableName
-	for p, err := range c.Producers(ctx, tablePrefix, client.Linearizable) {
+	for p, err := range c.Producers(ctx, own.prefix, client.Linearizable) {
 		n, ok := parseTableName(p.Name)
 		switch {
 		case err != nil:
@@ -112,7 +122,7 @@ func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, erro
 	if len(related) == 0 {
 		return own.String(), im.checkOthers(own, others)
 	}
-	if err := im.compare(related); err != nil {
+	if err := im.compare(ctx, related); err != nil {
 		return "", err
 	}
 	var longest *earlierTable
@@ -183,7 +193,7 @@ func (im *Import) checkNew(own tableName, related []*earlierTable) error {
 }
 
 // compare reads the file, and sets begins and covers.
-func (im *Import) compare(related []*earlierTable) error {
+func (im *Import) compare(ctx context.Context, related []*earlierTable) error {
 	endingAt := map[uint64][]*earlierTable{}
 	for _, e := range related {
 		endingAt[e.done.line] = append(endingAt[e.done.line], e)
@@ -199,7 +209,7 @@ func (im *Import) compare(related []*earlierTable) error {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if row.Err == nil {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -86,7 +87,7 @@ func TestRowsWithoutIDsAreStoredOnce(t *testing.T) {
 		{what: "the second version", file: "c", rows: "x,1 x,1 y,2 x,1", err: "older version"},
 		{what: "sorted after growing", file: "a", rows: "y,2 x,1 x,1 x,1 x,many", err: "has changed"},
 		{what: "renamed and grown", file: "d", rows: "x,1 x,1 z,3 z,4", err: "begins with all rows"},
-		{what: "confirmed", file: "d", rows: "x,1 x,1 z,3 z,4", asNamed: true, stored: 1},
+		{what: "confirmed", file: "d", rows: "x,1 x,1 z,3 z,4", asNamed: true, stored: 1, note: "from string to number"},
 		{what: "a bad row", file: "e", rows: "e,1 f g,3", stored: 2, note: "bad row"},
 		{what: "sorted", file: "e", rows: "g,3 f e,1", err: "has changed"},
 		{what: "grown at the top", file: "e", rows: "d,0 e,1 f g,3", err: "has changed"},
@@ -136,6 +137,29 @@ func TestATableIsStoredOnceAfterAnInterruptionAndWithoutItsName(t *testing.T) {
 	last := must(s.run(t.Context(), s.csv("c", rows)))
 	if got := len(s.events()); got != 6*maxBatchLines || last.Duplicates != 6*maxBatchLines {
 		t.Errorf("%d events after %+v", got, last)
+	}
+}
+
+// A repeated import after an upgrade relies on these values of release 0.6.0.
+func TestNamesIDsAndProgressOfRowsNeverChange(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	const text = "Orders\nid;a;a;;n\n1;\"K\xf6ln\";x;;1.234,5\n2;y;z;;7\n"
+	must(s.run(t.Context(), Config{Path: "-", Stdin: strings.NewReader(text), Table: &table.Options{Type: "sale", Stream: "s/", StreamColumn: "id"}}))
+	must(s.run(t.Context(), Config{Path: "-", Stdin: strings.NewReader(text), Table: &table.Options{Type: "named"}, Producer: "mine"}))
+	var got []string
+	for p, err := range s.Producers(t.Context(), "", client.Linearizable) {
+		got = append(got, fmt.Sprint(must(p, err).Name, " ", p.Last))
+	}
+	for _, e := range s.events() {
+		got = append(got, e.ID)
+	}
+	want := []string{
+		"import-csv-c6cb5a0b-07295759bf6e3636bc5383ce-5ee43c2345ce2e037db9b75b00000000-2 9223372036894084113", "mine 9223372036898829341",
+		"07295759bf6e3636bc5383ce-1", "07295759bf6e3636bc5383ce-2", "3fd30542fe3f61b14bd4a4b2-1", "3fd30542fe3f61b14bd4a4b2-2",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -54,22 +54,30 @@ func beginning(r *bufio.Reader, n int) []byte {
 }
 
 // errCSV is the error for a table. Only its owner knows the meaning of the columns.
-var errCSV = errors.New("the input is CSV: give the events' type with --type or --type-column; --dry-run shows the columns")
+var errCSV = errors.New("the input is CSV: " + giveType)
+
+const giveType = "give the events' type with --type or --type-column; --dry-run shows the columns"
 
 // unitsOf cuts text into lines or into JSON values, by how it begins.
 func unitsOf(text *bufio.Reader) (u units, lines bool, err error) {
 	_ = beginning(text, 1) // waits for some input; more of it may be long in coming
 	begin := beginning(text, text.Buffered())
-	first := bytes.TrimSpace(begin)
-	switch {
-	case bytes.HasPrefix(first, []byte("[")):
-		return newValueReader(text, true), false, nil
-	case goesOverLines(first):
-		return newValueReader(text, false), false, nil
-	case isTable(begin):
+	u, lines = jsonUnits(text, begin)
+	if lines && isTable(begin) {
 		return nil, false, errCSV
 	}
-	return newLineReader(text), true, nil
+	return u, lines, nil
+}
+
+// jsonUnits is unitsOf for a text that is no table.
+func jsonUnits(text *bufio.Reader, begin []byte) (_ units, lines bool) {
+	switch first := bytes.TrimSpace(begin); {
+	case bytes.HasPrefix(first, []byte("[")):
+		return newValueReader(text, true), false
+	case goesOverLines(first):
+		return newValueReader(text, false), false
+	}
+	return newLineReader(text), true
 }
 
 // goesOverLines reports whether b begins with a JSON object that does not end on its

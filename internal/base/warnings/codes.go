@@ -36,9 +36,11 @@ var (
 	HiddenStream            = Warning{Code: "hidden-stream"}
 	IgnoredFlag             = Warning{Code: "ignored-flag"}
 	ImportAddsTimes         = Warning{Code: "import-adds-times"}
+	ImportChangesType       = Warning{Code: "import-changes-type"}
 	ImportRepeatsRows       = Warning{Code: "import-repeats-rows"}
 	IncompletePurge         = Warning{Code: "incomplete-purge"}
 	JitterSkipsFires        = Warning{Code: "jitter-skips-fires"}
+	JSONColumnType          = Warning{Code: "json-column-type"}
 	LateWatch               = Warning{Code: "late-watch"}
 	ListIgnoresAt           = Warning{Code: "list-ignores-at"}
 	LiteralStar             = Warning{Code: "literal-star"}

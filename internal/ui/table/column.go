@@ -27,17 +27,20 @@ var missing = []string{"NA", "N/A", "n/a", "#N/A", "<NA>", "NaN", "nan", "NaT", 
 type Column struct {
 	Name string `json:"name"`
 	Type string `json:"type"` // string, number, boolean or time
-	// Note says why a column with numbers or times has the type string.
+	// Note says why a column with numbers or times has the type string, or which other type a field of JSON has.
 	Note string `json:"note,omitempty"`
 }
 
+// maxShown is how many characters of a cell a message shows.
+const maxShown = 60
+
 // example is a cell for a message.
 type example struct {
-	line int
+	place
 	cell string
 }
 
-func (e example) String() string { return fmt.Sprintf("line %d has %.60q", e.line, e.cell) }
+func (e example) String() string { return fmt.Sprintf("%s has %.*q", e.place, maxShown, e.cell) }
 
 // keepFirst sets e, unless it is set already.
 func (e *example) keepFirst(next example) {
@@ -99,8 +102,7 @@ type column struct {
 	eventTime bool   // its dates are the events' times
 	used      bool   // it has a name or a cell
 
-	// types has an entry for the first cell, and for each cell that changed the apparent type.
-	types  []typeSince
+	first  example // the first value
 	marker example // the first word for an absent value
 
 	values, booleans, amounts int
@@ -122,6 +124,7 @@ func (c *column) observe(at example) {
 		return
 	}
 	c.values++
+	c.first.keepFirst(at)
 	if strings.EqualFold(at.cell, "true") || strings.EqualFold(at.cell, "false") {
 		c.booleans++
 	}
@@ -171,11 +174,13 @@ func (c *column) observeTime(at example) {
 
 // moment also takes 20260301, in the column of the events' times.
 func (c *column) moment(cell string) (moment, bool) {
-	if c.eventTime && len(cell) == len("20060102") && isDigits(cell) {
+	if c.eventTime && isCompactDate(cell) {
 		return moment{date: [3]string{cell[:4], cell[4:6], cell[6:]}}, true
 	}
 	return parseMoment(cell)
 }
+
+func isCompactDate(cell string) bool { return len(cell) == len("20060102") && isDigits(cell) }
 
 func numberIn(style, cell string) (string, bool) {
 	if style == "comma" {
@@ -204,6 +209,6 @@ func (c *column) apparentType() string {
 // typeOf returns the type of a column with only this cell.
 func typeOf(cell string) string {
 	var c column
-	c.observe(example{1, trim(cell)})
+	c.observe(example{place{line: 1}, trim(cell)})
 	return c.apparentType()
 }

@@ -11,14 +11,18 @@ import (
 
 // decide gives each column its type and style, once all cells are counted.
 func (t *Table) decide() error {
+	columns := t.columns
+	if t.dateAt >= 0 {
+		columns = append(slices.Clip(columns), t.times)
+	}
 	var shown []string // the styles that some column proves
-	for _, c := range t.columns {
+	for _, c := range columns {
 		c.Type = c.apparentType()
-		if styles := c.styles(); len(styles) == 1 {
+		if styles := c.styles(); len(styles) == 1 && !slices.Contains(shown, styles[0]) {
 			shown = append(shown, styles[0])
 		}
 	}
-	for _, c := range t.columns {
+	for _, c := range columns {
 		var err error
 		switch c.Type {
 		case typeNumber:
@@ -152,14 +156,14 @@ func (t *Table) checkHeader(first record) error {
 	if fields := strings.Fields(strings.Join(header.cells, " ")); len(header.cells) == 1 && len(fields) > 1 &&
 		!slices.ContainsFunc(fields, func(field string) bool { return typeOf(field) != typeNumber }) {
 		return fmt.Errorf("%s, which looks like numbers between spaces and not like a header: separate the cells with commas, and give --columns",
-			example{header.line, header.cells[0]})
+			example{header.place, header.cells[0]})
 	}
 	onlyWords := !slices.ContainsFunc(first.cells, func(cell string) bool { return typeOf(cell) != typeString })
 	for i, c := range t.columns {
 		name := trim(header.cells[i])
 		isYear := i > 0 && len(name) == 4 && name >= "1900" && name < "2100" && isDigits(name)
-		if kind := typeOf(name); kind != typeString && kind == c.apparentType() && !isYear {
-			return fmt.Errorf("%s, which does not look like a column's name: give --header-line, or --columns if the file has no header", example{header.line, name})
+		if kind := typeOf(name); kind != typeString && (t.Count == 0 || kind == c.apparentType()) && !isYear {
+			return fmt.Errorf("%s, which does not look like a column's name: give --header-line, or --columns if the file has no header", example{header.place, name})
 		}
 		for _, typed := range []*tally{&c.numbers, &c.times} {
 			isOnlyOther := typed.count > 0 && typed.count == c.values-1 && typed.other.line == first.line

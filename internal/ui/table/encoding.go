@@ -24,14 +24,14 @@ var notWestern = regexp.MustCompile(`[À-ÿ]{4}|\pL[¹³¿¥£¾ƒˆ‡†‰‚
 
 // encodingNamed returns nil for an unknown name.
 func encodingNamed(name string) encoding.Encoding {
-	e, err := htmlindex.Get(cmp.Or(name, "windows-1252"))
+	e, err := htmlindex.Get(cmp.Or(name, assumedPage.name))
 	if err != nil {
 		e, _ = ianaindex.IANA.Encoding(name) // has the code pages of DOS
 	}
 	return e
 }
 
-// checkEncoding fails if a record was decoded wrongly. It warns once of an encoding that is only assumed.
+// checkEncoding fails if a record was decoded wrongly.
 func (t *Table) checkEncoding(r record) error {
 	assumed := t.options.Encoding == ""
 	for _, cell := range r.cells {
@@ -41,13 +41,39 @@ func (t *Table) checkEncoding(r record) error {
 		case !utf8.ValidString(cell):
 			return fmt.Errorf("line %d %w", r.line, errNotUTF8)
 		case t.encoding == nil, utf8.RuneCountInString(cell) == len(cell):
-		case strings.ContainsRune(cell, utf8.RuneError), assumed && notWestern.MatchString(cell):
-			return fmt.Errorf("the file is not UTF-8, and as %s, %s: give the right --encoding",
-				cmp.Or(t.options.Encoding, "windows-1252"), example{r.line, cell})
-		case assumed && !t.toldEncoding:
-			t.toldEncoding = true
-			t.warn(warnings.CSVEncoding, "the file is not UTF-8, so it is read as windows-1252, and %s; if that is wrong, give --encoding", example{r.line, cell})
+		case assumed && (strings.ContainsRune(cell, utf8.RuneError) || notWestern.MatchString(cell)):
+			return t.refuseEncoding(example{r.place, cell})
+		case strings.ContainsRune(cell, utf8.RuneError):
+			return t.misread(example{r.place, cell})
 		}
 	}
 	return nil
+}
+
+// refuseEncoding returns the error for a cell that cannot be Windows-1252.
+func (t *Table) refuseEncoding(cell example) error {
+	g, err := t.guessEncoding()
+	if err != nil {
+		return err
+	}
+	if len(g.likely) > 0 {
+		return t.misread(g)
+	}
+	return t.misread(cell)
+}
+
+func (t *Table) misread(evidence fmt.Stringer) error {
+	return fmt.Errorf("the file is not UTF-8, and as %s, %s: give the right --encoding", cmp.Or(t.options.Encoding, assumedPage.name), evidence)
+}
+
+// warnOfEncoding warns if the encoding is only assumed.
+func (t *Table) warnOfEncoding() error {
+	if t.encoding == nil || t.options.Encoding != "" {
+		return nil
+	}
+	g, err := t.guessEncoding()
+	if err == nil && g.suspect.line != 0 {
+		t.warn(warnings.CSVEncoding, "the file is not UTF-8, so it is read as windows-1252, and %s; give the right --encoding, even if that is windows-1252", g)
+	}
+	return err
 }

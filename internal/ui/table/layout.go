@@ -56,7 +56,7 @@ func findLayout(sample []byte, o *Options) (layout, error) {
 }
 
 func tryLayout(sample []byte, separator byte, from int, untitled bool) layout {
-	l := layout{separator: separator, header: record{line: from}}
+	l := layout{separator: separator, header: record{place: place{line: from}}}
 	in := records{in: bufio.NewReader(bytes.NewReader(sample)), separator: separator}
 	var rows []record
 	for err := in.skipTo(from); err == nil && len(rows) < sampleRecords; {
@@ -133,13 +133,15 @@ func columnNames(header []string) []string {
 		names[i] = strings.Join(strings.Fields(trim(cell)), " ")
 		owner[names[i]] = i + 1
 	}
+	repeats := map[string]int{} // by name, how many of its numbers are taken
 	for i, base := range names {
 		if base == "" {
 			base = fmt.Sprintf("column_%d", i+1)
 		}
 		name := base
-		for n := 2; owner[name] != 0 && owner[name] != i+1; n++ {
-			name = fmt.Sprintf("%s_%d", base, n)
+		for owner[name] != 0 && owner[name] != i+1 {
+			repeats[base]++
+			name = fmt.Sprintf("%s_%d", base, repeats[base]+1)
 		}
 		names[i], owner[name] = name, i+1
 	}

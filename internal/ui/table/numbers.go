@@ -43,19 +43,21 @@ func parseNumber(cell, decimal, thousands string) (string, bool) {
 // cutWhole returns the leading digits, without the marks between groups of three.
 func cutWhole(s, thousands string) (whole, rest string) {
 	whole, rest = cutDigits(s)
-	if whole == "" || len(whole) > 3 {
+	if whole == "" || len(whole) > 3 || rest == "" {
 		return whole, rest
 	}
+	digits := []byte(whole)
+	behindMarks := len(s) - 1 - strings.LastIndexAny(s, ".,") // the length of the end without a point or comma
 	for {
 		after, ok := cutAnyPrefix(rest, thousands, "\u00a0", "\u202f", "'", "’")
-		if !ok && strings.ContainsAny(rest, ".,") { // 601 234 567 alone may be a telephone number
+		if !ok && len(rest) > behindMarks { // 601 234 567 alone may be a telephone number
 			after, ok = strings.CutPrefix(rest, " ")
 		}
 		group, after := cutDigits(after)
 		if !ok || len(group) != 3 {
-			return whole, rest
+			return string(digits), rest
 		}
-		whole, rest = whole+group, after
+		digits, rest = append(digits, group...), after
 	}
 }
 

@@ -18,7 +18,10 @@ type Options struct {
 	// With StreamColumn, Stream is a prefix.
 	Type, Stream, Source string
 	// These columns have each row's attributes. They also stay in the data.
-	TypeColumn, StreamColumn, IDColumn, TimeColumn string
+	// In JSON, a column is a path such as actor.login.
+	TypeColumn, StreamColumn, IDColumn, SubjectColumn, TimeColumn string
+	// DateColumn has the dates, if TimeColumn has only times of day.
+	DateColumn string
 
 	Separator  string   // one character, or "tab"; default: detected
 	Encoding   string   // of a file that is not UTF-8; default Windows-1252
@@ -54,14 +57,33 @@ func (o *Options) Check() error {
 		return fmt.Errorf("--zone %q: is unknown; give a name such as UTC or Europe/Berlin", o.Zone)
 	case o.TimeUnit != "" && (unixUnits[o.TimeUnit] == 0 || o.TimeColumn == ""):
 		return fmt.Errorf("--time-unit %q: must be s, ms, us or ns, and needs --time-column", o.TimeUnit)
+	case o.DateColumn != "" && (o.TimeColumn == "" || o.TimeUnit != ""):
+		return errors.New("--date-column needs a --time-column with times of day; for dates alone, give only --time-column")
 	}
 	sample := event.Event{ID: "1", Source: o.source(), Type: cmp.Or(o.Type, "row")}
 	return cmp.Or(sample.Validate(), event.CheckUnreserved(o.Stream, o.Type))
 }
 
-// ConvertsCells reports whether an option says how cells become values or times.
+// CSVFlag returns an option that has no meaning for JSON, as a flag. It returns "" if none is set.
+func (o *Options) CSVFlag() string {
+	switch {
+	case o.Separator != "":
+		return "--separator"
+	case o.HeaderLine != 0:
+		return "--header-line"
+	case o.Columns != nil:
+		return "--columns"
+	case o.ShortRows:
+		return "--short-rows"
+	case o.Decimal != "":
+		return "--decimal"
+	}
+	return ""
+}
+
+// ConvertsCells reports whether an option says how cells become values, subjects or times.
 func (o *Options) ConvertsCells() bool {
-	return cmp.Or(o.TimeColumn, o.Decimal, o.DateOrder, o.Zone) != "" || len(o.Strings) > 0 || len(o.Nulls) > 0
+	return cmp.Or(o.SubjectColumn, o.TimeColumn, o.Decimal, o.DateOrder, o.Zone) != "" || len(o.Strings) > 0 || len(o.Nulls) > 0
 }
 
 // source does not depend on the file's name, so a renamed file has the same events.

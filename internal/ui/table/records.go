@@ -12,11 +12,34 @@ import (
 // maxRecordBytes bounds the memory that a quote without an end can take.
 const maxRecordBytes = 8 << 20
 
+// place is where a record begins.
+type place struct {
+	line int // from 1
+	// ordinal: line counts the records, because the file is JSON that has not one record on each line.
+	ordinal bool
+}
+
+func (p place) String() string {
+	if p.ordinal {
+		return fmt.Sprintf("record %d", p.line)
+	}
+	return fmt.Sprintf("line %d", p.line)
+}
+
 // record is a row of the file, as strings.
 type record struct {
+	place
 	cells      []string
-	line       int  // on which it begins, from 1
-	strayQuote bool // text follows a closing quote
+	strayQuote bool    // text follows a closing quote
+	object     *object // nil in CSV
+}
+
+// source returns the cells that the file has. A record of JSON is a single cell.
+func (r record) source() []string {
+	if r.object != nil {
+		return []string{r.object.text}
+	}
+	return r.cells
 }
 
 // extent is the number of cells up to the last cell that is not blank.
@@ -48,9 +71,10 @@ func trim(cell string) string {
 type records struct {
 	in        *bufio.Reader
 	separator byte
-	lines     int // ended so far
-	size      int // of the current record
-	width     int // of the last record
+	lines     int    // ended so far
+	size      int    // of the current record
+	total     uint64 // the bytes that were read
+	width     int    // of the last record
 	cell      []byte
 }
 
@@ -65,7 +89,7 @@ func (rs *records) next() (record, error) {
 }
 
 func (rs *records) read() (record, error) {
-	r := record{line: rs.lines + 1, cells: make([]string, 0, rs.width)}
+	r := record{place: place{line: rs.lines + 1}, cells: make([]string, 0, rs.width)}
 	rs.size = 0
 	for {
 		last, err := rs.readCell(&r)
@@ -92,6 +116,7 @@ var (
 func (rs *records) readCell(r *record) (last bool, _ error) {
 	rs.cell = rs.cell[:0]
 	quoted := false
+	bare := false // a quote has followed other text, so no later quote opens the cell
 	for {
 		c, err := rs.readByte()
 		switch {
@@ -99,7 +124,11 @@ func (rs *records) readCell(r *record) (last bool, _ error) {
 			return true, nil
 		case err != nil, c == rs.separator:
 			return false, err
-		case c == '"' && !quoted && len(bytes.TrimLeft(rs.cell, " \ufeff")) == 0:
+		case c == '"' && !quoted && !bare:
+			if bare = len(bytes.TrimLeft(rs.cell, " \ufeff")) > 0; bare {
+				rs.cell = append(rs.cell, c)
+				continue
+			}
 			quoted = true
 			if err := rs.readQuoted(); err != nil {
 				return false, err
@@ -137,6 +166,7 @@ func (rs *records) readByte() (byte, error) {
 		return 0, err
 	}
 	rs.size++
+	rs.total++
 	if rs.size > maxRecordBytes {
 		return 0, errLong
 	}

@@ -16,7 +16,7 @@ import (
 // Row is a row as an event. Its slices are valid until the next call of Next.
 type Row struct {
 	// JSON is a CloudEvent. If Err is set, it also has the member "cells", which makes it invalid
-	// until a person has corrected it.
+	// until a person has corrected it. JSON is nil for a record that has no text to correct.
 	JSON []byte
 	Err  error
 	// Key is equal for rows with the same cells and attributes, whatever types their columns have.
@@ -26,7 +26,7 @@ type Row struct {
 // Rows reads the rows of a table.
 type Rows struct {
 	table    *Table
-	in       *records
+	next     func() (record, error)
 	idPrefix string
 	count    uint64
 	row      Row
@@ -38,14 +38,20 @@ func (t *Table) Rows(idPrefix string) (*Rows, error) {
 	if err != nil {
 		return nil, err
 	}
+	rows := &Rows{table: t, idPrefix: idPrefix}
+	if t.json != nil {
+		rows.next = t.objects(text)
+		return rows, nil
+	}
 	in, _, err := t.readHeader(text)
-	return &Rows{table: t, in: in, idPrefix: idPrefix}, err
+	rows.next = t.csvRows(in)
+	return rows, err
 }
 
 // Next returns the next row, or io.EOF.
 func (rs *Rows) Next() (Row, error) {
 	t, o := rs.table, &rs.table.options
-	r, err := t.nextRow(rs.in)
+	r, err := rs.next()
 	if err != nil {
 		return Row{}, err
 	}
@@ -54,7 +60,7 @@ func (rs *Rows) Next() (Row, error) {
 	id := rs.required(r, t.idAt)
 	kind := o.Type + rs.required(r, t.typeAt)
 	stream := o.Stream + rs.required(r, t.streamAt)
-	rs.row.Key = appendCells(appendCells(rs.row.Key, r), record{cells: []string{o.source(), id, kind, stream}})
+	rs.row.Key = appendCells(appendCells(rs.row.Key, r.source()), []string{o.source(), id, kind, stream})
 	if t.idAt < 0 {
 		id = rs.idPrefix + strconv.FormatUint(rs.count, 10)
 	}
@@ -62,30 +68,46 @@ func (rs *Rows) Next() (Row, error) {
 	rs.member("source", o.source())
 	rs.member("type", kind)
 	rs.member(event.AttrStream, stream)
+	rs.member("subject", t.attribute(r, t.subjectAt))
 	rs.member("time", rs.eventTime(r))
 	rs.data(r)
 	rs.row.Err = cmp.Or(rs.row.Err, event.CheckUnreserved(stream, kind))
 	if rs.row.Err != nil {
-		cells, _ := json.Marshal(r.cells) // strings never fail
+		cells, _ := json.Marshal(r.source()) // strings never fail
 		rs.row.JSON = append(append(rs.row.JSON, `,"cells":`...), cells...)
 		rs.row.Key = append(rs.row.Key, '!')
 	}
 	rs.row.JSON = append(rs.row.JSON, '}')
+	if r.object != nil && r.object.text == "" {
+		rs.row.JSON = nil
+	}
 	return rs.row, nil
 }
 
 // fail keeps the row's first error.
 func (rs *Rows) fail(r record, at int, err error) {
-	if err != nil && rs.row.Err == nil {
-		rs.row.Err = fmt.Errorf("%s in column %q: %w", example{r.line, rs.table.cell(r, at)}, rs.table.columns[at].Name, err)
+	rs.failAt(example{r.place, rs.table.cell(r, at)}, rs.table.columns[at], err)
+}
+
+func (rs *Rows) failAt(cell example, c *column, err error) {
+	if rs.row.Err == nil {
+		rs.row.Err = fmt.Errorf("%s in column %q: %w", cell, c.Name, err)
 	}
 }
 
 // required returns the cell of an attribute, or "" if the attribute has no column.
 func (rs *Rows) required(r record, at int) string {
-	cell := rs.table.cell(r, at)
-	if at >= 0 && rs.table.columns[at].isNull(cell) {
+	if at >= 0 && rs.table.attribute(r, at) == "" {
 		rs.fail(r, at, errors.New("the event needs a value there"))
+	}
+	return rs.table.cell(r, at)
+}
+
+// attribute returns a cell, or "" if that stands for no value.
+func (t *Table) attribute(r record, at int) string {
+	cell := t.cell(r, at)
+	if at < 0 || t.columns[at].isNull(cell) {
+		return ""
 	}
 	return cell
 }
@@ -100,13 +122,15 @@ func (rs *Rows) member(name, value string) {
 // eventTime requires a value, since an event without a time would count as an event of the import's day.
 func (rs *Rows) eventTime(r record) string {
 	t := rs.table
-	cell := rs.required(r, t.timeAt)
+	rs.required(r, t.dateAt)
+	rs.required(r, t.timeAt)
+	cell := t.timeCell(r)
 	if cell == "" {
 		return ""
 	}
 	at, err := t.instant(cell)
 	if err != nil {
-		rs.fail(r, t.timeAt, err)
+		rs.failAt(example{r.place, cell}, t.times, err)
 		return cell
 	}
 	return at.UTC().Format(time.RFC3339Nano)
@@ -116,7 +140,7 @@ func (t *Table) instant(cell string) (time.Time, error) {
 	if t.options.TimeUnit != "" {
 		return parseUnix(cell, unixUnits[t.options.TimeUnit])
 	}
-	m, wall, err := t.columns[t.timeAt].wall(cell)
+	m, wall, err := t.times.wall(cell)
 	if err != nil {
 		return wall, err
 	}
@@ -124,16 +148,18 @@ func (t *Table) instant(cell string) (time.Time, error) {
 }
 
 func (rs *Rows) data(r record) {
-	b := append(rs.row.JSON, `,"data":{`...)
-	begin := len(b)
-	for i, c := range rs.table.columns {
-		if !c.used {
-			continue
+	if r.object != nil {
+		if r.object.err == nil {
+			rs.row.JSON = append(append(rs.row.JSON, `,"data":`...), r.object.data...)
 		}
-		if len(b) > begin {
+		return
+	}
+	b := append(rs.row.JSON, `,"data":{`...)
+	for n, at := range rs.table.members {
+		if n > 0 {
 			b = append(b, ',')
 		}
-		b = rs.appendValue(append(event.AppendQuoted(b, c.Name), ':'), r, i)
+		b = rs.appendValue(append(event.AppendQuoted(b, rs.table.columns[at].Name), ':'), r, at)
 	}
 	rs.row.JSON = append(b, '}')
 }

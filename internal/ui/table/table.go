@@ -15,11 +15,13 @@ import (
 
 	"golang.org/x/text/encoding"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/base/zones"
 )
 
-var totalsLabel = regexp.MustCompile(`(?i)^(grand )?(totals?|sum):?$`)
+// maxEventTypes is how many types of events are compared with the stored events.
+const maxEventTypes = 1000
 
 // Table is a scanned file.
 type Table struct {
@@ -27,19 +29,23 @@ type Table struct {
 	Digests  Digests
 	Warnings []warnings.Finding
 
-	open         func() (io.Reader, error)
-	options      Options
-	zone         *time.Location    // nil: not given
-	encoding     encoding.Encoding // nil: UTF-8
-	toldEncoding bool
-	layout       layout
-	padded       bool // the header has a space behind each separator
-	columns      []*column
+	open     func() (io.Reader, error)
+	options  Options
+	zone     *time.Location    // nil: not given
+	encoding encoding.Encoding // nil: UTF-8
+	csvFormat
+	json *jsonFormat // nil: the file is CSV
+
+	columns []*column
 	// The indexes of the attributes' columns, or -1.
-	typeAt, streamAt, idAt, timeAt int
+	typeAt, streamAt, idAt, subjectAt, dateAt, timeAt int
+	// times is the column of the events' times, or nil. If it joins two columns, it is not among the columns.
+	times      *column
+	eventTypes map[string]bool
 }
 
-// Digests are hashes of cells. They do not depend on the encoding, the separator, quotes, titles or blank rows.
+// Digests are hashes of cells. They do not depend on the encoding, the separator, quotes, titles or blank rows,
+// nor on the white space and the array around JSON records.
 type Digests struct {
 	Header      [sha256.Size]byte // with the events' source
 	All         [sha256.Size]byte // Header and all rows
@@ -47,63 +53,46 @@ type Digests struct {
 	Unordered   uint32            // all rows, in any order
 }
 
-// Scan reads a whole file. Each call of open returns the text from its beginning, without a
+// Scan reads a whole CSV file. Each call of open returns the text from its beginning, without a
 // byte-order mark, and with UTF-16 converted to UTF-8.
 func Scan(open func() (io.Reader, error), o Options) (*Table, error) {
+	return scanWith(open, o, (*Table).scanCSV)
+}
+
+// scanWith scans the text as UTF-8, and again in another encoding if it is not UTF-8.
+func scanWith(open func() (io.Reader, error), o Options, scan func(*Table) error) (*Table, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
-	t := &Table{open: open, options: o}
-	err := t.scan()
+	t := newTable(open, o, nil)
+	err := scan(t)
 	if errors.Is(err, errNotUTF8) {
-		t = &Table{open: open, options: o, encoding: encodingNamed(o.Encoding)}
-		err = t.scan()
+		t = newTable(open, o, encodingNamed(o.Encoding))
+		err = scan(t)
 	}
 	return t, err
 }
 
-// Columns returns the members of the events' data.
-func (t *Table) Columns() (all []Column) {
-	for _, c := range t.columns {
-		if c.used {
-			all = append(all, c.Column)
-		}
+func newTable(open func() (io.Reader, error), o Options, e encoding.Encoding) *Table {
+	t := &Table{open: open, options: o, encoding: e, eventTypes: map[string]bool{}}
+	if o.Zone != "" {
+		t.zone, _ = zones.Load(o.Zone) // Check has loaded it
 	}
-	return all
+	return t
 }
 
-func (t *Table) scan() error {
-	if t.options.Zone != "" {
-		t.zone, _ = zones.Load(t.options.Zone) // Check has loaded it
+// IsJSON reports whether the rows are JSON records.
+func (t *Table) IsJSON() bool { return t.json != nil }
+
+// Columns returns the members of the events' data.
+func (t *Table) Columns() (all []Column) {
+	if t.json != nil {
+		return t.json.fields.columns()
 	}
-	text, err := t.text()
-	if err != nil {
-		return err
+	for _, at := range t.members {
+		all = append(all, t.columns[at].Column)
 	}
-	sample, err := text.Peek(sampleBytes)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	if t.layout, err = findLayout(sample, &t.options); err != nil {
-		return err
-	}
-	in, header, err := t.readHeader(text)
-	if err != nil {
-		return err
-	}
-	t.layout.header = header
-	if err := t.makeColumns(); err != nil {
-		return err
-	}
-	first, err := t.scanRows(in)
-	if err != nil {
-		return err
-	}
-	if err := t.checkHeader(first); err != nil {
-		return err
-	}
-	t.warnOfSpaces(first)
-	return t.decide()
+	return all
 }
 
 func (t *Table) text() (*bufio.Reader, error) {
@@ -117,126 +106,71 @@ func (t *Table) text() (*bufio.Reader, error) {
 	return bufio.NewReaderSize(text, sampleBytes), nil
 }
 
-// readHeader also returns the records below the header.
-func (t *Table) readHeader(text *bufio.Reader) (*records, record, error) {
-	in := &records{in: text, separator: t.layout.separator}
-	header := record{cells: t.options.Columns, line: t.layout.header.line}
-	err := in.skipTo(header.line)
-	if err == nil && header.cells == nil {
-		header, err = in.next()
-	}
-	if errors.Is(err, io.EOF) {
-		err = errors.New("the file ends before its header")
-	}
-	return in, header, err
-}
-
-func (t *Table) makeColumns() error {
-	o, header := &t.options, t.layout.header
-	if err := t.checkEncoding(header); err != nil {
-		return err
-	}
-	if len(t.layout.titles) > 0 {
-		t.warn(warnings.CSVLayout, "line %d is taken as the header, and the lines above it are left out; if that is wrong, give --header-line", header.line)
-	}
-	t.padded = len(header.cells) > 1 && !slices.ContainsFunc(header.cells[1:], func(cell string) bool { return cell == trim(cell) })
-	names := columnNames(header.cells)
-	for i, name := range names {
-		t.columns = append(t.columns, &column{Column: Column{Name: name}, used: trim(header.cells[i]) != ""})
-	}
-	var err error
-	find := func(flag, name string) int {
-		at := columnIndex(names, name)
-		if at < 0 && name != "" && err == nil {
-			err = fmt.Errorf("--%s %q: the header in line %d has no such column, only %.60q; see also --header-line and --separator", flag, name, header.line, names)
-		}
-		return at
-	}
+// findAttributes finds the attributes' columns. find returns the index of the column that a flag names, or -1.
+func (t *Table) findAttributes(find func(flag, name string) int) {
+	o := &t.options
 	t.typeAt = find("type-column", o.TypeColumn)
 	t.streamAt = find("stream-column", o.StreamColumn)
 	t.idAt = find("id-column", o.IDColumn)
+	t.subjectAt = find("subject-column", o.SubjectColumn)
+	t.dateAt = find("date-column", o.DateColumn)
 	t.timeAt = find("time-column", o.TimeColumn)
-	if t.timeAt >= 0 {
-		t.columns[t.timeAt].eventTime = o.TimeUnit == ""
+	switch {
+	case t.dateAt >= 0:
+		t.times = &column{Column: Column{Name: o.DateColumn + " + " + o.TimeColumn}, eventTime: true}
+	case t.timeAt >= 0:
+		t.times = t.columns[t.timeAt]
+		t.times.eventTime = o.TimeUnit == ""
 	}
-	for _, name := range o.Strings {
-		if at := find("string", name); at >= 0 {
-			t.columns[at].keep = true
-		}
-	}
-	return err
 }
 
-// scanRows counts and hashes all cells, and returns the first row.
-func (t *Table) scanRows(in *records) (first record, _ error) {
-	key := appendCells([]byte(t.options.source()+"\n"), t.layout.header)
+// scanRows counts, hashes and observes all rows.
+func (t *Table) scanRows(next func() (record, error), observe func(record) error) (first, last record, _ error) {
+	key := appendCells([]byte(t.options.source()+"\n"), t.layout.header.cells)
 	t.Digests.Header = sha256.Sum256(key)
 	all := sha256.New()
 	all.Write(key)
-	var last record
 	for {
-		r, err := t.nextRow(in)
+		r, err := next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err == nil {
-			err = t.checkEncoding(r)
+			err = observe(r)
 		}
 		if err != nil {
-			return first, err
+			return first, last, err
 		}
 		if t.Count == 0 {
 			first = r
 		}
 		t.Count++
 		last = r
-		key = appendCells(key[:0], r)
+		key = appendCells(key[:0], r.source())
 		all.Write(key)
 		t.Digests.Unordered += crc32.ChecksumIEEE(key)
-		t.observe(r)
 	}
 	all.Sum(t.Digests.All[:0])
-	t.Digests.First = sha256.Sum256(appendCells(nil, first))
+	t.Digests.First = sha256.Sum256(appendCells(nil, first.source()))
 	t.Digests.Last = sha256.Sum256(key)
-	if t.Count > 1 && totalsLabel.MatchString(trim(last.cells[0])) {
-		t.warn(warnings.CSVLayout, "%s, and is read like any other row; delete it if it sums up the others", example{last.line, last.cells[0]})
-	}
-	return first, nil
+	return first, last, nil
 }
 
-func (t *Table) observe(r record) {
-	if t.checkShape(r) != nil {
-		return
-	}
-	for i, c := range t.columns {
+// observeCells takes a row that has the right shape, and returns its event's type.
+func (t *Table) observeCells(r record) (eventType string) {
+	for i, c := range t.columns[:min(len(t.columns), len(r.cells))] {
 		if cell := t.cell(r, i); cell != "" {
-			c.observe(example{r.line, cell})
-			c.recordType(t.Count)
+			c.observe(example{r.place, cell})
 		}
 	}
-}
-
-// nextRow leaves out copies of the header, which joined files have.
-func (t *Table) nextRow(in *records) (record, error) {
-	for {
-		r, err := in.next()
-		if err != nil || len(r.cells) == 1 || !slices.EqualFunc(r.cells, t.layout.header.cells, func(a, b string) bool { return trim(a) == trim(b) }) {
-			return r, err
-		}
+	if cell := t.timeCell(r); t.dateAt >= 0 && cell != "" {
+		t.times.observe(example{r.place, cell})
 	}
-}
-
-// checkShape fails if a row's cells may stand in the wrong columns.
-func (t *Table) checkShape(r record) error {
-	switch named := t.layout.header.extent(); {
-	case r.strayQuote:
-		return fmt.Errorf("line %d: %w", r.line, errQuote)
-	case r.extent() > len(t.columns), len(r.cells) > len(t.columns) && len(r.cells) != t.layout.width:
-		return fmt.Errorf("line %d has %d cells, but the header has %d: put quotes around cells with %q", r.line, len(r.cells), len(t.columns), t.layout.separator)
-	case len(r.cells) < named && !t.options.ShortRows:
-		return fmt.Errorf("line %d has only %d of %d cells: if its last cells are empty, give --short-rows", r.line, len(r.cells), named)
+	eventType = t.options.Type + t.cell(r, t.typeAt)
+	if !t.eventTypes[eventType] && len(t.eventTypes) < maxEventTypes && event.CheckName("type", eventType) == nil {
+		t.eventTypes[eventType] = true
 	}
-	return nil
+	return eventType
 }
 
 // cell returns a trimmed cell, or "" if the row has no value there.
@@ -251,14 +185,34 @@ func (t *Table) cell(r record, at int) string {
 	return cell
 }
 
+// midnight is the time of day that spreadsheets and databases add to a date.
+var midnight = regexp.MustCompile(`[ T]0?0:00(:00(\.0+)?)?$`)
+
+// timeCell returns the cell with the event's time, or its two cells as one. It returns "" if a cell is empty.
+func (t *Table) timeCell(r record) string {
+	cell := t.cell(r, t.timeAt)
+	if t.dateAt < 0 {
+		return cell
+	}
+	date := midnight.ReplaceAllString(t.cell(r, t.dateAt), "")
+	if date == "" || cell == "" {
+		return ""
+	}
+	if isCompactDate(date) {
+		date = date[:4] + "-" + date[4:6] + "-" + date[6:]
+	}
+	return date + " " + cell
+}
+
 func (t *Table) warn(w warnings.Warning, format string, args ...any) {
 	t.Warnings = append(t.Warnings, warnings.Finding{Warning: w, Message: fmt.Sprintf(format, args...)})
 }
 
-// appendCells encodes a record for a hash.
-func appendCells(b []byte, r record) []byte {
-	b = binary.AppendUvarint(b, uint64(r.extent()))
-	for _, cell := range r.cells[:r.extent()] {
+// appendCells encodes cells for a hash.
+func appendCells(b []byte, cells []string) []byte {
+	cells = cells[:record{cells: cells}.extent()]
+	b = binary.AppendUvarint(b, uint64(len(cells)))
+	for _, cell := range cells {
 		b = append(binary.AppendUvarint(b, uint64(len(cell))), cell...)
 	}
 	return b

@@ -21,6 +21,11 @@ func read(t *testing.T, text string, o Options, member string) string {
 	t.Helper()
 	o.Type = "row"
 	table, err := scan(text, o)
+	return membersOf(t, text, table, err, member)
+}
+
+func membersOf(t *testing.T, text string, table *Table, err error, member string) string {
+	t.Helper()
 	if err != nil {
 		return "error: " + err.Error()
 	}
@@ -141,6 +146,7 @@ func TestOddHeadersAndRows(t *testing.T) {
 		"a\n13/1/2024\n1/13/2024": `error: column "a": line 3`,
 		"a\nKöln\nK\xf6ln":        "error: the file is not UTF-8",
 		"":                        "error: the file ends before",
+		"a,a,a_3,a,,column_5,column_5\n1,2,3,4,5,6,7": `{"a":1,"a_2":2,"a_3":3,"a_4":4,"column_5_2":5,"column_5":6,"column_5_3":7}`,
 	} {
 		if got := read(t, text, Options{}, "data"); !strings.HasPrefix(got, want) {
 			t.Errorf("%q gives %s, want %s", text, got, want)
@@ -176,6 +182,60 @@ func TestTimesOfEvents(t *testing.T) {
 		if got := read(t, "k,AT\nx,"+test.cell, test.with, "time"); !strings.Contains(got, test.want) {
 			t.Errorf("%s gives %s, want %s", test.cell, got, test.want)
 		}
+	}
+}
+
+func TestALoneRowIsNoHeader(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"2025-03-14,Corner shop,-3.50\n", "shop;-3,50", "14 Mar 2025\tshop", "42", "x,1\nx,1\n"} {
+		if got := read(t, text, Options{}, "data"); !strings.Contains(got, "--columns if the file has no header") {
+			t.Errorf("%q gives %s", text, got)
+		}
+	}
+	for text, o := range map[string]Options{"day,shop,total\n": {}, "land,2019,2020": {}, "id,1,2": {HeaderLine: 1}} {
+		if got := read(t, text, o, "data"); got != "" {
+			t.Errorf("the header %q gives %s", text, got)
+		}
+	}
+}
+
+func TestADateAndATimeOfDayAreJoined(t *testing.T) {
+	t.Parallel()
+	o := Options{DateColumn: "day", TimeColumn: "at", Zone: "Europe/Berlin"}
+	for cells, want := range map[string]string{
+		"2011-10-11,13:45:40":                     `"2011-10-11T11:45:40Z"`,
+		"13.10.2011,1:45 PM":                      `"2011-10-13T11:45:00Z"`,
+		"20111011,13:45+01:00":                    `"2011-10-11T12:45:00Z"`,
+		"2011-10-11 00:00:00,13:45":               `"2011-10-11T11:45:00Z"`,
+		"01/02/2024,13:45":                        "--date-order",
+		"01/02/2024,13:45\n13/02/2024,13:45":      `"2024-02-01T12:45:00Z"`,
+		"2011-10-11,13:45\n2011-10-11,":           `line 3 has "" in column "at"`,
+		"2011-10-11,13:45\n,13:45":                `line 3 has "" in column "day"`,
+		"2011-10-11,13:45\n2011-10-11,25:00":      `line 3 has "2011-10-11 25:00" in column "day + at"`,
+		"2011-10-11,13:45\n2011-10-11 9:00,13:45": "no valid time",
+		"2026-03-29,02:30":                        "skip or repeat",
+	} {
+		if got := read(t, "day,at\n"+cells, o, "time"); !strings.Contains(got, want) {
+			t.Errorf("%q gives %s, want %s", cells, got, want)
+		}
+	}
+	if got := read(t, "day,at\n13.10.2011,13:45", o, "data"); got != `{"day":"2011-10-13","at":"13:45"}` {
+		t.Errorf("the data is %s", got)
+	}
+	o.Zone = ""
+	if got := read(t, "day,at\n13.10.2011,13:45", o, "time"); !strings.Contains(got, "give --zone") {
+		t.Errorf("without a zone: %s", got)
+	}
+}
+
+func TestAColumnHasTheSubjects(t *testing.T) {
+	t.Parallel()
+	const text = "k,user\nx,7\ny,\nz,NA\nw,8"
+	if got := read(t, text, Options{SubjectColumn: "user"}, "subject"); got != `"7"   "8"` {
+		t.Errorf("the subjects are %s", got)
+	}
+	if got := read(t, text, Options{}, "subject"); strings.TrimSpace(got) != "" {
+		t.Errorf("without the option, the subjects are %s", got)
 	}
 }
 

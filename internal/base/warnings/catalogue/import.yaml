@@ -15,6 +15,16 @@ warnings:
     meaning: The file is not UTF-8, so the import has guessed its encoding.
     remedy: Give `--encoding`.
 
+  - code: json-column-type
+    in: [cli]
+    meaning: A field of the JSON records has values of different types, such as numbers and strings.
+    remedy: Give `--string` for the field, or `--null` for a word that means no value.
+
+  - code: import-changes-type
+    in: [cli]
+    meaning: A column has another type than in the stored events of the same type.
+    remedy: If the stored values are strings, give `--string`. Otherwise give `--null`, or import all files again under another `--type`.
+
   - code: import-repeats-rows
     in: [cli]
     meaning: The file may have rows that were imported before, and all its rows become new events.

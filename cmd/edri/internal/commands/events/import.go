@@ -21,7 +21,7 @@ func importCommand(a *app.App) *cobra.Command {
 	var cfg importer.Config
 	cmd := &cobra.Command{
 		Use:   "import FILE|-",
-		Short: "Import events from JSON, CSV or exported Parquet files",
+		Short: "Import CloudEvents, plain JSON records, CSV or exported Parquet files",
 		Long: `Import CloudEvents in JSON from FILE, or from standard input if FILE is -. Events may be
 one per line, in arrays or spread over several lines. The input may be compressed with
 gzip or zstd. To import from standard input, you must give --producer. The text must be
@@ -39,7 +39,8 @@ The import survives failovers. If the cluster is unavailable, the command retrie
 minutes, or for --timeout if you set it.
 
 After an interruption or a correction of the file, run the same command again. Only
-missing events are added, so nothing is stored twice.
+missing events are added, so nothing is stored twice. Without --producer, lines whose id is
+stored with other content are reported again.
 
 Bad lines do not stop the import. The command prints the first ten bad lines, and adds all
 bad lines to FILE.rejected. Correct the lines in FILE.rejected, and import that file.
@@ -62,23 +63,25 @@ bad line, running the import again continues after that line.
 
 FILE may also be a Parquet file or a directory that 'edri events export' has written.
 
-` + importCSVHelp,
+` + importTableHelp,
 		Example: `  edri events import events.ndjson
   edri events import history.json.gz
   edri events import orders.csv --dry-run
   edri events import orders.csv --type order.placed --id-column order --time-column placed
+  edri events import clicks.jsonl --type click --subject-column user.id --fail-on-warning
   edri events import lake
   journal-export | edri events import - --producer journal`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&cfg.Producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input, except for CSV")
+	flags.StringVar(&cfg.Producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input, except for CSV and plain JSON records")
 	flags.StringVar(&cfg.Rejected, "rejected", "", "file that collects the bad lines; default FILE.rejected")
 	flags.BoolVar(&cfg.Strict, "strict", false, "stop at the first bad line")
+	flags.BoolVar(&cfg.FailOnWarning, "fail-on-warning", false, "store nothing if there is a warning about the columns or the encoding, unless --silence names it")
 	flags.BoolVar(&cfg.KeepTimes, "keep-times", false, "do not add a time to exported events that have none, so that their idempotency keys (effect ids) do not change")
 	flags.BoolVarP(&cfg.Quiet, "quiet", "q", false, "do not show progress")
-	tableOptions := addCSVFlags(flags)
-	dryRun := flags.Bool("dry-run", false, "CSV: show each column's type, the first event and the bad rows, and store nothing")
+	tableOptions := addTableFlags(flags)
+	dryRun := flags.Bool("dry-run", false, "rows: show each column's type, the first event and the bad rows, and store nothing")
 	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
 		if !cmd.Flags().Changed("timeout") {
 			a.Timeout = defaultImportTimeout

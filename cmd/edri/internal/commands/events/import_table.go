@@ -1,0 +1,102 @@
+package events
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/internal/importer"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/internal/ui/table"
+)
+
+const importTableHelp = `With --type or --type-column, FILE has rows, and each row becomes an event. The rows are CSV
+or plain JSON records, one on each line or in an array. Preview the result with --dry-run
+first. Without --id-column, each event's id is derived from the row number and the file's
+content (or the --producer name, if you give one). Because these ids depend on row numbers,
+add new rows only at the end of the file.
+
+A JSON record becomes the event's data as it is. In the flags, a column is a path such as
+actor.login.
+
+In CSV, numeric columns become JSON numbers, but if any value has leading zeros, such as
+00501, all values in its column stay strings. The command detects the separator, the
+encoding and the header. If the file can be read in more than one way, nothing is stored,
+and the error says how to resolve the ambiguity.
+
+The command reads all rows before it stores the first. It warns if a column has another type
+than in the stored events of the same type. With --fail-on-warning, a warning about the
+columns or the encoding ends the import with exit code 1, and nothing is stored.`
+
+// addTableFlags returns a function that gives the options, or nil if none of the flags is set.
+func addTableFlags(to *pflag.FlagSet) func() *table.Options {
+	var o table.Options
+	flags := pflag.NewFlagSet("table", pflag.ContinueOnError)
+	flags.StringVar(&o.Type, "type", "", "rows: type of all events")
+	flags.StringVar(&o.Stream, "stream", "", "rows: stream of all events, or the prefix for --stream-column; default the subject, or else the source")
+	flags.StringVar(&o.Source, "source", "", "rows: source of all events, within which ids are unique; default /import/TYPE, or /import with --type-column")
+	flags.StringVar(&o.TypeColumn, "type-column", "", "rows: column with each event's type")
+	flags.StringVar(&o.StreamColumn, "stream-column", "", "rows: column with each event's stream")
+	flags.StringVar(&o.IDColumn, "id-column", "", "rows: column with each event's id")
+	flags.StringVar(&o.SubjectColumn, "subject-column", "", "rows: column with each event's subject")
+	flags.StringVar(&o.TimeColumn, "time-column", "", "rows: column with each event's time")
+	flags.StringVar(&o.DateColumn, "date-column", "", "rows: column with each event's date, if --time-column has only the time of day")
+	flags.StringVar(&o.Separator, "separator", "", "CSV: character between cells, or tab; default detected")
+	flags.StringVar(&o.Encoding, "encoding", "", "rows: encoding of a file that is neither UTF-8 nor UTF-16; default windows-1252 for CSV")
+	flags.UintVar(&o.HeaderLine, "header-line", 0, "CSV: number of the line with the columns' names; default detected")
+	flags.StringSliceVar(&o.Columns, "columns", nil, "CSV: names of the columns of a file without a header")
+	flags.BoolVar(&o.ShortRows, "short-rows", false, "CSV: take missing cells at a row's end as empty")
+	flags.StringArrayVar(&o.Strings, "string", nil, "rows: column whose values are stored as strings; may be repeated")
+	flags.StringArrayVar(&o.Nulls, "null", nil, "rows: cell that means no value, such as ?; may be repeated")
+	flags.StringVar(&o.Decimal, "decimal", "", "CSV: decimal mark, point or comma")
+	flags.StringVar(&o.DateOrder, "date-order", "", "rows: order in dates such as 01/02/2024: dmy, mdy or ymd")
+	flags.StringVar(&o.Zone, "zone", "", "rows: IANA time zone of times without an offset, such as UTC or Europe/Berlin")
+	flags.StringVar(&o.TimeUnit, "time-unit", "", "rows: unit of Unix times in --time-column: s, ms, us or ns")
+	to.AddFlagSet(flags)
+	return func() (given *table.Options) {
+		flags.VisitAll(func(flag *pflag.Flag) {
+			if flag.Changed {
+				given = &o
+			}
+		})
+		return given
+	}
+}
+
+// maxColumnWidth cuts the names in a preview, since all lines are padded to the longest name.
+const maxColumnWidth = 256
+
+func previewImport(ctx context.Context, a *app.App, cfg importer.Config) error {
+	cfg.Silence = a.Silence()
+	cfg.Stdin, cfg.Note, cfg.Printable = a.Stdin, output.NewProgress(a.Stderr, true).Line, explain.Printable
+	p, err := importer.DryRun(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	err = p.Refusal
+	if p.Bad > 0 {
+		err = errors.New(event.FormatCount(p.Bad, "bad row"))
+	}
+	if a.Output != output.Text {
+		return cmp.Or(a.WriteJSON(p), err)
+	}
+	out := output.NewTable(a.Stdout)
+	fmt.Fprintln(out, "COLUMN\tTYPE")
+	for _, c := range p.Columns {
+		if c.Note != "" {
+			c.Type += " (" + c.Note + ")"
+		}
+		fmt.Fprintf(out, "%.*s\t%s\n", maxColumnWidth, explain.Printable(c.Name), c.Type)
+	}
+	if p.First != nil {
+		fmt.Fprintf(out, "\nfirst event: %s\n", explain.Printable(string(p.First)))
+	}
+	fmt.Fprintf(out, "%s, %d bad; nothing was stored\n", event.FormatCount(p.Rows, "row"), p.Bad)
+	return cmp.Or(output.WrapWrite(out.Flush()), err)
+}
