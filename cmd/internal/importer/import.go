@@ -110,7 +110,8 @@ func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
 		err = nil // the file was imported, and later a longer version of it
 	}
 	if err == nil {
-		err = im.in.checkUnchanged()
+		// Records are read only up to the file's first size. Unlike a row of CSV, a record shows whether it is complete.
+		err = im.in.checkUnchanged(im.table != nil && im.table.IsJSON())
 	}
 	if err == nil {
 		err = o.confirm(ctx)

@@ -182,13 +182,17 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
 var errInputChanged = errors.New("the file was changed during the import, so the saved progress may not match its lines")
 
-func (in *input) checkUnchanged() error {
+// checkUnchanged fails if the file has changed. With mayGrow, it accepts a file that has become longer.
+func (in *input) checkUnchanged(mayGrow bool) error {
 	if in.file == nil {
 		return nil
 	}
 	after, err := in.file.Stat()
 	if err != nil {
 		return fmt.Errorf("check input: %w", err)
+	}
+	if mayGrow && after.Size() > in.size {
+		return nil
 	}
 	if after.Size() != in.before.Size() || !after.ModTime().Equal(in.before.ModTime()) {
 		return errInputChanged

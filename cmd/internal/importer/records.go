@@ -15,13 +15,21 @@ var (
 	// beginsAsJSON matches an object, an array of objects, and an empty array.
 	beginsAsJSON = regexp.MustCompile(`^\s*((\[\s*\]\s*)*(\[\s*)?\{\s*["}]|(\[\s*\]\s*)+$)`)
 	jsonFile     = regexp.MustCompile(`(?i)\.(json|jsonl|ndjson)(\.gz|\.zst)?$`)
+	opensValue   = regexp.MustCompile(`(?m)^[ \t]*[{[]`)
 	twoMembers   = regexp.MustCompile(`^\{.*,\s*"`)
 )
 
 // isJSON reports whether a file with this beginning is JSON, and not CSV.
 func isJSON(path string, begin []byte, o *table.Options) bool {
-	isEmpty := len(bytes.TrimSpace(begin)) == 0
-	return beginsAsJSON.Match(begin) || isEmpty && jsonFile.MatchString(path) || o.CSVFlag() == "" && isMostlyObjects(begin)
+	switch {
+	case beginsAsJSON.Match(begin):
+		return true
+	case o.CSVFlag() != "":
+		return false
+	case jsonFile.MatchString(path):
+		return len(bytes.TrimSpace(begin)) == 0 || opensValue.Match(begin)
+	}
+	return isMostlyObjects(begin)
 }
 
 // isMostlyObjects recognises a log that begins with a banner, or with the end of a line. An object with two members

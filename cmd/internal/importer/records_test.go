@@ -65,6 +65,32 @@ func TestALogMayBeginWithOtherText(t *testing.T) {
 	}
 }
 
+func TestAFileWithTheNameOfJSONIsNotReadAsCSV(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for _, text := range []string{"// exported\n[\n {\n  \"a\": 1\n }\n]\n", "[\n\"a\",\n\"b\"\n]\n"} {
+		if got, err := s.run(t.Context(), s.file("a.json", text, table.Options{Type: "t"})); err != nil || got.Stored != 0 || got.Bad == 0 {
+			t.Errorf("%q gives %+v, %v", text, got, err)
+		}
+	}
+}
+
+func TestALogMayGrowDuringItsImport(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	cfg := s.file("log", `{"n":1}`+"\n", table.Options{Type: "t"})
+	cfg.Note = t.Logf
+	im := must(Open(t.Context(), cfg))
+	defer im.Close()
+	s.file("log", `{"n":1}`+"\n"+`{"n":2}`+"\n", table.Options{})
+	if got, err := im.Run(t.Context(), s.Client); err != nil || got.Stored != 1 {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	if got := must(s.run(t.Context(), cfg)); got.Stored != 1 || got.Skipped != 1 {
+		t.Errorf("the next import gives %+v", got)
+	}
+}
+
 func TestMemoryDoesNotGrowWithAnArrayOfRecords(t *testing.T) {
 	slow.Test(t)
 	var sizes []int64
