@@ -49,7 +49,7 @@ func eventsOf(header http.Header, body []byte) ([]event.Recorded, error) {
 		}
 	case strings.HasPrefix(media, mediaPrefix) && len(body) > 0:
 		return nil, fmt.Errorf("content type %q: only %s and %s are supported", media, cehttp.MediaEvent, cehttp.MediaBatch)
-	case len(header["Ce-Specversion"]) > 0:
+	case isBinary(header):
 		e, err := cehttp.DecodeBinary(header, body)
 		if err != nil {
 			return nil, err
@@ -91,7 +91,14 @@ func splitBatch(body []byte) (texts []json.RawMessage, _ error) {
 
 // mayHaveEvents reports whether eventsOf looks at the body of an answer.
 func mayHaveEvents(header http.Header) bool {
-	return strings.HasPrefix(mediaOf(header), mediaPrefix) || len(header["Ce-Specversion"]) > 0
+	return strings.HasPrefix(mediaOf(header), mediaPrefix) || isBinary(header)
+}
+
+// isBinary reports whether an answer's headers describe an event. Receivers forget ce-specversion, which has only one
+// valid value, so the other required attributes are enough.
+func isBinary(header http.Header) bool {
+	has := func(name string) bool { return len(header[name]) > 0 }
+	return has("Ce-Specversion") || has("Ce-Type") && has("Ce-Source") && has("Ce-Id")
 }
 
 func mediaOf(header http.Header) string {

@@ -88,6 +88,7 @@ func TestAnyOtherSuccessAcknowledgesWithoutEffects(t *testing.T) {
 	for _, receiver := range []http.HandlerFunc{
 		answers(204, ""), answers(202, `{"id":"1"}`, "Content-Type", "application/json"), answers(200, "", "Content-Type", cehttp.MediaEvent),
 		answers(200, "[]", "Content-Type", cehttp.MediaBatch), answers(200, strings.Repeat("x", 4<<20)), after(29 * time.Second),
+		answers(200, "thanks", "ce-id", "o-1"),
 	} {
 		inBubble(t, Config{}, receiver, func(h *harness) {
 			h.send(order)
@@ -106,7 +107,8 @@ func TestEventsInAnAnswerAreEffectsOrTheResponse(t *testing.T) {
 	request.Extensions = map[string]event.Value{event.AttrKind: event.String(event.KindRequest), event.AttrCorrelation: event.String("c")}
 	for count, receivers := range map[int][]http.HandlerFunc{
 		1: {answers(200, bill, "Content-Type", "Application/CloudEvents+JSON; charset=utf-8"),
-			answers(201, "7", "Content-Type", "application/json", "ce-specversion", "1.0", "ce-id", "b", "ce-source", "/billing", "ce-type", "billed", "ce-edristream", "bills/1")},
+			answers(201, "7", "Content-Type", "application/json", "ce-specversion", "1.0", "ce-id", "b", "ce-source", "/billing", "ce-type", "billed", "ce-edristream", "bills/1"),
+			answers(200, "7", "Content-Type", "application/json", "ce-id", "b", "ce-source", "/billing", "ce-type", "billed", "ce-edristream", "bills/1")},
 		2: {answers(200, "["+bill+","+bill+"]", "Content-Type", cehttp.MediaBatch)},
 	} {
 		for _, receiver := range receivers {
