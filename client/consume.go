@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -36,6 +38,9 @@ var (
 
 // Consume joins a subscription as a member and handles deliveries until ctx ends; see managers.Cluster. It also returns
 // when the client is closed, or with the last error when no server has been available for Config.GiveUpAfter.
+//
+// With the defaults of 0.7, Consume does not wait for a handler that has run for twice k.Timeout. If all k.Concurrency
+// handlers hang like this, it fails with deadline_exceeded.
 //
 // The callback k.Refused may be called from several goroutines, and the member receives nothing while that callback
 // runs.
@@ -75,18 +80,21 @@ func (c *Client) consume(ctx context.Context, subscription string, k managers.Co
 	release := context.AfterFunc(c.ctx, func() { stop(ErrClosed) })
 	defer release()
 	m := newMember(c, ctx, life, subscription, k)
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		m.shutDownOnCancel(stop)
-	}()
+	var helpers sync.WaitGroup
+	helpers.Go(func() { m.shutDownOnCancel(stop) })
+	handling, handled := context.WithCancel(context.WithoutCancel(ctx))
+	var stalled error
+	if c.defaults(ctx) >= defaults.V07 {
+		helpers.Go(func() { stalled = m.watchHangs(handling) })
+	}
 	err := m.run()
 	m.end()
 	m.stopHandles(err)
 	m.handles.Wait()
+	handled()
 	stop(nil)
-	<-ended
-	return m, err
+	helpers.Wait()
+	return m, cmp.Or(err, stalled)
 }
 
 func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {

@@ -32,36 +32,45 @@ func (m *member) beginLocked(d *delivery, now time.Time) {
 		m.waiting = append(m.waiting, d)
 	default:
 		m.busy++
-		m.workerLocked() <- d
+		m.workerLocked().beginLocked(d)
 	}
 }
 
-// A worker is a goroutine that handles one delivery after another, until its channel is closed. The
-// channel has room for one delivery. A new goroutine for each delivery would have to grow its stack
-// each time, which costs more than a small handler.
-type worker chan *delivery
+// A worker is a goroutine that handles one delivery after another, until its channel is closed. A new goroutine for
+// each delivery would have to grow its stack each time, which costs more than a small handler.
+type worker struct {
+	deliveries chan *delivery // has room for one
+	current    *delivery      // nil while the worker is idle; the member's mu guards it
+}
+
+func (w *worker) beginLocked(d *delivery) {
+	w.current = d
+	w.deliveries <- d
+}
 
 // workerLocked returns a goroutine that can run a handler. It reuses the goroutine that became idle last, or starts a
 // new one.
-func (m *member) workerLocked() worker {
+func (m *member) workerLocked() *worker {
 	if last := len(m.idle) - 1; last >= 0 {
 		w := m.idle[last]
 		m.idle = m.idle[:last]
 		return w
 	}
-	w := make(worker, 1)
+	w := &worker{deliveries: make(chan *delivery, 1)}
+	m.workers[w] = struct{}{}
 	m.handles.Add(1)
 	go m.work(w)
 	return w
 }
 
 // releaseLocked gives a worker the next waiting delivery, or makes the worker idle.
-func (m *member) releaseLocked(w worker) {
+func (m *member) releaseLocked(w *worker) {
 	if len(m.waiting) > 0 {
-		w <- m.waiting[0]
+		w.beginLocked(m.waiting[0])
 		m.waiting = m.waiting[1:]
 		return
 	}
+	w.current = nil
 	m.busy--
 	m.idle = append(m.idle, w)
 	if m.ending {
@@ -72,14 +81,26 @@ func (m *member) releaseLocked(w worker) {
 // endIdleLocked stops the handler goroutines that have no delivery.
 func (m *member) endIdleLocked() {
 	for _, w := range m.idle {
-		close(w)
+		close(w.deliveries)
 	}
 	m.idle = nil
 }
 
-func (m *member) work(w worker) {
-	defer m.handles.Done()
-	for d := range w {
+// retireLocked stops waiting for a worker that has ended or hangs. A second call does nothing.
+func (m *member) retireLocked(w *worker) {
+	if _, awaited := m.workers[w]; awaited {
+		delete(m.workers, w)
+		m.handles.Done()
+	}
+}
+
+func (m *member) work(w *worker) {
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.retireLocked(w)
+	}()
+	for d := range w.deliveries {
 		s := m.handle(d)
 		s.Effects = m.client.completeEffects(m.base, s.Effects)
 		effects, err := encodeEffects(d, s)

@@ -17,7 +17,8 @@ import (
 
 const keysWatch download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = edriv1connect.KeysWatchProcedure
 
-// maxWatchStartWait is how long Bucket.Watch waits for the cluster's current position.
+// maxWatchStartWait is how long Bucket.Watch waits for the cluster. With the defaults of 0.7, it limits only the
+// check that the bucket exists.
 const maxWatchStartWait = 5 * time.Second
 
 // WatchOptions select the keys of a watch and its beginning.
@@ -42,16 +43,23 @@ type WatchOptions struct {
 // The error code is compacted if the history no longer reaches back to the beginning of the watch: list the keys, and
 // watch from after the list's position.
 //
-// Without From and Cursor, Watch waits up to 5 seconds for the cluster's current position, and the watch begins there.
-// If Watch gets no position, the watch begins when Next connects, and the client logs a warning.
+// Without From and Cursor, Watch waits for the cluster's current position, and the watch begins there. With the defaults
+// of 0.7, it waits as any other call does, so the watch reports every later change or fails. Without them, it waits up
+// to 5 seconds. If it then has no position, the watch begins when Next connects, and the client logs a warning.
+//
+// The watch ends when ctx ends or the client is closed.
 func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 	w := b.newWatch(ctx, o)
+	declared, fromNow := b.client.defaults(ctx) >= defaults.V07, o.From == 0 && o.Cursor == ""
+	if fromNow && declared {
+		w.err = b.beginNow(ctx, w, o)
+	}
 	ctx, cancel := context.WithTimeout(ctx, maxWatchStartWait)
 	defer cancel()
-	if o.From == 0 && o.Cursor == "" {
-		b.beginNow(ctx, w, o)
+	if fromNow && !declared {
+		w.startErr = b.beginNow(ctx, w, o)
 	}
-	if b.name != managers.DefaultBucket && b.client.defaults(ctx) >= defaults.V07 { // a node also watches a deleted bucket
+	if declared && w.err == nil && b.name != managers.DefaultBucket { // a node also watches a deleted bucket
 		if _, err := b.client.BucketInfo(ctx, b.name, KeyReadOptions{}); nobucket.Is(err) {
 			w.err = b.client.keyReadError(ctx, b.name, err)
 		}
@@ -61,16 +69,17 @@ func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 
 // beginNow makes a watch begin at the cluster's current position. A server's first response has no changes, only the
 // cursor at which the watch begins.
-func (b *Bucket) beginNow(ctx context.Context, w *KeyWatch, o WatchOptions) {
+func (b *Bucket) beginNow(ctx context.Context, w *KeyWatch, o WatchOptions) error {
 	probe := b.newWatch(ctx, o)
 	if !probe.Next() {
-		w.startErr, w.tried = probe.err, probe.tried
-		return
+		w.tried = probe.tried
+		return probe.err
 	}
 	probe.Close()
 	probe.disconnect()
 	w.epoch = probe.epoch
 	w.request.Cursor, w.request.MinPosition = probe.request.Cursor, probe.request.MinPosition
+	return nil
 }
 
 func (b *Bucket) newWatch(ctx context.Context, o WatchOptions) *KeyWatch {

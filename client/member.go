@@ -55,8 +55,9 @@ type member struct {
 	// waiting has the deliveries that wait for a free handler goroutine, oldest first. Deliveries wait only if a
 	// handler still runs for an event that the leader has taken away from this member.
 	waiting []*delivery
-	busy    int      // the number of goroutines that are running a handler
-	idle    []worker // handler goroutines without a delivery; member.renew stops them
+	busy    int                  // the number of goroutines that are running a handler
+	idle    []*worker            // handler goroutines without a delivery; member.renew stops them
+	workers map[*worker]struct{} // the handler goroutines that handles counts
 	// These fields track the handler results (settlements) that the cluster has not confirmed. The map has all of them,
 	// by settlement id. The slices list the results to send now (out), and the results to resend after a pause (again).
 	unanswered map[uint64]*delivery
@@ -104,6 +105,7 @@ func newMember(c *Client, asked, life context.Context, subscription string, k ma
 		wake:       make(chan struct{}, 1),
 		held:       make(map[event.Position]*delivery),
 		unanswered: make(map[uint64]*delivery),
+		workers:    make(map[*worker]struct{}),
 		patience:   patience{first: &c.silenceAfter},
 	}
 	m.base, m.stopHandles = context.WithCancelCause(life)
@@ -114,6 +116,10 @@ func newMember(c *Client, asked, life context.Context, subscription string, k ma
 func (m *member) end() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.endLocked()
+}
+
+func (m *member) endLocked() {
 	m.ending = true
 	for len(m.waiting) > 0 {
 		m.giveBackLocked(m.waiting[0])

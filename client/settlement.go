@@ -18,7 +18,7 @@ const maxReason = 8 << 10
 
 // settle queues a handler's result for sending, and frees the goroutine w for the next delivery. If err is not nil,
 // it queues a negative acknowledgement instead, so that the event is redelivered.
-func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []byte, err error) {
+func (m *member) settle(w *worker, d *delivery, s managers.Settlement, effects []byte, err error) {
 	m.mu.Lock()
 	switch {
 	case d.taken:

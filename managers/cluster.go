@@ -21,13 +21,15 @@ type Cluster interface {
 	// settlement. A change of leader does not interrupt it.
 	//
 	// Before it returns, it waits for all calls of Handle and sends their settlements. It gives
-	// back deliveries that arrived too late; they do not count as attempts.
+	// back deliveries that arrived too late; they do not count as attempts. With the defaults of
+	// 0.7, a client does not wait for a call that hangs, which means that it has run for twice c.Timeout.
 	//
 	// It returns nil when ctx ends. It returns an *event.Error only if a retry cannot help:
 	//
 	//   - not_found, invalid or denied
 	//   - exists: the subscription has a newer definition than c.Version
 	//   - epoch_changed: the cluster's epoch is not c.Epoch
+	//   - deadline_exceeded: c.Concurrency calls of Handle hang
 	Consume(ctx context.Context, subscription string, c Consumer) error
 }
 

@@ -13,7 +13,7 @@ warnings:
   - code: late-watch
     in: [go]
     meaning: A watch could not connect when it was created, so it lacks the changes until its first connection.
-    remedy: Read the keys again, or begin the watch at a position.
+    remedy: Declare the defaults of 0.7, or begin the watch at a position.
 
   - code: incomplete-purge
     in: [go]

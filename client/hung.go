@@ -1,0 +1,56 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// longestHangLook is the longest time between two looks for hung handlers.
+const longestHangLook = time.Second
+
+// watchHangs keeps hung handlers from stalling the member, until ctx ends. A handler hangs if it has ignored the end of
+// its time for a further Consumer.Timeout. Only the defaults of 0.7 call it.
+//
+// It returns an error if it has ended the member, because all handlers hung.
+func (m *member) watchHangs(ctx context.Context) (stalled error) {
+	timeout := m.consumer.Timeout
+	looks := time.NewTicker(min(max(timeout/4, minLook), longestHangLook))
+	defer looks.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return stalled
+		case <-looks.C:
+		}
+		if m.abandonHung(time.Now()) {
+			stalled = event.Errorf(event.CodeDeadlineExceeded,
+				"subscription %q: every handler has run for more than twice its timeout of %v, so no event can be handled; "+
+					"restart the program, and make the handler return when its context ends", m.subscription, timeout)
+		}
+	}
+}
+
+// abandonHung ends the member if all its handlers hang, and reports that. A member that ends does not wait for hung
+// handlers.
+func (m *member) abandonHung(now time.Time) (stalled bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var hung []*worker
+	for w := range m.workers {
+		if d := w.current; d != nil && !d.overdue.IsZero() && now.Sub(d.overdue) > m.consumer.Timeout {
+			hung = append(hung, w)
+		}
+	}
+	stalled = !m.endingLocked() && len(hung) == m.consumer.Concurrency
+	if !stalled && !m.ending {
+		return false
+	}
+	for _, w := range hung {
+		m.goneLocked(w.current, errTimeout)
+		m.retireLocked(w)
+	}
+	m.endLocked()
+	return stalled
+}
