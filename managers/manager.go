@@ -30,6 +30,11 @@ const (
 // manager's. The newer manager takes over. The old one has settled or given back its deliveries.
 var ErrSuperseded = errors.New("superseded by a newer version of the manager")
 
+// ErrDeleted is returned by Manager.Run with the defaults of 0.7, if somebody has deleted the subscription that Run
+// made. Let the program's other managers go on. Another call of Run would create the subscription anew, and handle all
+// its events again.
+var ErrDeleted = errors.New("its subscription was deleted")
+
 // Config says how a manager consumes. The zero Config handles one event at a time.
 type Config struct {
 	// Subscription tunes the manager's subscription. Name is the manager's if it is empty. Filter

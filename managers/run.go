@@ -31,12 +31,13 @@ type run struct {
 
 // Run creates or updates the subscription, and handles its events until ctx ends. Handlers then
 // have Config.Grace to finish, and unsettled events go to other members. No goroutine or process is
-// left when Run returns.
+// left when Run returns, except for a handler that hangs; see Cluster.Consume.
 //
-// Run returns nil when ctx has ended, and ErrSuperseded if a newer version of the manager exists.
-// It returns other errors only if a retry cannot help. If c is an EpochReader and the cluster is
-// restored or replaced, Run creates the subscription again. If the cluster's feature level is too
-// low for the declared defaults, Run waits and logs why.
+// Run returns nil when ctx has ended, ErrSuperseded if a newer version of the manager exists, and
+// ErrDeleted after a deletion of the subscription. It returns other errors only if a retry cannot help.
+//
+// If c is an EpochReader and the cluster is restored or replaced, Run creates the subscription again.
+// If the cluster's feature level is too low for the declared defaults, Run waits and logs why.
 //
 // Under `edri workflow check`, Run only waits until ctx ends.
 func (m *Manager) Run(ctx context.Context, c Cluster) error {
@@ -82,6 +83,9 @@ func (m *Manager) runOn(ctx context.Context, c Cluster) error {
 	defer r.serving.begin(ctx, m.cfg.Grace)()
 	for {
 		err := r.consume(ctx, c, epoch)
+		if event.CodeOf(err) == event.CodeNotFound && version >= defaults.V07 && !m.cfg.Existing {
+			return fmt.Errorf("%w: %w", ErrDeleted, err)
+		}
 		if epoch.IsZero() || event.CodeOf(err) != event.CodeEpochChanged {
 			return m.ended(ctx, err)
 		}

@@ -25,6 +25,7 @@ var errDeclined = errors.New("the worker has declined the delivery")
 // socketMembers are the instances of one socket, by the index of their subscriptions.
 type socketMembers struct {
 	instances []*instance
+	epochs    []event.Epoch // in which the worker has defined the subscriptions; zero: it has not said
 	lose      context.CancelFunc
 	// abandoned ends soon after the host has begun to stop. The tunnels then go to other hosts.
 	abandoned context.Context
@@ -38,7 +39,11 @@ func JoinForeign(socket foreign.Socket) (foreign.Members[Cluster], error) {
 	alive, members.lose = context.WithCancel(context.Background()) // ended by Lose
 	members.abandoned, members.abandon = context.WithCancel(context.Background())
 	for n, s := range socket.Subscriptions {
+		var epoch event.Epoch
 		i, err := newSocketInstance(&socket, s)
+		if err == nil && s.Epoch != "" {
+			epoch, err = event.ParseEpoch(s.Epoch)
+		}
 		if err != nil {
 			members.lose()
 			return nil, event.Errorf(event.CodeInvalid, "subscription %.200q: %s", s.Name, event.AsError(err).Message)
@@ -46,6 +51,7 @@ func JoinForeign(socket foreign.Socket) (foreign.Members[Cluster], error) {
 		i.alive, i.reading = alive, alive
 		i.lastID, i.idStep = uint64(n), uint64(len(socket.Subscriptions))
 		members.instances = append(members.instances, i)
+		members.epochs = append(members.epochs, epoch)
 	}
 	return members, nil
 }
@@ -81,7 +87,7 @@ func (s *socketMembers) Run(ctx context.Context, index int, c Cluster) error {
 	end := r.serving.begin(ctx, r.cfg.Grace)
 	defer context.AfterFunc(s.abandoned, func() { r.serving.stop(errStopping) })()
 	defer end()
-	return r.ended(ctx, r.consume(ctx, c, event.Epoch{}))
+	return r.ended(ctx, r.consume(ctx, c, s.epochs[index]))
 }
 
 // Take implements foreign.Members.

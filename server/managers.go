@@ -104,6 +104,10 @@ func (s *Server) runAgain(ctx context.Context, subject string, run func() error)
 			s.node.ClearAlarm(subject)
 			s.logger.Warn("a newer version of the manager runs elsewhere; this one ends", "error", err)
 			return
+		case errors.Is(err, managers.ErrDeleted):
+			s.node.ClearAlarm(subject)
+			s.logger.Error("a manager's subscription was deleted; the manager ends", "error", err)
+			return
 		}
 		s.node.PrivateAlarm(subject, core.PrivateAlarm{
 			Text: fmt.Sprintf("%v; retrying every %v", err, managersWait), Public: subject + ": it does not run; the node's log says why",

@@ -239,6 +239,27 @@ func TestAManagerThatIsWrongDoesNotEndTheNode(t *testing.T) {
 	}
 }
 
+func TestTheNodeDoesNotRecreateTheDeletedSubscriptionOfADeclaredManager(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	m, err := managers.New("mail", managers.Config{Defaults: "0.7"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	managers.Handle(m, "placed", func(context.Context, struct{}) (managers.Effects, error) { return managers.Effects{}, nil })
+	told := &lines{next: slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}), seen: make(chan string, 10_000)}
+	s := startWith(t, single(t), Options{Managers: []*managers.Manager{m}, Logger: slog.New(told)})
+	c := clientOf(t, s)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	await(ctx, t, "the subscription is deleted", func() bool { return c.DeleteSubscription(ctx, "mail") == nil })
+	for line := <-told.seen; line != "a manager's subscription was deleted; the manager ends"; line = <-told.seen {
+		if line == "service ended" {
+			t.Fatal("the node runs the manager again")
+		}
+	}
+}
+
 // lines is a log whose messages can be waited for.
 type lines struct {
 	next slog.Handler

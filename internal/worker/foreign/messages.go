@@ -76,6 +76,8 @@ type Subscription struct {
 	Version     uint32       `json:"version"`
 	Answers     List[string] `json:"answers"`
 	Tunnels     int          `json:"tunnels"`
+	// Epoch is the epoch in which the worker has defined the subscription. It tells a restore from a deletion.
+	Epoch string `json:"epoch"`
 }
 
 // Did answers a turn with commands, or a look with a value or an error.

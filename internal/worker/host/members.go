@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -57,20 +59,31 @@ func (c *conn) join() (err error) {
 
 // runMembers has the members run, and waits until they have joined: a program that is told hello may send
 // itself a request. Attempts from another host cannot wait for that.
+//
+// With the defaults of 0.7, a deleted subscription ends the connection only if the worker has no other work.
 func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
 	declared, _ := defaults.Parse(c.hello.Defaults) // checked with the hello
 	ctx = hosted.WithInstance(defaults.With(ctx, declared), c.hello.Instance)
 	joins := make(chan struct{}, len(c.hello.Subscriptions))
+	var work atomic.Int64 // the workflows, and the subscriptions that still exist
+	work.Store(int64(len(c.hello.Subscriptions) + len(c.hello.Workflows)))
 	for i, s := range c.hello.Subscriptions {
-		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))
+		joined := sync.OnceFunc(func() { joins <- struct{}{} })
+		ctx := hosted.WithJoined(ctx, joined)
 		run(func() error {
 			deliveries, ok := cluster.(managers.Cluster)
 			if !ok {
 				return subscriptionError{s.Name, invalid("this host serves no subscriptions")}
 			}
-			if err := c.members.Run(spans.Hosted(ctx), i, deliveries); err != nil {
+			err := c.members.Run(spans.Hosted(ctx), i, deliveries)
+			if err == nil {
+				return nil
+			}
+			if declared < defaults.V07 || event.CodeOf(err) != event.CodeNotFound || work.Add(-1) == 0 {
 				return subscriptionError{s.Name, err}
 			}
+			joined()
+			c.goOnWithout(ctx, s.Name, err)
 			return nil
 		})
 	}
@@ -84,6 +97,17 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 			return
 		}
 	}
+}
+
+// goOnWithout tells the SDK of a deleted subscription. It returns only when ctx ends, because the end of one part of
+// a connection stops the others.
+func (c *conn) goOnWithout(ctx context.Context, subscription string, why error) {
+	select {
+	case <-c.welcomed:
+		c.send("deleted", deleted{subscription, event.AsError(why).Message})
+	case <-ctx.Done():
+	}
+	<-ctx.Done()
 }
 
 // encodeOps implements foreign.Socket.EncodeOps.

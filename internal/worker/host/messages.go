@@ -96,6 +96,12 @@ type hostHello struct {
 	Epoch string `json:"epoch,omitempty"`
 }
 
+// deleted tells the SDK that one of its subscriptions is gone, and that its other work goes on.
+type deleted struct {
+	Subscription string `json:"subscription"`
+	Message      string `json:"message"`
+}
+
 type hostBye struct {
 	Code         event.Code `json:"code,omitempty"`
 	Message      string     `json:"message,omitempty"`
