@@ -13,6 +13,12 @@ func TestPythonFollowsItsDefaults(t *testing.T) {
 	runFlowTests(t, "python3", env, "test_defaults_client", "test_defaults_worker", "test_defaults_level", "test_handles", "test_work_rules", "test_warnings", "test_conversions")
 }
 
+func TestAPythonConsumersTroubleStaysItsOwn(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	runFlowTests(t, "python3", append(pythonEnv(t), "EDRI_URL="+start(t, 1).URLs()[0]), "test_consumers")
+}
+
 func TestThePythonClientWorksOnPyPy(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

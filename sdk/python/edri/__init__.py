@@ -9,7 +9,6 @@ from ._async_client import AsyncClient
 from ._attempts import Attempt, attempt
 from ._blocking import Tunnel
 from ._caller import AsyncTunnel
-from ._calls_keys import Change
 from ._calls_queues import QueueInfo, QueueKey
 from ._calls_repair import RepairPreview
 from ._calls_runs import RunInfo
@@ -20,6 +19,7 @@ from ._define import Queue, RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
 from ._json import ExactFloat
+from ._key_watch import Change
 from ._middleware import Work
 from ._ops import (
     Append,

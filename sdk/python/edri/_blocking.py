@@ -21,6 +21,9 @@ from ._values import Message
 
 T = TypeVar("T")
 
+# How long an abandoned async handler gets to obey its last cancel.
+_UNWIND_SECONDS = 1
+
 
 class _Background:
     def __init__(self, blocking: Transport, name: str) -> None:
@@ -48,12 +51,12 @@ class _Background:
     def is_closed(self) -> bool:
         return self._loop.is_closed()
 
-    def close(self) -> None:
+    def close(self, patience: float | None = None) -> None:
         async def unwind() -> None:
             tasks = asyncio.all_tasks() - {asyncio.current_task()}
             for task in tasks:
                 task.cancel()
-            await asyncio.gather(*tasks, return_exceptions=True)
+            await asyncio.wait([asyncio.gather(*tasks, return_exceptions=True)], timeout=patience)
             self.transport.close()
             await asyncio.sleep(0)  # the sockets close now
 
@@ -96,7 +99,7 @@ def consume(blocking: Transport, runner: Runner, concurrency: int, timeout: floa
             raise error
     finally:
         runner.close()
-        background.close()
+        background.close(_UNWIND_SECONDS if blocking.declaration.has("0.7") else None)
 
 
 def _exit_gracefully(process: int) -> Callable[[int, object], None]:

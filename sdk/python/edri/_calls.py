@@ -40,7 +40,8 @@ class Base:
         self._source = source
 
     async def close(self) -> None:
-        """Ends sessions and connections. Call it after all other calls have returned."""
+        """Ends watches, sessions and connections. Call it after all other calls have returned."""
+        self._transport.watches.end()
         await self._sessions.close()
         self._transport.close()
 

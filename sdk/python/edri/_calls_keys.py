@@ -2,35 +2,19 @@
 
 from __future__ import annotations
 
-import json
-import math
 from collections.abc import AsyncGenerator
-from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Any
 
 from ._calls import Base
-from ._defaults import Following
-from ._epochs import key_name
 from ._errors import Error
-from ._http import envelope, take_envelope
+from ._io import Blocking, finish
+from ._key_watch import Change, KeyWatch
 from ._ops import Delete, Put
 from ._options import checked, or_any
 from ._seconds import Seconds, in_seconds
-from ._transport import Attempt, Tries, encode, error_in
+from ._transport import Tries
 from ._values import Entry, Message, decode_entry, nanoseconds
 from ._warnings import warn
-
-# A node tells a watch its position at least this often.
-_PROGRESS_SECONDS = 5
-
-_STREAM = {"Content-Type": "application/connect+json"}
-
-
-@dataclass(frozen=True)
-class Change(Entry):
-    """A change of a key. Only a "put" has a value."""
-
-    kind: Literal["put", "deleted", "expired", "bucket_deleted"]
 
 
 @checked
@@ -74,42 +58,29 @@ class KeyCalls(Base):
         """
         return "revision" in (await self._execute(Delete(key, bucket, or_any(expected))))["keyChanged"]
 
-    async def watch(
-        self, prefix: str = "", *, key: str = "", bucket: str = "default", start: int = 0
-    ) -> AsyncGenerator[Change, None]:
-        """Yields the changes of a key or of the keys with a prefix, from revision start on.
+    def watch(self, prefix: str = "", *, key: str = "", bucket: str = "default", start: int = 0) -> AsyncGenerator[Change, None]:
+        """Yields the changes of a key or of the keys with a prefix, from revision start on, until the client is closed.
 
-        Without start, it begins when you first ask for a change. It reconnects without gaps or repeats.
+        With the defaults of 0.7, a watch without start reports every later write of this client. With earlier
+        defaults, it begins when you first ask for a change. It reconnects without gaps or repeats.
 
         bucket: The name of the bucket. The default is `"default"`.
         """
         if str(key or prefix).endswith("*"):
-            with Following(self._declaration):  # a generator runs after its call has returned
-                warn("literal-star", f"the * in {key or prefix!r} is not a wildcard: use prefix, without the *")
-        keys = {"bucket": bucket, "key": key, "prefix": prefix}
-        place: Message = {"from": start}
-        tries = Tries(math.inf)
-        await self._transport.require_level(tries)
-        if bucket != "default" and self._declaration.has("0.7"):  # a node also watches a deleted bucket
-            watched: Message = {"key": key} if key else {"prefix": prefix, "limit": 1}
-            await self._find("Keys/Get" if key else "Keys/List", {"bucket": bucket, **watched})
-        while True:
-            try:
-                with Attempt(self._transport, tries) as attempt:
-                    body = envelope(encode({**keys, **place}))
-                    response = await attempt.send("/edri.v1.Keys/Watch", body, _STREAM, _PROGRESS_SECONDS)
-                    unread = bytearray()
-                    while piece := await response.read_some():
-                        unread += piece
-                        while (message := take_message(unread)) is not None:
-                            for change in message.get("changes", []):
-                                name = key_name(bucket, change.get("key", ""))
-                                self._transport.epochs.saw(attempt.epoch, name, int(change.get("revision", 0)))
-                                yield _decode_change(change)
-                            place, tries = {"cursor": message["cursor"]}, Tries(math.inf)
-                    raise Error("unavailable", "the watch was cut")
-            except Error as error:
-                await self._transport.back_off(tries, error)
+            warn("literal-star", f"the * in {key or prefix!r} is not a wildcard: use prefix, without the *")
+        is_declared = self._declaration.has("0.7")
+
+        async def check_bucket(tries: Tries) -> None:
+            if is_declared and bucket != "default":  # a node also watches a deleted bucket
+                watched: Message = {"key": key} if key else {"prefix": prefix, "limit": 1}
+                await self._find("Keys/Get" if key else "Keys/List", {"bucket": bucket, **watched}, tries)
+
+        watch = KeyWatch(self._transport, {"bucket": bucket, "key": key, "prefix": prefix}, start, check_bucket)
+        if is_declared and not start:
+            watch.begin_before_next_write()
+            if isinstance(self._transport.io, Blocking):  # it can wait here, and so sees other clients' writes too
+                finish(watch.begin(Tries(self._transport.timeout)))
+        return watch.changes()
 
     async def create_bucket(
         self,
@@ -146,30 +117,12 @@ class KeyCalls(Base):
         """Deletes a bucket with all its keys, and reports whether it existed."""
         return await self._remove({"deleteBucket": {"name": name}})
 
-    async def _find(self, procedure: str, request: Message) -> Message:
+    async def _find(self, procedure: str, request: Message, tries: Tries | None = None) -> Message:
         """Returns an empty message for a missing key. The error of a missing bucket names the bucket's stream."""
         try:
-            return await self._transport.call(procedure, request)
+            return await self._transport.call(procedure, request, tries)
         except Error as error:
             lacks_bucket = error._stream not in ("", "kv/default")
             if error.code != "not_found" or (lacks_bucket and self._declaration.has("0.7")):
                 raise
             return {}
-
-
-def take_message(unread: bytearray) -> Message | None:
-    """Removes the next whole message of a stream that is not meant to end. Its end raises Error."""
-    if (taken := take_envelope(unread)) is None:
-        return None
-    last, text = taken
-    message: Message = json.loads(text)
-    if last:
-        error = message.get("error", {"message": "the node ended the stream"})
-        raise error_in(error, "invalid" if error.get("code") == "invalid_argument" else "unavailable")
-    return message
-
-
-def _decode_change(message: Message) -> Change:
-    kind = message.get("kind", "PUT").lower()
-    value = decode_entry(message).value if kind == "put" else None
-    return Change(message.get("key", ""), value, int(message["revision"]), kind)

@@ -171,8 +171,9 @@ class Client:
         The effects that the handler returns are committed with the acknowledgement, exactly once.
         If it raises, the event is delivered again. Its lease is renewed for timeout seconds.
         A plain function runs on threads, and an async one on a loop that belongs to this call.
+        With the defaults of 0.7, it raises "deadline_exceeded" if all handlers have run for twice the timeout.
         """
-        daemon = threading.current_thread().daemon
+        daemon = threading.current_thread().daemon or self._declaration.has("0.7")  # a hung one must not prevent an exit
         code = Code(subscription, handler, declaration=self._declaration)
         runner = runner_for(code, is_async(handler), concurrency, daemon)
         consume(self._transport, runner, concurrency, in_seconds(timeout), stop or threading.Event())

@@ -11,17 +11,15 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
-from functools import partial
 
 from . import _traces
 from ._batch import Batcher
 from ._effects import Delivery, encode_failure, log_failure
 from ._errors import Error, NoToken
 from ._ids import Keys
+from ._lease import Lease
 from ._runners import Runner
 from ._transport import Transport, Tries, encode, logger, with_ops
 from ._values import Message, decode_recorded, nanoseconds
@@ -31,14 +29,6 @@ _FETCH_SECONDS = 1
 # A new leader waits two seconds to hear of leases.
 _RENEW_SECONDS = 1
 _MAX_DELIVERIES = 1000  # in one call
-
-
-@dataclass
-class _Lease:
-    held: Message
-    delivery: Delivery
-    deadline: float
-    handling: asyncio.Task[None] | None = None  # while the handler runs
 
 
 class Consumer:
@@ -55,9 +45,10 @@ class Consumer:
     ) -> None:
         self._transport, self._runner, self._subscription = transport, runner, runner.code.subscription
         self._concurrency, self._timeout, self._stopped, self._version = concurrency, timeout, stopped, version
-        self._leases: dict[asyncio.Task[None], _Lease] = {}
+        self._leases: dict[asyncio.Task[None], Lease] = {}
         self._acks = Batcher(self._commit)
-        self._freed = asyncio.Event()
+        self._changed = asyncio.Event()  # a slot is free, or a handler hangs
+        self._abandons = runner.code.declaration.has("0.7")  # handlers that hang
         self._renewer: asyncio.Task[None] | None = None
         self._interval: float = _RENEW_SECONDS
         self._ended = False
@@ -94,8 +85,8 @@ class Consumer:
                 except Exception as error:
                     if not self._stopping():
                         self._end(error)
-            if self._leases:
-                await asyncio.wait(self._leases)
+            while len(self._leases) > self._abandoned():
+                await self._await_change()
         finally:
             for task, lease in self._leases.items():
                 lease.delivery.lost.set()
@@ -103,11 +94,20 @@ class Consumer:
             if self._renewer:
                 self._renewer.cancel()
 
+    def _abandoned(self) -> int:
+        return sum(lease.hangs() for lease in self._leases.values()) if self._abandons else 0
+
+    async def _await_change(self) -> None:
+        self._changed.clear()
+        await self._changed.wait()
+
     async def _fetch(self) -> None:
         free = min(self._concurrency - len(self._leases), _MAX_DELIVERIES)
         if not free:
-            self._freed.clear()
-            await self._freed.wait()
+            if self._abandoned() == self._concurrency:
+                problem = f"every handler has run for more than twice its timeout of {self._timeout} s"
+                raise Error("deadline_exceeded", f"subscription {self._subscription}: {problem}: restart the program")
+            await self._await_change()
             return
         wait = nanoseconds(_FETCH_SECONDS)
         request = {"subscription": self._subscription, "limit": free, "wait": wait, "version": self._version}
@@ -120,18 +120,15 @@ class Consumer:
             effect_id = f"{self._subscription}/{key}"
             delivery = Delivery(event, message["attempt"], effect_id, _keys=keys, subscription=self._subscription)
             held = {"position": event.position, "token": message["token"]}
-            lease = _Lease(held, delivery, time.monotonic() + self._timeout)
+            lease = Lease(held, delivery, self._timeout, self._runner.interruptible)
             if "httpfiles" in event.attributes:
-                delivery._on_progress.append(partial(self._restart_time, lease))
+                delivery._on_progress.append(lease.restart_time)
             self._leases[asyncio.create_task(self._deliver(lease))] = lease
             self._interval = min(int(message.get("lease", 0)) / 3e9, _RENEW_SECONDS)
         if self._leases and not self._renewer:
             self._renewer = asyncio.create_task(self._renew())
 
-    def _restart_time(self, lease: _Lease) -> None:
-        lease.deadline = time.monotonic() + self._timeout
-
-    async def _deliver(self, lease: _Lease) -> None:
+    async def _deliver(self, lease: Lease) -> None:
         task, delivery = asyncio.current_task(), lease.delivery
         assert task
         try:
@@ -144,9 +141,9 @@ class Consumer:
             self._end(error)
         finally:
             del self._leases[task]
-            self._freed.set()
+            self._changed.set()
 
-    async def _handle(self, lease: _Lease, task: asyncio.Task[None]) -> list[Message]:
+    async def _handle(self, lease: Lease, task: asyncio.Task[None]) -> list[Message]:
         lease.handling = task
         try:
             return await self._runner.run(lease.delivery)
@@ -157,7 +154,7 @@ class Consumer:
         finally:
             lease.handling = None
 
-    async def _settle(self, lease: _Lease, failure: Message, effects: list[Message]) -> None:
+    async def _settle(self, lease: Lease, failure: Message, effects: list[Message]) -> None:
         """Raises Error if the cluster refuses the effects."""
         if effects:
             trace = _traces.trace_of(lease.delivery.event.attributes)
@@ -195,9 +192,9 @@ class Consumer:
         while True:
             await asyncio.sleep(self._interval)
             for lease in self._leases.values():
-                if lease.handling and time.monotonic() > lease.deadline:
-                    why = f"the handler runs longer than its timeout of {self._timeout} s; its lease is not renewed"
-                    self._lose(lease, why)
+                lease.check_time()
+            if self._abandoned():
+                self._changed.set()
             leases = [lease for lease in self._leases.values() if not lease.delivery.lost.is_set()]
             for i in range(0, len(leases), _MAX_DELIVERIES):
                 by_token = {lease.held["token"]: lease for lease in leases[i : i + _MAX_DELIVERIES]}
@@ -205,12 +202,4 @@ class Consumer:
                 with suppress(Error):  # the next round tries again
                     answer = await self._transport.call("Subscriptions/Extend", request, Tries(2 * _RENEW_SECONDS))
                     for lost in answer.get("lost", []):
-                        self._lose(by_token[lost["token"]], "the lease is lost")
-
-    def _lose(self, lease: _Lease, why: str) -> None:
-        delivery = lease.delivery
-        if lease.handling and not delivery.lost.is_set():  # afterwards the settlement reports its own failure
-            logger.warning("delivery %s: attempt %d: %s", delivery.effect_id, delivery.attempt, why)
-            if self._runner.interruptible:
-                lease.handling.cancel()
-        delivery.lost.set()
+                        by_token[lost["token"]].lose("the lease is lost")

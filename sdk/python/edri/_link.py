@@ -33,6 +33,10 @@ _NO_HOST = (404, 405, 415)
 _PROXY_HINT = "a proxy must pass WebSockets: HTTP/1.1, and the headers Upgrade and Connection"
 
 
+class _EpochChanged(ConnectionError):
+    """The host has ended the connection, because the cluster was restored or replaced."""
+
+
 def start_thread(name: str, target: Callable[[], object], *, pausable: bool = True) -> threading.Thread:
     """Starts a thread that does not keep the process alive. Debuggers skip a thread that is not pausable."""
     thread = threading.Thread(target=target, name="edri-" + name, daemon=True)
@@ -98,6 +102,9 @@ class Link:
                 failures = 0 if self._welcomes > welcomes else failures + 1
                 if not self._closed.is_set() and failures % 30 in (0, 3):
                     logger.warning("worker: connecting again: %s", error)
+                if isinstance(error, _EpochChanged):
+                    for part in self._parts:
+                        part.prepare_again()
             self._closed.wait(min(1, 0.025 * 2 ** min(failures, 6)) * random.uniform(0.5, 1) if failures else 0.005)
 
     def _connect_to_best(self, timeout: float) -> WebSocket | None:
@@ -274,6 +281,7 @@ def _log(entry: Message, declaration: Declaration) -> None:
 
 def _end(bye: Message) -> None:
     if bye.get("retry"):
-        raise ConnectionError(f"the host ended the connection: {bye.get('code')}: {bye.get('message')}")
+        kind = _EpochChanged if bye.get("code") == "epoch_changed" else ConnectionError
+        raise kind(f"the host ended the connection: {bye.get('code')}: {bye.get('message')}")
     if bye.get("code"):
         raise Error(bye["code"], bye.get("message", ""))

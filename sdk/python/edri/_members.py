@@ -49,7 +49,7 @@ class _Job(NamedTuple):
 
 
 class Members(Part):
-    kinds = ("deliver", "abort", "frame", "end", "window")
+    kinds = ("deliver", "abort", "frame", "end", "window", "deleted")
 
     def __init__(
         self,
@@ -62,6 +62,8 @@ class Members(Part):
         self._declaration = declaration
         self._has_workflows = has_workflows
         self._handlers, self._servers = dict(handlers), servers
+        self._running = dict(handlers)  # belongs to the link's thread, or to the loop while the handlers fetch
+        self._epochs: dict[str, str] = {}  # in which the subscriptions were defined; only with the defaults of 0.7
         self._runners = {name: _runner(handler, middleware, declaration) for name, handler in handlers.items()}
         self._inbox: deque[tuple[str, Message, Outbox]] = deque()  # the host limits its open messages
         self._waking = False
@@ -77,9 +79,16 @@ class Members(Part):
     def prepare(self) -> None:
         for runner in self._runners.values():
             runner.start()
+        self._define_all()
+
+    def prepare_again(self) -> None:
+        if self._epochs:  # the backup may lack the subscriptions
+            self._define_all()
+
+    def _define_all(self) -> None:
         calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking(), self._declaration), "")
         try:
-            for handler in list(self._handlers.values()):
+            for handler in list(self._running.values()):
                 self._define(calls, handler)
         finally:
             finish(calls.close())
@@ -89,20 +98,33 @@ class Members(Part):
         try:
             while not self._stopped.is_set() and not _subscribe(calls, handler):
                 self._stopped.wait(1)
+            if self._declaration.has("0.7") and not self._stopped.is_set():
+                self._epochs[handler.subscription] = calls._transport.epochs.current
         except OrderingKeyBlocked as error:
-            if len(self._handlers) == 1 and not self._has_workflows:
+            if self._is_only_work():
                 raise
             logger.error("handler %s does not run: %s", handler.subscription, error)
-            del self._handlers[handler.subscription]
+            del self._running[handler.subscription]
+
+    def _is_only_work(self) -> bool:
+        return len(self._running) == 1 and not self._has_workflows
+
+    def _end_handler(self, subscription: str, why: str) -> None:
+        logger.error("handler %s has ended: %s", subscription, why)
+        del self._running[subscription]
+        self._runners[subscription].close()
 
     def subscriptions(self) -> list[str]:
         """Returns the names of the subscriptions whose handlers run."""
-        return list(self._handlers)
+        return list(self._running)
 
     def hello(self) -> Message:
-        return {"subscriptions": [_greeting(handler) for handler in self._handlers.values()]}
+        return {"subscriptions": [_greeting(handler, self._epochs.get(name, "")) for name, handler in self._running.items()]}
 
     def receive(self, kind: str, message: Message) -> None:
+        if kind == "deleted":  # the host has aborted its deliveries before
+            self._end_handler(message["subscription"], message["message"])
+            return
         self._inbox.append((kind, message, self._wire.outbox))
         if not self._waking:
             self._waking = True
@@ -113,7 +135,7 @@ class Members(Part):
         self.receive("disconnected", {})
 
     def unsupported(self) -> bool:
-        for handler in self._handlers.values():
+        for handler in self._running.values():
             if handler.tunnels or not all(type_of(cls).recorded for cls in handler.call.classes.values()):
                 return False
         logger.warning("worker: no server takes a WebSocket, so the handlers fetch, and get no unrecorded requests")
@@ -142,11 +164,17 @@ class Members(Part):
             consumer = Consumer(transport, runner, handler.concurrency, handler.timeout, self._stopped.is_set, version)
             try:
                 await consumer.run(graceful=False)
-            except (Error, SystemExit, KeyboardInterrupt) as error:
+            except Error as error:
+                is_deleted = error.code == "not_found" and self._epochs.get(handler.subscription) == transport.epochs.current
+                if is_deleted and not self._is_only_work():
+                    self._end_handler(handler.subscription, error.message)
+                else:
+                    self._wire.fail(error)
+            except (SystemExit, KeyboardInterrupt) as error:
                 self._wire.fail(error)
 
         try:
-            await asyncio.gather(*map(consume, self._handlers.values()))
+            await asyncio.gather(*map(consume, self._running.values()))
         finally:
             transport.close()
 
@@ -272,7 +300,7 @@ def _subscribe(calls: Calls, handler: Declared) -> bool:
     return True
 
 
-def _greeting(handler: Declared) -> Message:
+def _greeting(handler: Declared, epoch: str) -> Message:
     return {
         "name": handler.subscription,
         "concurrency": handler.concurrency,
@@ -280,6 +308,7 @@ def _greeting(handler: Declared) -> Message:
         "version": handler.settings.get("version", 0),
         "answers": [] if handler.tunnels else handler.types,  # the registry decides which of them are unrecorded
         "tunnels": handler.tunnels,
+        "epoch": epoch,
     }
 
 

@@ -130,6 +130,9 @@ class Part:
     def prepare(self) -> None:
         """Is called once on the link's thread, before the first connection. It may block until stop or close."""
 
+    def prepare_again(self) -> None:
+        """Is called like prepare, after a host has said that the part's definitions belong to another epoch."""
+
     def hello(self) -> Message:
         """Returns fields for the next hello."""
         return {}

@@ -17,6 +17,7 @@ from ._errors import Error, LevelTooLow, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
 from ._node_monitor import stop_watching, watching
+from ._open_watches import OpenWatches
 from ._plain import to_plain
 from ._process import this_process
 from ._servers import Server
@@ -74,6 +75,7 @@ class Transport:
         self.current = servers[0]
         self.chooser = Chooser(servers)
         self.epochs = Epochs()
+        self.watches = OpenWatches()
 
     async def call(
         self, procedure: str, request: Message | bytes, tries: Tries | None = None, wait: float = 0
@@ -82,6 +84,7 @@ class Transport:
         body = request if isinstance(request, bytes) else encode(request)
         if len(body) > _MAX_REQUEST_BYTES:
             raise Error("too_large", f"the request has {len(body)} bytes, and the limit is {_MAX_REQUEST_BYTES}")
+        await self.watches.begin_before(procedure, self.timeout)
         tries = tries or Tries(self.timeout + wait)
         if self.needs_level and procedure != "Cluster/Status":
             await self.require_level(tries)
