@@ -34,6 +34,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "", pipeline...) },
 		"options":      func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/options.mjs") },
 		"defaults":     func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/defaults.mjs") },
+		"consumers":    func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/consumers.mjs") },
 		"declaration":  func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/declaration.mjs") },
 		"reference":    func(t *testing.T) { sdk.run(t, "node", "test/reference.mjs", filepath.Join(pythonSDK(t), "../..")) },
 		"lost host":    sdk.keepsAttempts,

@@ -96,9 +96,10 @@ export class Client {
     this.#source = options.source ?? "/typescript";
   }
 
-  /** Ends sessions and connections. Call it after all other calls have ended. */
+  /** Ends watches, sessions and connections. Call it after all other calls have ended. */
   async close(): Promise<void> {
     this.#closed.abort();
+    this.#transport.watches.end();
     await this.#sessions.close();
     this.#transport.close();
   }
@@ -186,7 +187,7 @@ export class Client {
     return "revision" in (await this.#execute({ ...options, op: "delete", key })).keyChanged;
   }
 
-  /** Yields each change of the keys with a prefix. It reconnects for as long as the cluster is unavailable. */
+  /** Yields each change of the keys with a prefix, until the client is closed. It reconnects during an outage. */
   watch<T = unknown>(prefix = "", options: WatchOptions = {}): AsyncGenerator<Change<T>, void> {
     return watch(this.#transport, prefix, options);
   }

@@ -7,6 +7,8 @@ import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/prom
 import { Batcher } from "./batcher.js";
 import { failure, handle, isDeliberate } from "./effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
+import { hasDefaults } from "./judge.js";
+import { type Slot, Slots, stalled } from "./slots.js";
 import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
@@ -39,40 +41,37 @@ export class Consumer<T> {
     if (signal?.aborted) return;
     const stop = () => this.#stop.abort();
     signal?.addEventListener("abort", stop);
-    const running = new Set<Promise<void>>();
+    const slots = new Slots(Math.floor(concurrency));
     try {
-      await this.#loop(Math.floor(concurrency), running);
+      await this.#loop(slots);
     } catch (error) {
       if (!this.#stop.signal.aborted) throw error;
     } finally {
       stop();
       signal?.removeEventListener("abort", stop);
-      await Promise.all(running);
+      await slots.drain();
     }
   }
 
   /** One fetch at a time asks for as many deliveries as there are free slots. */
-  async #loop(concurrency: number, running: Set<Promise<void>>): Promise<void> {
+  async #loop(slots: Slots): Promise<void> {
     const stop = this.#stop.signal;
-    let onFree = () => {};
     while (!stop.aborted) {
-      if (running.size >= concurrency) {
-        await new Promise<void>((resolve) => (onFree = resolve));
+      if (slots.allHang) throw stalled(this.subscription, this.timeoutMs);
+      if (slots.free <= 0) {
+        await slots.change();
         await nextRound(); // the other deliveries of a batch end too
         continue;
       }
-      const limit = Math.min(concurrency - running.size, maxFetch);
+      const limit = Math.min(slots.free, maxFetch);
       const request = { subscription: this.subscription, wait: nanoseconds(fetchMs), limit };
       const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs, headers: { "Edri-Effect-Keys": "true" } };
       const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
-      for (const message of deliveries) {
-        const delivering = this.#deliver(message).finally(() => (running.delete(delivering), onFree()));
-        running.add(delivering);
-      }
+      for (const message of deliveries) slots.take((slot) => this.#deliver(message, slot));
     }
   }
 
-  async #deliver({ event: recorded, generation, effectKey, eventKey, attempt, token, lease = 0 }: Message): Promise<void> {
+  async #deliver({ event: recorded, generation, effectKey, eventKey, attempt, token, lease = 0 }: Message, slot: Slot): Promise<void> {
     const event = decodeRecorded<T>(recorded);
     const lost = new AbortController();
     const effectId = `${this.subscription}/${effectKey ?? `${generation}/${event.position}`}`;
@@ -81,15 +80,20 @@ export class Consumer<T> {
     const held = { position: event.position, token };
     // After the handler, the settlement ends the lease, and reports its own failure.
     let handling = true;
+    const { judge } = this.transport;
     const time = { began: performance.now() };
     if (event.attributes.httpfiles) onProgress.set(lost.signal, () => (time.began = performance.now()));
     const stopRenewing = this.#renew(held, Number(lease) / 1e6, time, (why) => {
       if (handling) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt}: ${why.message}`, why);
+      const leftMs = Math.max(0, time.began + this.timeoutMs - performance.now());
+      if (handling && hasDefaults(judge, "0.7")) slot.expectReturn(leftMs + this.timeoutMs);
       lost.abort(why);
     });
     try {
-      const { judge } = this.transport;
-      const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => (handling = false));
+      const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => {
+        handling = false;
+        slot.returned();
+      });
       const traced = carryInStarts(effects, traceOf(delivery.event.attributes), this.transport);
       await this.#settle(held, Array.isArray(traced) ? traced : await traced);
     } catch (error) {

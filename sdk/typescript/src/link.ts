@@ -34,6 +34,8 @@ export interface Served {
   hello(): Message;
   receive(kind: string, message: Message, line: string): void;
   disconnected(): void;
+  /** A host has ended the connection, because the cluster was restored or replaced. The next one waits for this call. */
+  restored(): Promise<void>;
   /** Says for how long no host has been heard. Time in which the thread was blocked does not count. */
   silent(ms: number): void;
   /** Reports whether a worker that stops still has work for a host. */
@@ -187,6 +189,7 @@ export class Link {
         renewed = false;
       }
       if (far || bye?.moved) continue;
+      if (bye?.code === "epoch_changed") await worker.restored();
       const error = bye
         ? new EdriError(bye.code, bye.message ?? "")
         : answer

@@ -8,6 +8,7 @@ import { toJSON } from "./json.js";
 import type { Judge } from "./judge.js";
 import { LevelCheck } from "./level.js";
 import { watchNode } from "./node-monitor.js";
+import { OpenWatches } from "./open-watches.js";
 import { describeOutage } from "./outage.js";
 import { join, type Server } from "./server.js";
 import { Tries } from "./tries.js";
@@ -35,6 +36,7 @@ type AttemptOptions = CallOptions & { tries: Tries; headers: Record<string, stri
 /** Stays with one node until that node fails, or the chooser finds a better one. */
 export class Transport {
   readonly epochs: Epochs;
+  readonly watches = new OpenWatches();
   /** Logs reports about operation, which have no code. */
   readonly warn: Judge["warn"];
   readonly #chooser: Chooser;
@@ -58,6 +60,7 @@ export class Transport {
 
   /** Calls a procedure that is safe to repeat. */
   async call(procedure: string, request: Message, options: CallOptions = {}): Promise<Message> {
+    if (this.watches.mustBeginBefore(procedure)) await this.watches.begin(this.timeoutMs);
     const tries = options.tries ?? new Tries(this.timeoutMs + (options.waitMs ?? 0));
     const body = toJSON(request);
     if (body.length > maxRequestBytes) {

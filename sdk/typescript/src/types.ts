@@ -202,7 +202,7 @@ export interface BucketOptions {
 export interface WatchOptions extends InBucket {
   /** Only this key, instead of the prefix. */
   key?: string;
-  /** The first position. By default the watch begins when you first ask it for a change. */
+  /** The first position. By default the watch begins at its first iteration, or with 0.7 before the client's next write. */
   start?: number;
   /** Begins with the keys as they are. A change may then come twice, but none is missed. */
   initial?: boolean;

@@ -5,9 +5,9 @@ import process from "node:process";
 import { Attempts } from "./attempts.js";
 import { Client } from "./client.js";
 import { Copies } from "./copies.js";
-import { Deliveries, handlerOf, typesOf } from "./deliveries.js";
+import { Deliveries, handlerOf } from "./deliveries.js";
 import { type Duration, milliseconds } from "./duration.js";
-import { EdriError, hasCode, OutcomeUnknown } from "./errors.js";
+import { EdriError } from "./errors.js";
 import type { Subscriber } from "./handler.js";
 import { judgeOfClient, settingsOf } from "./hosts.js";
 import { hasDefaults, type Judge, newestDefaults } from "./judge.js";
@@ -15,10 +15,10 @@ import { Link, NoHost } from "./link.js";
 import { type Middleware, wrapHandler } from "./middleware.js";
 import * as rules from "./options.js";
 import { declared, type Queue } from "./queues.js";
-import { checked, only, shape, withoutUndefined } from "./rules.js";
+import { checked, only, shape } from "./rules.js";
 import { checkRuntime, isBun } from "./runtime.js";
 import { limitsOf, startUp } from "./startup.js";
-import { OrderingKeyBlocked } from "./subscribe.js";
+import { Subscriptions } from "./subscriptions.js";
 import type { ClientOptions } from "./types.js";
 import { VERSION } from "./version.js";
 import { warn } from "./warnings.js";
@@ -74,13 +74,13 @@ export async function work(options: WorkOptions): Promise<void> {
   }
   const signals = options.signal ? undefined : onSignals();
   const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
-  const blocked = new Set<string>();
+  const subscriptions = new Subscriptions(client, handlers, workflows.length > 0);
   try {
-    await serve(client, options, blocked, stop);
+    await serve(client, options, subscriptions, stop);
   } catch (error) {
     if (!(error instanceof NoHost) || workflows.length > 0) throw error;
     judge.warn(`edri: the handlers fetch their events: ${error.detail}`, error);
-    await fetchAll(client, { ...options, handlers: handlers.filter(({ name }) => !blocked.has(name)) }, stop);
+    await fetchAll(client, options, subscriptions, stop);
   } finally {
     signals?.remove();
     if (!options.client) await client.close();
@@ -92,8 +92,8 @@ function warnOfBun(judge: Judge): void {
   warn(judge, "workflows-on-bun", `Bun cannot run workflows safely, because ${reason}: run the worker with Node.js`);
 }
 
-/** Works on a host. A handler whose new ordering key is blocked does not run, and its name is added to `blocked`. */
-async function serve(client: Client, options: WorkOptions, blocked: Set<string>, stop: AbortSignal): Promise<void> {
+/** Works on a host. */
+async function serve(client: Client, options: WorkOptions, subscriptions: Subscriptions, stop: AbortSignal): Promise<void> {
   const { workflows = [], steps = [], handlers = [], around, inherit } = options;
   const settings = settingsOf(client);
   const { judge } = settings;
@@ -109,7 +109,7 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
     newestDefaults,
     defaults: hasDefaults(judge, "0.7") ? judge.defaults : undefined,
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
-    ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
+    ...{ steps: options.concurrency, runs: options.runs, graceMs },
     workflows: workflows.map(({ name, version, options }) => {
       const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors } = options;
       const retentionMs = milliseconds(options.retention);
@@ -146,23 +146,14 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
     else if (kind === "cancel") attempts.cancel(message);
     else if (kind === "forget") attempts.forget(message.key);
     else if (kind === "deliver") void deliveries.deliver(message);
+    else if (kind === "deleted") subscriptions.deleted(message.subscription, message.message);
     else if (kind === "abort") deliveries.abort(message.id, "the delivery has timed out or lost its lease");
     else deliveries.receive(kind, message, line);
   };
   const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
 
   if (queues) await startUp(settings, queues, stop);
-  for (const each of handlers) {
-    try {
-      await subscribe(client, each, stop);
-    } catch (error) {
-      if (!(error instanceof OrderingKeyBlocked)) throw error;
-      blocked.add(each.name);
-      if (blocked.size === handlers.length && workflows.length === 0) throw error;
-      judge.warn(`edri: handler ${each.name} does not run: ${error.detail}`, error);
-    }
-  }
-  hello.subscriptions = hello.subscriptions.filter(({ name }) => !blocked.has(name));
+  await subscriptions.define(stop);
   if (stop.aborted) return;
   const abort = new AbortController();
   let deadline: number | undefined;
@@ -174,7 +165,9 @@ async function serve(client: Client, options: WorkOptions, blocked: Set<string>,
   try {
     const busy = () => attempts.held.length > 0;
     const silent = (ms: number) => attempts.silent(ms);
-    await link.run({ hello: () => ({ ...hello, held: attempts.held }), receive, disconnected, silent, busy }, abort.signal);
+    const greeting = () => ({ ...hello, subscriptions: subscriptions.inHello(deliveries.subscriptions), held: attempts.held });
+    const restored = () => subscriptions.restored(stop);
+    await link.run({ hello: greeting, receive, disconnected, restored, silent, busy }, abort.signal);
   } finally {
     stop.removeEventListener("abort", onStop);
     clearTimeout(deadline);
@@ -196,32 +189,20 @@ function log(judge: Judge, { message, fields: { code, ...fields } = {} }: Messag
   else judge.warn(`edri: ${headline}`, new Error(message));
 }
 
-/** A worker may start before its cluster. */
-async function subscribe(client: Client, subscriber: Subscriber, stop: AbortSignal): Promise<void> {
-  const types = typesOf(subscriber);
-  const settings = { ...only(rules.subscription, subscriber.options), types: types.length > 0 ? types : undefined };
-  while (!stop.aborted) {
-    try {
-      return await client.subscribe(subscriber.name, withoutUndefined(settings));
-    } catch (error) {
-      if (!hasCode(error, "unavailable") && !(error instanceof OutcomeUnknown)) throw error;
-    }
-  }
-}
-
-/** Serves handlers without a host. If one consumer fails, all stop. */
-async function fetchAll(client: Client, { handlers = [], around = [] }: WorkOptions, stop: AbortSignal): Promise<void> {
+/** Serves handlers without a host. If one consumer fails, all stop, unless only its subscription was deleted. */
+async function fetchAll(client: Client, { around = [] }: WorkOptions, subscriptions: Subscriptions, stop: AbortSignal): Promise<void> {
   const all = new AbortController();
   const end = () => all.abort();
   if (stop.aborted) return;
   stop.addEventListener("abort", end);
-  const consuming = handlers.map((each) => {
+  const consuming = [...subscriptions.running.values()].map((each) => {
     const { concurrency, timeout } = each.options;
     const handler = wrapHandler(around, each.name, handlerOf(each, settingsOf(client).judge));
     return client
       .consume(each.name, handler, { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
-      .finally(end);
+      .catch((error: unknown) => subscriptions.fetchFailed(each.name, error));
   });
+  for (const each of consuming) each.catch(end);
   await Promise.allSettled(consuming);
   stop.removeEventListener("abort", end);
   await Promise.all(consuming);

@@ -43,20 +43,25 @@ export async function until(condition) {
   }
 }
 
-/** Starts a proxy that notes the requests. It shows the cluster with `level`, and passes its host's messages through `edit`. */
+/**
+ * Starts a proxy to `target` that notes the requests. It shows the cluster with `level`, and passes its host's messages
+ * through `edit`. With `refusesHosts`, it takes no WebSocket, either "for now" or at all.
+ */
 export async function startProxy(t, settings) {
-  const proxy = { ...settings, paths: [], sockets: [] };
+  const proxy = { target: cluster.url, ...settings, paths: [], sockets: [] };
   const server = http.createServer((request, response) => {
     const { method, headers, url } = request;
     proxy.paths.push(url);
-    const passed = http.request(cluster.url + url, { method, headers }, async (answer) => {
+    const passed = http.request(proxy.target + url, { method, headers }, async (answer) => {
       if (url.endsWith("/Status") && proxy.level) response.end(JSON.stringify({ ...(await json(answer)), featureLevel: proxy.level }));
       else answer.pipe(response.writeHead(answer.statusCode, answer.headers));
     });
     request.pipe(passed).on("error", () => response.destroy());
   });
   server.on("upgrade", ({ url, headers }, socket) => {
-    const host = net.connect(new URL(cluster.url).port, "127.0.0.1").setEncoding("latin1");
+    if (proxy.refusesHosts === "for now") return void socket.destroy();
+    if (proxy.refusesHosts) return void socket.end("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+    const host = net.connect(new URL(proxy.target).port, "127.0.0.1").setEncoding("latin1");
     host.write([`GET ${url} HTTP/1.1`, ...Object.entries(headers).map((pair) => pair.join(": ")), "", ""].join("\r\n"));
     host.on("data", (text) => socket.write(proxy.edit?.(text) ?? text, "latin1"));
     socket.pipe(host);
