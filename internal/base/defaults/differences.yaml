@@ -61,6 +61,36 @@
     - sdk/typescript/test/defaults.mjs row("subscriptions"
     - client/defaults_test.go TestDefaultsOfSubscriptions
 
+- subject: Deleted subscriptions
+  version: "0.7"
+  before: If you delete one subscription, its whole Python or TypeScript worker ends. A node runs the Go manager of that subscription again.
+  after: Only [that handler ends](../delivery-reference.md#deleted-subscriptions). A worker with no other work still ends with `not_found`. In Go, the error wraps `managers.ErrDeleted`. After a restore, a worker creates its missing subscriptions without a restart.
+  check: If you delete a subscription to make a handler start over, restart its worker afterwards.
+  tests:
+    - sdk/python/tests/flow/test_consumers.py test_a_deleted_subscription_ends_only_its_handler
+    - sdk/typescript/test/consumers.mjs row(`deleted subscriptions
+    - client/defaults_consumers_test.go TestDefaultsOfDeletedSubscriptions
+
+- subject: Hung handlers
+  version: "0.7"
+  before: "`consume` and Go's managers wait for ever for a handler that ignores its timeout."
+  after: They fail with `deadline_exceeded` once [every handler is overdue](../delivery-reference.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler.
+  check: Choose a timeout above your handler's longest time. In Python, handlers run on daemon threads, so pass `daemon=False` to a thread that a handler starts and that must outlive the program's main thread.
+  tests:
+    - sdk/python/tests/flow/test_consumers.py test_consume_raises_if_all_handlers_hang
+    - sdk/typescript/test/consumers.mjs row("hung handlers"
+    - client/defaults_consumers_test.go TestDefaultsOfHungHandlers
+
+- subject: Watches
+  version: "0.7"
+  before: A Python or TypeScript watch begins at its first iteration. A Go watch begins late if it gets no answer within 5 seconds.
+  after: A watch [reports every later write](../sdk-calls.md#watch) of the same client, or fails.
+  check: The blocking Python client and Go wait for the cluster when you create a watch without a start. Create the watch after any writes that it should not report.
+  tests:
+    - sdk/python/tests/flow/test_consumers.py test_a_watch_sees_the_writes_before_its_first_iteration
+    - sdk/typescript/test/consumers.mjs row("writes before a watch's first iteration"
+    - client/defaults_consumers_test.go TestDefaultsOfWatches
+
 - subject: Queues
   version: "0.7"
   before: The code's limits apply only when the queue is created. If an operator sets a concurrency limit or rate limit before the first use, edri ignores all limits in the code.
