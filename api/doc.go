@@ -9,6 +9,7 @@
 //	Subscriptions  subscriptions, their deliveries and their dead letters
 //	Requests       requests and their responses
 //	Tunnels        tunnels, and the stream of their packets
+//	TunnelOutput   the stored replies of a kept tunnel, for its retried handler
 //	Files          files that a gateway holds for the handlers of requests
 //	Keys           buckets, keys, transactions and watches
 //	Schedules      schedules and delayed events

@@ -155,6 +155,7 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 		edriv1connect.AccessName:        s.cfg.Access == nil,
 		edriv1connect.PeopleName:        s.cfg.Access == nil,
 		edriv1connect.TunnelsName:       s.cfg.Tunnels == nil,
+		edriv1connect.TunnelOutputName:  s.cfg.Tunnels == nil,
 	}
 	for _, p := range procedures {
 		if absent[p.service()] {

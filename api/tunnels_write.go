@@ -29,7 +29,7 @@ func (s *service) writeTunnel(ctx context.Context, f *wire.Frame[edriv1.WriteTun
 		return nil, err
 	}
 	frame := frames.Frame{Number: r.Frame.GetNumber(), Kind: schema.MessageKind(min(uint32(r.Frame.GetKind()), 255)), Data: r.Frame.GetData()}
-	if err := frame.Check(); err != nil {
+	if err := frame.CheckInput(); err != nil {
 		return nil, err
 	}
 	t, err := s.tunnelWithKey(hash)

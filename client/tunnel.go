@@ -16,7 +16,8 @@ import (
 // If the tunnel fails, its methods return one of these errors:
 //
 //   - *Problem: the handler ended it with a problem, or it was given up (event.ProblemGivenUp).
-//   - broken: a live tunnel's handler failed, a receiver took no data for 60 s, or an operator closed it.
+//   - broken: a live tunnel's handler failed, a receiver took no data for 60 s, or an operator closed it. Or the
+//     handler's answer starts again, and the caller has not called OnRestart.
 //   - stale_token: another caller has attached with the same key.
 //   - deadline_exceeded: no handler attached in time, or the tunnel is 7 days old.
 type Tunnel[In, Out any] struct{ a attachment }
@@ -39,6 +40,11 @@ func (t *Tunnel[In, Out]) Receive() iter.Seq2[Out, error] { return frames.Receiv
 
 // Next returns the handler's next message, or io.EOF after the last.
 func (t *Tunnel[In, Out]) Next() (Out, error) { return frames.Next[Out](t.a.end) }
+
+// OnRestart lets the caller of a kept tunnel go on if a retried handler answers differently. The call that receives
+// then calls discard, which must drop the last count messages that were received, and continues with the new answer.
+// Without OnRestart, that call and all later ones fail with the error code broken.
+func (t *Tunnel[In, Out]) OnRestart(discard func(count int)) { t.a.end.OnRestart(discard) }
 
 // Confirm acknowledges the handler's messages up to the given number. The handler then no longer keeps them for
 // resending; see TunnelOptions.Confirm.
@@ -83,9 +89,15 @@ func (t *Tunnel[In, Out]) File() (schema.File, error) { return t.a.end.File() }
 // and its effects are committed.
 func (t *Tunnel[In, Out]) Wait() error { return t.a.end.Wait() }
 
-// Close aborts the tunnel: the handler's context ends. If both directions have ended, Close lets the handler finish
-// instead. After Detach or the tunnel's end it only frees the caller's memory.
+// Close is the caller's last call. After Detach or the tunnel's end it only frees the caller's memory.
+//
+// With the defaults of 0.7, it leaves a kept tunnel like CloseSend, Flush and Detach, so the handler finishes all
+// messages. Call Abort first if the input is incomplete. Any other tunnel is aborted, unless both directions have ended.
 func (t *Tunnel[In, Out]) Close() error { return t.a.end.Close() }
+
+// Abort ends the tunnel at once. The handler's context ends, and the messages that it has not committed are discarded.
+// After Close, Detach or the tunnel's end it does nothing.
+func (t *Tunnel[In, Out]) Abort() error { return t.a.end.Abort() }
 
 // Detach leaves the tunnel open for AttachTunnel. If the tunnel stores its messages (see Kept), the handler
 // continues. Otherwise the tunnel waits 60 s for a new caller. Messages that are not flushed may be lost.

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/schema"
 )
 
 type packetsFrame = wire.Frame[edriv1.TunnelPackets]
@@ -21,6 +22,8 @@ type packetsFrame = wire.Frame[edriv1.TunnelPackets]
 const (
 	tunnelsConnect twoWay[packetsFrame, packetsFrame]        = edriv1connect.TunnelsConnectProcedure
 	tunnelsAttach  unary[edriv1.AttachTunnel, edriv1.Tunnel] = edriv1connect.TunnelsAttachProcedure
+
+	tunnelOutputRead unary[edriv1.ReadTunnelOutputRequest, edriv1.ReadTunnelOutputResponse] = edriv1connect.TunnelOutputReadProcedure
 )
 
 // lineLinger is how long the stream that all tunnels share stays open after the last tunnel has ended.
@@ -190,6 +193,20 @@ func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.
 		m.mu.Lock()
 		d.taken = true
 		m.mu.Unlock()
-		return m.client.joinTunnel(life, t, frames.Config{Handler: true, Ticket: request.Ticket}), nil
+		return m.client.joinTunnel(life, t, frames.Config{Handler: true, Ticket: request.Ticket, ReadOutput: m.client.outputReader(request)}), nil
+	}
+}
+
+// outputReader returns the frames.Config.ReadOutput of a handler's attachment.
+func (c *Client) outputReader(a *edriv1.AttachTunnel) func(context.Context, uint64) ([]frames.Frame, error) {
+	return func(ctx context.Context, after uint64) (list []frames.Frame, _ error) {
+		page, err := invoke(ctx, c.ask, tunnelOutputRead, &edriv1.ReadTunnelOutputRequest{Id: a.Position, Ticket: a.Ticket, After: after})
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range page.Frames {
+			list = append(list, frames.Frame{Number: f.Number, Kind: schema.MessageKind(f.Kind), Data: f.Data})
+		}
+		return list, nil
 	}
 }

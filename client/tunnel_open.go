@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
@@ -129,6 +130,7 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 	a = attachment{id: event.Position(t.Id), key: request.Key, existed: t.Callers > 1}
 	a.end = c.joinTunnel(ctx, t, frames.Config{
 		Ticket: request.Ticket, Again: a.existed, After: o.After, Confirm: o.Confirm, Input: o.Input, Problem: tunnelProblem,
+		Gentle: c.defaults(ctx) >= defaults.V07,
 	})
 	return a, nil
 }

@@ -89,7 +89,7 @@ func (w *bridgedWorker) greet(hello string) {
 	must(w, conn.SetDeadline(deadline))
 	w.conn, w.lines = conn, bufio.NewReader(conn)
 	w.say(`{"hello":{"protocol":1` + hello + `}}`)
-	w.expect(`{"hello":`, hello+"}}")
+	w.expect(`{"hello":`, strings.TrimPrefix(hello, `,"compareReplies":true`)+"}}")
 }
 
 func (w *bridgedWorker) say(lines ...string) {
@@ -153,7 +153,8 @@ func TestProcessWorkersServeTunnels(t *testing.T) {
 	t.Cleanup(func() { _ = c.Close() })
 	for name, test := range map[string]func(*testing.T, *client.Client){
 		"successor": workerGoesOnAfterTheLastCommit, "windows": workerWindowsKeepTunnelsApart,
-		"ends": workerTunnelsEndAlone, "old": oldWorkerGetsAnEvent, "flood": workerThatIgnoresItsWindowGoesOn,
+		"compares": workerHasItsRepliesCompared,
+		"ends":     workerTunnelsEndAlone, "old": oldWorkerGetsAnEvent, "flood": workerThatIgnoresItsWindowGoesOn,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -190,6 +191,26 @@ func workerGoesOnAfterTheLastCommit(t *testing.T, c *client.Client) {
 	w.say(`{"ack":{"id":2,` + w.effect(3) + `}}`)
 	must(t, tunnel.Wait())
 	w.hasMade("1", "2", "3")
+}
+
+func workerHasItsRepliesCompared(t *testing.T, c *client.Client) {
+	w := startBridgedWorker(t, c, `,"tunnels":1`)
+	tunnel, discarded := w.open(true), 0
+	tunnel.OnRestart(func(count int) { discarded += count })
+	w.expect(`"next":1,"sent":0}`)
+	w.say(`{"commit":{"id":1,"replies":[{"text":"a"}]}}`, `{"frame":{"id":1,"text":"b"}}`, `{"frame":{"id":1,"text":"c"}}`)
+	must(t, w.conn.(*net.TCPConn).CloseWrite())
+
+	w.greet(`,"compareReplies":true,"tunnels":1`)
+	w.expect(`"next":2,"sent":3}`)
+	w.say(`{"frame":{"id":1,"text":"b"}}`, `{"frame":{"id":1,"text":"x"}}`, `{"nak":{"id":1}}`)
+	w.expect(`"next":2,"sent":3}`) // this attempt keeps the earlier replies
+	w.say(`{"commit":{"id":2,"replies":[{"n":4,"text":"y"}]}}`, `{"ack":{"id":2}}`)
+	w.gets(tunnel, "a", "b", "c", "b", "x", "y")
+	must(t, tunnel.Wait())
+	if discarded != 2 {
+		t.Errorf("%d messages were taken back, want 2", discarded)
+	}
 }
 
 func workerWindowsKeepTunnelsApart(t *testing.T, c *client.Client) {

@@ -131,6 +131,7 @@ func (i *instance) greet(h *workerHello) error {
 	if tunnels > 0 {
 		i.tunnels = make(map[uint64]*workerTunnel)
 	}
+	i.comparesReplies = h.CompareReplies
 	i.silence = time.Duration(h.HeartbeatMs) * time.Millisecond
 	if h.Name != "" {
 		i.title = cut(h.Name, maxLastWords)

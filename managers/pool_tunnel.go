@@ -64,14 +64,13 @@ func (p *pool) releaseTunnelSlot(i *instance) {
 // serveTunnel is the handler of a tunnel for which a slot of the process was taken.
 func (i *instance) serveTunnel(ctx context.Context, t *rawTunnel) (err error) {
 	release := func() { i.pool.releaseTunnelSlot(i) }
-	sent, err := t.end.Flush()
+	out, err := newWorkerOutput(t, i.comparesReplies || t.isDeclared())
 	if err != nil {
 		release()
 		return err
 	}
-	out := workerOutput{tunnel: t, origin: origin{source: t.source, delivery: t.delivery}, sent: sent, next: sent - uint64(t.Continue()) + 1}
 	deliver := newDeliver(0, t.delivery, 0)
-	deliver.Deliver.Tunnel = &tunnelMessage{Kept: t.Kept(), Next: out.next, Sent: sent}
+	deliver.Deliver.Tunnel = &tunnelMessage{Kept: t.Kept(), Next: out.next, Sent: out.sent}
 	w, err := i.openTunnel(deliver, release)
 	if err != nil {
 		return err
@@ -96,7 +95,7 @@ func (i *instance) serveTunnel(ctx context.Context, t *rawTunnel) (err error) {
 // receive passes the caller's messages on to the worker. An error of the tunnel ends the handler's context.
 func receive(t *rawTunnel, w *workerTunnel) {
 	for {
-		m, err := t.Next()
+		m, err := frames.Next[schema.Message](t.end)
 		if errors.Is(err, io.EOF) {
 			w.offer(hostMessage{End: &hostEnd{ID: w.id}})
 		}
@@ -112,6 +111,21 @@ type workerOutput struct {
 	origin origin
 	// sent is the last frame that the tunnel has, and next the number of a frame that names none.
 	sent, next uint64
+	// compares says that the tunnel's end drops repeats. Otherwise the numbers decide.
+	compares bool
+}
+
+func newWorkerOutput(t *rawTunnel, compare bool) (*workerOutput, error) {
+	o := &workerOutput{tunnel: t, origin: origin{source: t.source, delivery: t.delivery}, compares: compare && t.Kept()}
+	if o.compares {
+		err := t.end.Compare()
+		final, left := t.end.Earlier()
+		o.sent, o.next = final+uint64(left), final+1
+		return o, err
+	}
+	sent, err := t.end.Flush()
+	o.sent, o.next = sent, sent-uint64(t.Continue())+1
+	return o, err
 }
 
 func (o *workerOutput) take(line tunnelLine) error {
@@ -119,23 +133,55 @@ func (o *workerOutput) take(line tunnelLine) error {
 	case line.frame != nil:
 		return o.send(line.frame)
 	case line.commit != nil:
-		effects, err := line.commit.effects(o.origin)
-		if err != nil {
-			return err
-		}
-		o.next = o.sent + 1 // the commit covers all output so far
-		return o.tunnel.commitThrough(line.commit.Read, effects)
+		return o.commit(line.commit)
 	case line.end.Problem != nil:
 		return line.end.Problem
 	}
 	return o.tunnel.CloseSend()
 }
 
-// send sends a frame, unless the tunnel has a frame with its number.
+func (o *workerOutput) commit(c *workerCommit) error {
+	effects, err := c.effects(o.origin)
+	if err != nil {
+		return err
+	}
+	replies := make([]schema.Message, len(c.Replies))
+	for i := range c.Replies {
+		if replies[i], err = c.Replies[i].message(); err != nil {
+			return err
+		}
+		if o.compares {
+			o.noteJump(c.Replies[i].N)
+		}
+	}
+	if !o.compares {
+		o.sent += uint64(len(replies))
+		o.next = o.sent + 1 // the commit covers all output so far
+	}
+	if err := o.tunnel.commitThrough(c.Read, effects, replies...); err != nil {
+		return err
+	}
+	o.tunnel.checkReadAhead(effects.Len() > 0)
+	return nil
+}
+
+// noteJump counts a frame that is compared. A worker that leaves numbers out keeps the replies of earlier attempts.
+func (o *workerOutput) noteJump(number uint64) {
+	if number > o.next {
+		o.tunnel.Continue()
+	}
+	o.next = max(o.next, number) + 1
+}
+
+// send sends a frame, unless the tunnel has it already.
 func (o *workerOutput) send(f *frameMessage) error {
 	m, err := f.message()
 	if err != nil {
 		return err
+	}
+	if o.compares {
+		o.noteJump(f.N)
+		return o.tunnel.Send(m)
 	}
 	if f.N != 0 {
 		o.next = f.N

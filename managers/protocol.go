@@ -122,6 +122,8 @@ type workerHello struct {
 	Answers []string `json:"answers"`
 	// Tunnels is how many tunnels it serves at a time, beside its deliveries.
 	Tunnels int `json:"tunnels"`
+	// CompareReplies asks that the replies of a kept tunnel's retry are compared, as with the defaults of 0.7.
+	CompareReplies bool `json:"compareReplies"`
 }
 
 func (h *workerHello) check() error {

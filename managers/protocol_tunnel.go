@@ -62,6 +62,8 @@ type workerCommit struct {
 	Append []workerAppend `json:"append"`
 	Put    []workerPut    `json:"put"`
 	Delete []workerDelete `json:"delete"`
+	// Replies are frames without an id. They are sent only if the commit succeeds.
+	Replies []frameMessage `json:"replies"`
 }
 
 // tunnelID returns the id of a message that only tunnels have.

@@ -22,11 +22,14 @@ import (
 //   - After any other error or a panic, a kept tunnel gets another attempt, as an event does. A live
 //     tunnel is broken, unless h has sent nothing and the caller can send its input again.
 //
-// The next attempt of a kept tunnel begins at the last mark. Commit sets a mark, and so does a Receive loop
-// each time that it has handled a message. The attempt receives the input
-// after the mark again. Its first messages are not sent, as far as the earlier attempt had sent messages after
-// the mark. So a handler that repeats itself sends everything once. A handler that does not repeat itself calls
-// Continue. A handler that greets its caller asks Resumed first.
+// The next attempt of a kept tunnel begins at the last mark, which Commit sets. It receives the input after the mark
+// again. A handler that greets its caller asks Resumed first.
+//
+// With the defaults of 0.7, the attempt's replies are compared with those that were sent after the mark. The caller gets
+// no reply twice. If they differ, the caller is told that the answer starts again.
+//
+// With earlier defaults, a Receive loop also sets a mark after each message. The attempt's first replies are dropped
+// unseen, as many as were sent after the mark. So a handler that does not repeat itself calls Continue.
 func HandleTunnel[In, Out any](m *Manager, typ schema.Tunnel[In, Out], h func(context.Context, *Tunnel[In, Out]) error) {
 	switch {
 	case h == nil:
@@ -50,6 +53,11 @@ func typedTunnelHandler[In, Out any](h func(context.Context, *Tunnel[In, Out]) e
 				return park(event.Errorf(event.CodeInvalid, "the opening event: %s", event.AsError(err).Message))
 			}
 		}
+		if s.isDeclared() {
+			if err := s.end.Compare(); err != nil {
+				return err
+			}
+		}
 		return h(ctx, t)
 	}
 }
@@ -70,21 +78,36 @@ func (t *Tunnel[In, Out]) Kept() bool { return t.end.Kept() }
 // Receive yields the caller's messages, until the caller closes its direction. After a message that cannot
 // be decoded (invalid) the loop may go on. Any other error is the last.
 //
-// In a kept tunnel, a retry does not receive the messages that the loop has handled. To collect messages in a
-// variable, use Next. Pass a message's effects to Commit, because a retry loses what EffectsFrom(ctx) held.
+// In a kept tunnel, pass a message's effects to Commit, because a retry loses what EffectsFrom(ctx) held. Without the
+// defaults of 0.7, a retry does not receive the messages that the loop has passed, so collect messages with Next.
 func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 	return func(yield func(In, error) bool) {
 		t.checkEffects()
-		frames.ReceiveThen[In](t.end, func() {
-			t.checkMark()
-			t.end.Mark()
-		})(yield)
+		frames.ReceiveThen[In](t.end, t.passed)(yield)
 		t.received.Store(true)
 	}
 }
 
-// Next returns the caller's next message, or io.EOF after the last. It sets no mark.
-func (t *Tunnel[In, Out]) Next() (In, error) { return frames.Next[In](t.end) }
+// passed is called when a Receive loop asks for its next message.
+func (s *served) passed() {
+	if s.end.Compares() {
+		s.end.MarkLateReplies()
+		return
+	}
+	s.checkMark()
+	s.end.Mark()
+}
+
+// Next returns the caller's next message, or io.EOF after the last. It marks no message as handled.
+func (t *Tunnel[In, Out]) Next() (In, error) {
+	if t.end.Compares() {
+		t.end.MarkLateReplies()
+	}
+	return frames.Next[In](t.end)
+}
+
+// Received returns the number of the last message that this attempt has received, or 0. It is for CommitThrough.
+func (t *Tunnel[In, Out]) Received() uint64 { return t.end.Received() }
 
 // Send sends a message of up to 1 MiB. It waits only while earlier messages fill the window.
 func (t *Tunnel[In, Out]) Send(message Out) error {
@@ -107,14 +130,33 @@ func (t *Tunnel[In, Out]) Flush() error {
 //
 // If the effects are refused, there is no mark and out is not sent. The tunnel goes on. So pass a reply that
 // depends on a conditional write as out, and not to Send.
-func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) error {
-	t.checkSummary()
-	t.checkMark()
-	t.informed.Store(true)
-	return t.commitThrough(frames.All, effects, out...)
+//
+// With the defaults of 0.7, the attempt fails if the commit would mark several messages. Use CommitThrough then.
+func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) (err error) {
+	through := uint64(frames.All)
+	if t.end.Compares() {
+		if through, err = t.end.OnlyOpen(); err != nil {
+			return err
+		}
+	}
+	t.checkCommit()
+	if err := t.commitThrough(through, effects, out...); err != nil {
+		return err
+	}
+	t.checkReadAhead(effects.Len() > 0)
+	return nil
 }
 
-// commitThrough is Commit for the input up to a number.
+// CommitThrough is Commit for a handler that reads ahead, or handles several messages at once. It marks only the
+// messages up to a number, which Received has returned.
+func (t *Tunnel[In, Out]) CommitThrough(number uint64, effects Effects, out ...Out) error {
+	if received := t.Received(); number > received {
+		return event.Errorf(event.CodeInvalid, "commit through message %d: the last message that the handler has received is %d", number, received)
+	}
+	t.checkCommit()
+	return t.commitThrough(number, effects, out...)
+}
+
 func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...Out) error {
 	encoded := make([]frames.Frame, len(out))
 	for i := range out {
@@ -131,7 +173,6 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 		t.checkConflict(err)
 		return err
 	}
-	t.checkReadAhead(completed != nil)
 	return nil
 }
 
@@ -142,8 +183,8 @@ func (t *Tunnel[In, Out]) Resumed() bool {
 	return t.end.Resumed()
 }
 
-// Continue makes Send skip no messages. It returns how many messages the caller has got from earlier
-// attempts since the last mark. Call it before the first Send.
+// Continue keeps the replies of earlier attempts, and makes Send neither skip nor compare. It returns how many
+// messages the caller has got from earlier attempts since the last mark. Call it before the first Send.
 func (t *Tunnel[In, Out]) Continue() (sent int) { return t.end.Continue() }
 
 // Reader returns the data of the caller's messages as a stream of bytes. It sets no marks, and Commit also
@@ -151,7 +192,7 @@ func (t *Tunnel[In, Out]) Continue() (sent int) { return t.end.Continue() }
 func (t *Tunnel[In, Out]) Reader() io.Reader { return t.end.Reader() }
 
 // Writer returns a writer that sends bytes, in messages of up to 64 KiB. Its Close is CloseSend. In a
-// further attempt it skips bytes, not messages.
+// further attempt it skips or compares bytes, not messages.
 func (t *Tunnel[In, Out]) Writer() io.WriteCloser { return t.end.Writer() }
 
 // SendFile describes the bytes that follow. The gateway serves them as a download with this name and type.

@@ -39,6 +39,9 @@ func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	return func() ([][]byte, error) { return s.encode(&e) }, nil
 }
 
+// isDeclared reports whether the handler has the defaults of 0.7.
+func (s *served) isDeclared() bool { return defaults.Of(s.run.serving.life) >= defaults.V07 }
+
 // serving has the tunnels of a run.
 type serving struct {
 	life     context.Context         // of all tunnels

@@ -9,6 +9,7 @@ import (
 )
 
 // A retry of a kept tunnel continues from the last mark. This file warns about handlers that lose or repeat work then.
+// A handler whose replies are compared needs only checkEffects.
 
 // tunnelWatch is the state of these warnings for one attempt.
 type tunnelWatch struct {
@@ -61,9 +62,16 @@ func (s *served) checkMark() {
 	}
 }
 
+// checkCommit is called before a commit of a handler in Go.
+func (s *served) checkCommit() {
+	s.checkSummary()
+	s.checkMark()
+	s.informed.Store(true)
+}
+
 // checkSummary warns about a handler that answers after its Receive loop, but saw only a part of the messages.
 func (s *served) checkSummary() {
-	if s.received.Load() && s.end.Resumed() && !s.informed.Load() {
+	if s.received.Load() && !s.end.Compares() && s.end.Resumed() && !s.informed.Load() {
 		s.warn(warnings.TunnelPartialSummary, "the handler answers after its Receive loop, but this retry did not receive the messages that earlier attempts "+
 			"had handled; to collect all messages, read them with Next")
 	}
@@ -71,7 +79,7 @@ func (s *served) checkSummary() {
 
 // checkConflict warns if a conditional write has failed after the handler sent replies, which may announce its success.
 func (s *served) checkConflict(err error) {
-	if event.CodeOf(err) == event.CodeCheckFailed && s.end.SentAfterMark() {
+	if event.CodeOf(err) == event.CodeCheckFailed && !s.end.Compares() && s.end.SentAfterMark() {
 		s.logError(warnings.TunnelReplyBeforeCommit, "a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first "+
 			"replies are dropped even if they differ; commit before you send a reply that depends on the commit")
 	}
@@ -80,7 +88,7 @@ func (s *served) checkConflict(err error) {
 // checkReadAhead is called after each commit. A handler that reads ahead first commits several messages as read, and
 // later commits effects without a new message.
 func (s *served) checkReadAhead(hasEffects bool) {
-	if !s.end.Kept() {
+	if !s.end.Kept() || s.end.Compares() {
 		return
 	}
 	read := s.end.Marked()

@@ -145,6 +145,7 @@ var samples = map[protoreflect.Name]string{
 	"OpenTunnelRequest":       `{"key":"a key of a sample","ticket":"` + sampleTicket + `","event":` + sampleOpening + `}`,
 	"TunnelPackets":           `{"packets":[{"channel":1,"join":{"tunnel":TUNNEL,"ticket":"` + sampleTicket + `"}}]}`,
 	"WriteTunnelRequest":      `{"key":"a key of a sample","frame":{"number":1}}`,
+	"ReadTunnelOutputRequest": `{"id":TUNNEL,"ticket":"` + sampleTicket + `"}`,
 	"GetTunnelRequest":        `{"id":TUNNEL}`,
 	"RevokedKey":              `{"name":"k","key":"` + sampleHash + `"}`,
 }

@@ -87,6 +87,7 @@ var allowed = []struct{ role, follows, may string }{
 		Queues: Set Pause Delete
 		Op: set_queue declare_queue reset_queue pause_queue delete_queue
 		Tunnels: Attach Close
+		TunnelOutput: Read
 		Op: attach_tunnel close_tunnel
 		Op: create_schedule update_schedule delete_schedule pause_schedule trigger_schedule backfill_schedule stop_backfill
 		Op: define_workflow set_workflow_version answer_changes advance_run complete_step

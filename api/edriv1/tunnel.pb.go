@@ -100,6 +100,10 @@ const (
 	TunnelFrame_FILE TunnelFrame_Kind = 3
 	// The last frame of its direction, without data.
 	TunnelFrame_CLOSE TunnelFrame_Kind = 4
+	// A kept tunnel's handler takes its last frames back, because a retry answers differently. The data is JSON:
+	// count is the number of these frames, files is how many of them are FILE frames, and after is the last frame
+	// that stays.
+	TunnelFrame_RESTART TunnelFrame_Kind = 5
 )
 
 // Enum value maps for TunnelFrame_Kind.
@@ -110,13 +114,15 @@ var (
 		2: "JSON",
 		3: "FILE",
 		4: "CLOSE",
+		5: "RESTART",
 	}
 	TunnelFrame_Kind_value = map[string]int32{
-		"BYTES": 0,
-		"TEXT":  1,
-		"JSON":  2,
-		"FILE":  3,
-		"CLOSE": 4,
+		"BYTES":   0,
+		"TEXT":    1,
+		"JSON":    2,
+		"FILE":    3,
+		"CLOSE":   4,
+		"RESTART": 5,
 	}
 )
 
@@ -688,17 +694,18 @@ const file_edriv1_tunnel_proto_rawDesc = "" +
 	"\n" +
 	"\x06REJECT\x10\x04\x12\r\n" +
 	"\tGIVE_BACK\x10\x05\x12\t\n" +
-	"\x05ABORT\x10\x06\"\xa4\x01\n" +
+	"\x05ABORT\x10\x06\"\xb1\x01\n" +
 	"\vTunnelFrame\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12-\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x19.edri.v1.TunnelFrame.KindR\x04kind\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\":\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"G\n" +
 	"\x04Kind\x12\t\n" +
 	"\x05BYTES\x10\x00\x12\b\n" +
 	"\x04TEXT\x10\x01\x12\b\n" +
 	"\x04JSON\x10\x02\x12\b\n" +
 	"\x04FILE\x10\x03\x12\t\n" +
-	"\x05CLOSE\x10\x04\"N\n" +
+	"\x05CLOSE\x10\x04\x12\v\n" +
+	"\aRESTART\x10\x05\"N\n" +
 	"\n" +
 	"TunnelMark\x12\x12\n" +
 	"\x04read\x18\x01 \x01(\x04R\x04read\x12\x16\n" +

@@ -711,7 +711,9 @@ type TunnelAck struct {
 	// With resume: the last frame of the opposite direction that this end has forgotten.
 	Forgotten uint64 `protobuf:"varint,5,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
 	// The frame have is the last of its direction.
-	Closed        bool `protobuf:"varint,6,opt,name=closed,proto3" json:"closed,omitempty"`
+	Closed bool `protobuf:"varint,6,opt,name=closed,proto3" json:"closed,omitempty"`
+	// This caller knows RESTART frames. Any other caller gets the error broken in the place of such a frame.
+	Restarts      bool `protobuf:"varint,7,opt,name=restarts,proto3" json:"restarts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -784,6 +786,13 @@ func (x *TunnelAck) GetForgotten() uint64 {
 func (x *TunnelAck) GetClosed() bool {
 	if x != nil {
 		return x.Closed
+	}
+	return false
+}
+
+func (x *TunnelAck) GetRestarts() bool {
+	if x != nil {
+		return x.Restarts
 	}
 	return false
 }
@@ -963,6 +972,113 @@ func (*WriteTunnelResponse) Descriptor() ([]byte, []int) {
 	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{10}
 }
 
+type ReadTunnelOutputRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Of the handler's attachment.
+	Ticket []byte `protobuf:"bytes,2,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	// Only frames with a higher number.
+	After         uint64 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadTunnelOutputRequest) Reset() {
+	*x = ReadTunnelOutputRequest{}
+	mi := &file_edriv1_tunnels_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadTunnelOutputRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadTunnelOutputRequest) ProtoMessage() {}
+
+func (x *ReadTunnelOutputRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_tunnels_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadTunnelOutputRequest.ProtoReflect.Descriptor instead.
+func (*ReadTunnelOutputRequest) Descriptor() ([]byte, []int) {
+	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ReadTunnelOutputRequest) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *ReadTunnelOutputRequest) GetTicket() []byte {
+	if x != nil {
+		return x.Ticket
+	}
+	return nil
+}
+
+func (x *ReadTunnelOutputRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ReadTunnelOutputResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The next frames, of about 1 MiB at most. Empty: there are no more.
+	Frames        []*TunnelFrame `protobuf:"bytes,1,rep,name=frames,proto3" json:"frames,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadTunnelOutputResponse) Reset() {
+	*x = ReadTunnelOutputResponse{}
+	mi := &file_edriv1_tunnels_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadTunnelOutputResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadTunnelOutputResponse) ProtoMessage() {}
+
+func (x *ReadTunnelOutputResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_tunnels_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadTunnelOutputResponse.ProtoReflect.Descriptor instead.
+func (*ReadTunnelOutputResponse) Descriptor() ([]byte, []int) {
+	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ReadTunnelOutputResponse) GetFrames() []*TunnelFrame {
+	if x != nil {
+		return x.Frames
+	}
+	return nil
+}
+
 type GetTunnelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -972,7 +1088,7 @@ type GetTunnelRequest struct {
 
 func (x *GetTunnelRequest) Reset() {
 	*x = GetTunnelRequest{}
-	mi := &file_edriv1_tunnels_proto_msgTypes[11]
+	mi := &file_edriv1_tunnels_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -984,7 +1100,7 @@ func (x *GetTunnelRequest) String() string {
 func (*GetTunnelRequest) ProtoMessage() {}
 
 func (x *GetTunnelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_tunnels_proto_msgTypes[11]
+	mi := &file_edriv1_tunnels_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -997,7 +1113,7 @@ func (x *GetTunnelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTunnelRequest.ProtoReflect.Descriptor instead.
 func (*GetTunnelRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetTunnelRequest) GetId() uint64 {
@@ -1021,7 +1137,7 @@ type ListTunnelsRequest struct {
 
 func (x *ListTunnelsRequest) Reset() {
 	*x = ListTunnelsRequest{}
-	mi := &file_edriv1_tunnels_proto_msgTypes[12]
+	mi := &file_edriv1_tunnels_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1149,7 @@ func (x *ListTunnelsRequest) String() string {
 func (*ListTunnelsRequest) ProtoMessage() {}
 
 func (x *ListTunnelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_tunnels_proto_msgTypes[12]
+	mi := &file_edriv1_tunnels_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1162,7 @@ func (x *ListTunnelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTunnelsRequest.ProtoReflect.Descriptor instead.
 func (*ListTunnelsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListTunnelsRequest) GetAfter() uint64 {
@@ -1081,7 +1197,7 @@ type ListTunnelsResponse struct {
 
 func (x *ListTunnelsResponse) Reset() {
 	*x = ListTunnelsResponse{}
-	mi := &file_edriv1_tunnels_proto_msgTypes[13]
+	mi := &file_edriv1_tunnels_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +1209,7 @@ func (x *ListTunnelsResponse) String() string {
 func (*ListTunnelsResponse) ProtoMessage() {}
 
 func (x *ListTunnelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_tunnels_proto_msgTypes[13]
+	mi := &file_edriv1_tunnels_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1222,7 @@ func (x *ListTunnelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTunnelsResponse.ProtoReflect.Descriptor instead.
 func (*ListTunnelsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListTunnelsResponse) GetTunnels() []*Tunnel {
@@ -1131,7 +1247,7 @@ type CloseTunnelResponse struct {
 
 func (x *CloseTunnelResponse) Reset() {
 	*x = CloseTunnelResponse{}
-	mi := &file_edriv1_tunnels_proto_msgTypes[14]
+	mi := &file_edriv1_tunnels_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1259,7 @@ func (x *CloseTunnelResponse) String() string {
 func (*CloseTunnelResponse) ProtoMessage() {}
 
 func (x *CloseTunnelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_tunnels_proto_msgTypes[14]
+	mi := &file_edriv1_tunnels_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1272,7 @@ func (x *CloseTunnelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseTunnelResponse.ProtoReflect.Descriptor instead.
 func (*CloseTunnelResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_tunnels_proto_rawDescGZIP(), []int{16}
 }
 
 var File_edriv1_tunnels_proto protoreflect.FileDescriptor
@@ -1218,14 +1334,15 @@ const file_edriv1_tunnels_proto_rawDesc = "" +
 	"\x06ticket\x18\x03 \x01(\fR\x06ticket\x12\x16\n" +
 	"\x06serial\x18\x04 \x01(\x04R\x06serial\"'\n" +
 	"\vTunnelLeave\x12\x18\n" +
-	"\arevoked\x18\x01 \x01(\bR\arevoked\"\x9b\x01\n" +
+	"\arevoked\x18\x01 \x01(\bR\arevoked\"\xb7\x01\n" +
 	"\tTunnelAck\x12\x12\n" +
 	"\x04have\x18\x01 \x01(\x04R\x04have\x12\x14\n" +
 	"\x05taken\x18\x02 \x01(\x04R\x05taken\x12\x16\n" +
 	"\x06window\x18\x03 \x01(\x04R\x06window\x12\x16\n" +
 	"\x06resume\x18\x04 \x01(\bR\x06resume\x12\x1c\n" +
 	"\tforgotten\x18\x05 \x01(\x04R\tforgotten\x12\x16\n" +
-	"\x06closed\x18\x06 \x01(\bR\x06closed\"\xa3\x01\n" +
+	"\x06closed\x18\x06 \x01(\bR\x06closed\x12\x1a\n" +
+	"\brestarts\x18\a \x01(\bR\brestarts\"\xa3\x01\n" +
 	"\vTunnelState\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
 	"\x04lost\x18\x02 \x01(\x04R\x04lost\x12\x14\n" +
@@ -1236,7 +1353,13 @@ const file_edriv1_tunnels_proto_rawDesc = "" +
 	"\x12WriteTunnelRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12*\n" +
 	"\x05frame\x18\x02 \x01(\v2\x14.edri.v1.TunnelFrameR\x05frame\"\x15\n" +
-	"\x13WriteTunnelResponse\"\"\n" +
+	"\x13WriteTunnelResponse\"W\n" +
+	"\x17ReadTunnelOutputRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
+	"\x06ticket\x18\x02 \x01(\fR\x06ticket\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"H\n" +
+	"\x18ReadTunnelOutputResponse\x12,\n" +
+	"\x06frames\x18\x01 \x03(\v2\x14.edri.v1.TunnelFrameR\x06frames\"\"\n" +
 	"\x10GetTunnelRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"V\n" +
 	"\x12ListTunnelsRequest\x12\x14\n" +
@@ -1254,7 +1377,9 @@ const file_edriv1_tunnels_proto_rawDesc = "" +
 	"\x05Write\x12\x1b.edri.v1.WriteTunnelRequest\x1a\x1c.edri.v1.WriteTunnelResponse\x121\n" +
 	"\x03Get\x12\x19.edri.v1.GetTunnelRequest\x1a\x0f.edri.v1.Tunnel\x12A\n" +
 	"\x04List\x12\x1b.edri.v1.ListTunnelsRequest\x1a\x1c.edri.v1.ListTunnelsResponse\x12;\n" +
-	"\x05Close\x12\x14.edri.v1.CloseTunnel\x1a\x1c.edri.v1.CloseTunnelResponseB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
+	"\x05Close\x12\x14.edri.v1.CloseTunnel\x1a\x1c.edri.v1.CloseTunnelResponse2[\n" +
+	"\fTunnelOutput\x12K\n" +
+	"\x04Read\x12 .edri.v1.ReadTunnelOutputRequest\x1a!.edri.v1.ReadTunnelOutputResponseB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
 
 var (
 	file_edriv1_tunnels_proto_rawDescOnce sync.Once
@@ -1268,64 +1393,69 @@ func file_edriv1_tunnels_proto_rawDescGZIP() []byte {
 	return file_edriv1_tunnels_proto_rawDescData
 }
 
-var file_edriv1_tunnels_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_edriv1_tunnels_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_edriv1_tunnels_proto_goTypes = []any{
-	(*OpenTunnelRequest)(nil),   // 0: edri.v1.OpenTunnelRequest
-	(*Tunnel)(nil),              // 1: edri.v1.Tunnel
-	(*TunnelDirection)(nil),     // 2: edri.v1.TunnelDirection
-	(*TunnelPackets)(nil),       // 3: edri.v1.TunnelPackets
-	(*TunnelPacket)(nil),        // 4: edri.v1.TunnelPacket
-	(*TunnelJoin)(nil),          // 5: edri.v1.TunnelJoin
-	(*TunnelLeave)(nil),         // 6: edri.v1.TunnelLeave
-	(*TunnelAck)(nil),           // 7: edri.v1.TunnelAck
-	(*TunnelState)(nil),         // 8: edri.v1.TunnelState
-	(*WriteTunnelRequest)(nil),  // 9: edri.v1.WriteTunnelRequest
-	(*WriteTunnelResponse)(nil), // 10: edri.v1.WriteTunnelResponse
-	(*GetTunnelRequest)(nil),    // 11: edri.v1.GetTunnelRequest
-	(*ListTunnelsRequest)(nil),  // 12: edri.v1.ListTunnelsRequest
-	(*ListTunnelsResponse)(nil), // 13: edri.v1.ListTunnelsResponse
-	(*CloseTunnelResponse)(nil), // 14: edri.v1.CloseTunnelResponse
-	(*CloudEvent)(nil),          // 15: edri.v1.CloudEvent
-	(*TunnelMark)(nil),          // 16: edri.v1.TunnelMark
-	(*Error)(nil),               // 17: edri.v1.Error
-	(*TunnelFrame)(nil),         // 18: edri.v1.TunnelFrame
-	(*AttachTunnel)(nil),        // 19: edri.v1.AttachTunnel
-	(*CloseTunnel)(nil),         // 20: edri.v1.CloseTunnel
+	(*OpenTunnelRequest)(nil),        // 0: edri.v1.OpenTunnelRequest
+	(*Tunnel)(nil),                   // 1: edri.v1.Tunnel
+	(*TunnelDirection)(nil),          // 2: edri.v1.TunnelDirection
+	(*TunnelPackets)(nil),            // 3: edri.v1.TunnelPackets
+	(*TunnelPacket)(nil),             // 4: edri.v1.TunnelPacket
+	(*TunnelJoin)(nil),               // 5: edri.v1.TunnelJoin
+	(*TunnelLeave)(nil),              // 6: edri.v1.TunnelLeave
+	(*TunnelAck)(nil),                // 7: edri.v1.TunnelAck
+	(*TunnelState)(nil),              // 8: edri.v1.TunnelState
+	(*WriteTunnelRequest)(nil),       // 9: edri.v1.WriteTunnelRequest
+	(*WriteTunnelResponse)(nil),      // 10: edri.v1.WriteTunnelResponse
+	(*ReadTunnelOutputRequest)(nil),  // 11: edri.v1.ReadTunnelOutputRequest
+	(*ReadTunnelOutputResponse)(nil), // 12: edri.v1.ReadTunnelOutputResponse
+	(*GetTunnelRequest)(nil),         // 13: edri.v1.GetTunnelRequest
+	(*ListTunnelsRequest)(nil),       // 14: edri.v1.ListTunnelsRequest
+	(*ListTunnelsResponse)(nil),      // 15: edri.v1.ListTunnelsResponse
+	(*CloseTunnelResponse)(nil),      // 16: edri.v1.CloseTunnelResponse
+	(*CloudEvent)(nil),               // 17: edri.v1.CloudEvent
+	(*TunnelMark)(nil),               // 18: edri.v1.TunnelMark
+	(*Error)(nil),                    // 19: edri.v1.Error
+	(*TunnelFrame)(nil),              // 20: edri.v1.TunnelFrame
+	(*AttachTunnel)(nil),             // 21: edri.v1.AttachTunnel
+	(*CloseTunnel)(nil),              // 22: edri.v1.CloseTunnel
 }
 var file_edriv1_tunnels_proto_depIdxs = []int32{
-	15, // 0: edri.v1.OpenTunnelRequest.event:type_name -> edri.v1.CloudEvent
+	17, // 0: edri.v1.OpenTunnelRequest.event:type_name -> edri.v1.CloudEvent
 	2,  // 1: edri.v1.Tunnel.in:type_name -> edri.v1.TunnelDirection
 	2,  // 2: edri.v1.Tunnel.out:type_name -> edri.v1.TunnelDirection
-	16, // 3: edri.v1.Tunnel.mark:type_name -> edri.v1.TunnelMark
-	17, // 4: edri.v1.Tunnel.error:type_name -> edri.v1.Error
+	18, // 3: edri.v1.Tunnel.mark:type_name -> edri.v1.TunnelMark
+	19, // 4: edri.v1.Tunnel.error:type_name -> edri.v1.Error
 	4,  // 5: edri.v1.TunnelPackets.packets:type_name -> edri.v1.TunnelPacket
 	5,  // 6: edri.v1.TunnelPacket.join:type_name -> edri.v1.TunnelJoin
 	6,  // 7: edri.v1.TunnelPacket.leave:type_name -> edri.v1.TunnelLeave
-	18, // 8: edri.v1.TunnelPacket.frame:type_name -> edri.v1.TunnelFrame
+	20, // 8: edri.v1.TunnelPacket.frame:type_name -> edri.v1.TunnelFrame
 	7,  // 9: edri.v1.TunnelPacket.ack:type_name -> edri.v1.TunnelAck
 	8,  // 10: edri.v1.TunnelPacket.state:type_name -> edri.v1.TunnelState
-	17, // 11: edri.v1.TunnelState.error:type_name -> edri.v1.Error
-	18, // 12: edri.v1.WriteTunnelRequest.frame:type_name -> edri.v1.TunnelFrame
-	1,  // 13: edri.v1.ListTunnelsResponse.tunnels:type_name -> edri.v1.Tunnel
-	0,  // 14: edri.v1.Tunnels.Open:input_type -> edri.v1.OpenTunnelRequest
-	19, // 15: edri.v1.Tunnels.Attach:input_type -> edri.v1.AttachTunnel
-	3,  // 16: edri.v1.Tunnels.Connect:input_type -> edri.v1.TunnelPackets
-	9,  // 17: edri.v1.Tunnels.Write:input_type -> edri.v1.WriteTunnelRequest
-	11, // 18: edri.v1.Tunnels.Get:input_type -> edri.v1.GetTunnelRequest
-	12, // 19: edri.v1.Tunnels.List:input_type -> edri.v1.ListTunnelsRequest
-	20, // 20: edri.v1.Tunnels.Close:input_type -> edri.v1.CloseTunnel
-	1,  // 21: edri.v1.Tunnels.Open:output_type -> edri.v1.Tunnel
-	1,  // 22: edri.v1.Tunnels.Attach:output_type -> edri.v1.Tunnel
-	3,  // 23: edri.v1.Tunnels.Connect:output_type -> edri.v1.TunnelPackets
-	10, // 24: edri.v1.Tunnels.Write:output_type -> edri.v1.WriteTunnelResponse
-	1,  // 25: edri.v1.Tunnels.Get:output_type -> edri.v1.Tunnel
-	13, // 26: edri.v1.Tunnels.List:output_type -> edri.v1.ListTunnelsResponse
-	14, // 27: edri.v1.Tunnels.Close:output_type -> edri.v1.CloseTunnelResponse
-	21, // [21:28] is the sub-list for method output_type
-	14, // [14:21] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	19, // 11: edri.v1.TunnelState.error:type_name -> edri.v1.Error
+	20, // 12: edri.v1.WriteTunnelRequest.frame:type_name -> edri.v1.TunnelFrame
+	20, // 13: edri.v1.ReadTunnelOutputResponse.frames:type_name -> edri.v1.TunnelFrame
+	1,  // 14: edri.v1.ListTunnelsResponse.tunnels:type_name -> edri.v1.Tunnel
+	0,  // 15: edri.v1.Tunnels.Open:input_type -> edri.v1.OpenTunnelRequest
+	21, // 16: edri.v1.Tunnels.Attach:input_type -> edri.v1.AttachTunnel
+	3,  // 17: edri.v1.Tunnels.Connect:input_type -> edri.v1.TunnelPackets
+	9,  // 18: edri.v1.Tunnels.Write:input_type -> edri.v1.WriteTunnelRequest
+	13, // 19: edri.v1.Tunnels.Get:input_type -> edri.v1.GetTunnelRequest
+	14, // 20: edri.v1.Tunnels.List:input_type -> edri.v1.ListTunnelsRequest
+	22, // 21: edri.v1.Tunnels.Close:input_type -> edri.v1.CloseTunnel
+	11, // 22: edri.v1.TunnelOutput.Read:input_type -> edri.v1.ReadTunnelOutputRequest
+	1,  // 23: edri.v1.Tunnels.Open:output_type -> edri.v1.Tunnel
+	1,  // 24: edri.v1.Tunnels.Attach:output_type -> edri.v1.Tunnel
+	3,  // 25: edri.v1.Tunnels.Connect:output_type -> edri.v1.TunnelPackets
+	10, // 26: edri.v1.Tunnels.Write:output_type -> edri.v1.WriteTunnelResponse
+	1,  // 27: edri.v1.Tunnels.Get:output_type -> edri.v1.Tunnel
+	15, // 28: edri.v1.Tunnels.List:output_type -> edri.v1.ListTunnelsResponse
+	16, // 29: edri.v1.Tunnels.Close:output_type -> edri.v1.CloseTunnelResponse
+	12, // 30: edri.v1.TunnelOutput.Read:output_type -> edri.v1.ReadTunnelOutputResponse
+	23, // [23:31] is the sub-list for method output_type
+	15, // [15:23] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_tunnels_proto_init() }
@@ -1349,9 +1479,9 @@ func file_edriv1_tunnels_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_tunnels_proto_rawDesc), len(file_edriv1_tunnels_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_edriv1_tunnels_proto_goTypes,
 		DependencyIndexes: file_edriv1_tunnels_proto_depIdxs,

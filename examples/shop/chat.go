@@ -67,6 +67,9 @@ func converse(ctx context.Context, t *managers.Tunnel[Question, Line], o Order, 
 				return err
 			}
 		}
+		if err := t.Commit(managers.Effects{}); err != nil {
+			return err
+		}
 	}
 	return nil
 }

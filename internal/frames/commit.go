@@ -209,7 +209,14 @@ func (e *End) SentAfterMark() bool {
 }
 
 // Resumed reports whether a handler's attempt has begun after a mark.
-func (e *End) Resumed() bool { return e.cfg.Mark != Mark{} }
+func (e *End) Resumed() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.earlier.on {
+		return e.cfg.Mark.Read > 0 || e.earlier.final > 0 // a restart moves the mark too
+	}
+	return e.cfg.Mark != Mark{}
+}
 
 // Skipping reports whether this attempt has yet to repeat some output of an earlier attempt.
 func (e *End) Skipping() bool {
@@ -218,13 +225,15 @@ func (e *End) Skipping() bool {
 	return e.out.skipFrames > 0
 }
 
-// Continue stops the skipping of output, and returns how many messages were still to be skipped.
+// Continue stops the skipping or comparing of output, and returns how many messages were still to be repeated.
 func (e *End) Continue() int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	n := e.out.skipFrames
+	e.awaitComparisonLocked()
+	n := int(e.out.skipFrames) + len(e.earlier.left())
 	e.out.skipFrames, e.out.skipBytes = 0, 0
-	return int(n)
+	e.earlier.end()
+	return n
 }
 
 // Commit is a handler's commit of effects. In a kept tunnel it also marks the input up to a number, and
@@ -233,6 +242,12 @@ func (e *End) Continue() int {
 func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.awaitComparisonLocked()
+	if e.earlier.isCompletedBy(out) {
+		out = out[len(e.earlier.left()):]
+	} else if err := e.restartLocked(); err != nil {
+		return err
+	}
 	e.awaitTurnLocked()
 	sent, err := e.numberLocked(out)
 	if err != nil {
@@ -254,6 +269,7 @@ func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 		return err
 	case e.cfg.Kept:
 		e.out.skipFrames, e.out.skipBytes = 0, 0
+		e.earlier.end()
 		return nil
 	}
 	for i := 0; i < len(out) && err == nil; i++ {

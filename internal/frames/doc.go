@@ -1,7 +1,7 @@
 // Package frames is one end of a tunnel: numbers, resends and windows. Callers and handlers use the
 // same End. The package also has the codecs that the ends share with the nodes (router/tunnels).
 //
-// A frame is one message, or the half-close. Each direction numbers its frames from 1. A receiver
+// A frame is one message, the half-close, or a restart. Each direction numbers its frames from 1. A receiver
 // accepts only the next number, so a frame may be sent any number of times.
 //
 // A Line carries all ends of one client over one stream to a node. When the stream breaks, each
@@ -29,6 +29,15 @@
 // frames after its last, and asks again when it has room. A handler's commits also carry its mark:
 // the last input that it has handled, and how much output there was then. The next attempt reads from
 // the mark on, and skips as much output as was written after the mark.
+//
+// After End.Compare it reads that output instead, and drops only what it repeats exactly. At the first difference it
+// sends a restart, which takes back all output after the mark, and then all of its own output. A commit, the half-close
+// and a good end count as a difference if some of the earlier output is not repeated yet.
+//
+//	frame        1  2 │ 3    4    5                 6   7
+//	attempt 1    a  b │ you  may                               fails
+//	attempt 2         │           restart(count 2)  do  not
+//	             mark ┘
 //
 // # Memory
 //

@@ -32,7 +32,11 @@ type Config struct {
 	Input io.ReaderAt
 	// Problem returns the error for a handler's problem, which is JSON.
 	Problem func(problem string) error
+	// Gentle: Close lets a kept tunnel's handler finish, instead of breaking the tunnel off.
+	Gentle bool
 
+	// ReadOutput returns the next stored frames of a handler's own direction after a number.
+	ReadOutput func(ctx context.Context, after uint64) ([]Frame, error)
 	// Commit commits an edri.v1.WriteTunnel as the first operation, and the effects if they are not nil.
 	Commit func(ctx context.Context, write []byte, effects Effects) error
 }
@@ -60,9 +64,10 @@ type End struct {
 	joined, listed, left bool // on this stream; in Line.ready; no longer in the Line
 	round, serial        uint64
 
-	in     receiver
-	out    sender
-	commit committer
+	in      receiver
+	out     sender
+	commit  committer
+	earlier comparison
 }
 
 // Attach returns an end that joins its tunnel over the line. It stops when ctx ends.

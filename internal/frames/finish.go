@@ -26,6 +26,10 @@ func (e *End) Finish(end Ending, effects Effects) error {
 	if !e.cfg.Kept {
 		e.drainLocked(end.Verb == Done)
 	}
+	if end.Verb == Done {
+		e.awaitComparisonLocked()
+		_ = e.restartLocked() // a failure has stopped or ended the End
+	}
 	e.awaitTurnLocked()
 	var w []byte
 	switch {
@@ -80,18 +84,40 @@ func (e *End) commitLast(write []byte, effects Effects) error {
 }
 
 // Close is the caller's last call. It breaks the tunnel off, unless the tunnel or both its directions
-// have ended. In the second case the handler finishes by itself.
+// have ended. In the second case the handler finishes by itself. With Config.Gentle, it always does so in a kept tunnel.
 func (e *End) Close() error {
+	e.mu.Lock()
+	finished := e.stopped == nil && e.out.sent.Closed && e.in.closed && len(e.in.queue) == 0
+	if e.hasLeftLocked() || !finished && !(e.cfg.Kept && e.cfg.Gentle) {
+		e.mu.Unlock()
+		return e.Abort()
+	}
+	defer e.Stop(errClosed)
+	e.commit.closed = true
+	for e.cfg.Input != nil && !e.out.sent.Closed && e.overLocked() == nil {
+		e.changed.Wait() // a part of the input must not pass for the whole
+	}
+	e.mu.Unlock()
+	if !finished {
+		if err := e.CloseSend(); err != nil {
+			return err
+		}
+	}
+	return e.awaitHandler()
+}
+
+// hasLeftLocked reports whether a caller can no longer end the tunnel.
+func (e *End) hasLeftLocked() bool {
+	return e.ended || e.commit.closed || event.CodeOf(e.stopped) == event.CodeStaleToken
+}
+
+// Abort breaks the tunnel off, unless it has ended or the caller has left.
+func (e *End) Abort() error {
 	defer e.Stop(errClosed)
 	e.mu.Lock()
-	switch {
-	case e.ended || e.commit.closed || event.CodeOf(e.stopped) == event.CodeStaleToken:
+	if e.hasLeftLocked() {
 		e.mu.Unlock()
 		return nil
-	case e.stopped == nil && e.out.sent.Closed && e.in.closed && len(e.in.queue) == 0:
-		e.commit.closed = true
-		e.mu.Unlock()
-		return e.awaitHandler()
 	}
 	e.commit.closed = true
 	e.awaitTurnLocked()

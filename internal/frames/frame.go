@@ -24,10 +24,14 @@ const (
 	minCost = 64
 )
 
-// KindClose is the kind of a direction's last frame.
-const KindClose = schema.MessageFile + 1
+const (
+	// KindClose is the kind of a direction's last frame.
+	KindClose = schema.MessageFile + 1
+	// KindRestart is the kind of the frame with which a kept tunnel's handler takes replies back. Its data is a Restart.
+	KindRestart = KindClose + 1
+)
 
-// Frame is an edri.v1.TunnelFrame: a message, or the half-close.
+// Frame is an edri.v1.TunnelFrame: a message, the half-close, or a restart.
 type Frame schema.Message
 
 // Cost is how much the frame counts against windows and limits. The half-close always fits.
@@ -40,7 +44,7 @@ func (f *Frame) Cost() int {
 
 // Payload is how many bytes the frame adds to its direction's bytes.
 func (f *Frame) Payload() int {
-	if f.Kind == schema.MessageFile {
+	if f.Kind == schema.MessageFile || f.Kind == KindRestart {
 		return 0
 	}
 	return len(f.Data)
@@ -51,12 +55,20 @@ func (f *Frame) Check() error {
 	switch {
 	case f.Number == 0:
 		return event.Errorf(event.CodeInvalid, "frame 0: the numbers of frames begin at 1")
-	case f.Kind > KindClose || f.Kind == KindClose && len(f.Data) > 0:
+	case f.Kind > KindRestart || f.Kind == KindClose && len(f.Data) > 0:
 		return event.Errorf(event.CodeInvalid, "frame %d has kind %d and %d bytes; there is no such frame", f.Number, f.Kind, len(f.Data))
 	case len(f.Data) > MaxData:
 		return event.TooLarge("message in bytes", int64(len(f.Data)), MaxData)
 	}
 	return nil
+}
+
+// CheckInput is Check for a frame that does not come from a kept tunnel's handler.
+func (f *Frame) CheckInput() error {
+	if f.Kind == KindRestart {
+		return event.Errorf(event.CodeInvalid, "frame %d is a restart, which only the handler of a kept tunnel may send", f.Number)
+	}
+	return f.Check()
 }
 
 // appendHead appends the frame as a field, without the bytes of its data.
@@ -83,7 +95,7 @@ func decodeFrame(b []byte) (Frame, error) {
 		case 1:
 			f.SetUint64(&frame.Number)
 		case 2:
-			if f.Within(uint64(KindClose)) {
+			if f.Within(uint64(KindRestart)) {
 				frame.Kind = schema.MessageKind(f.Value)
 			}
 		case 3:

@@ -54,7 +54,7 @@ func FuzzPackets(f *testing.F) {
 	seed := encoded(f, &edriv1.TunnelPackets{Packets: []*edriv1.TunnelPacket{
 		{Channel: 1, Packet: &edriv1.TunnelPacket_Join{Join: &edriv1.TunnelJoin{Tunnel: 7, Handler: true, Ticket: []byte("t"), Serial: 2}}},
 		{Channel: 1, Round: 3, Packet: &edriv1.TunnelPacket_Frame{Frame: &edriv1.TunnelFrame{Number: 1, Kind: edriv1.TunnelFrame_JSON, Data: []byte("1")}}},
-		{Channel: 1, Packet: &edriv1.TunnelPacket_Ack{Ack: &edriv1.TunnelAck{Have: 1, Taken: 2, Window: 3, Resume: true, Forgotten: 4, Closed: true}}},
+		{Channel: 1, Packet: &edriv1.TunnelPacket_Ack{Ack: &edriv1.TunnelAck{Have: 1, Taken: 2, Window: 3, Resume: true, Forgotten: 4, Closed: true, Restarts: true}}},
 		{Channel: 1, Packet: &edriv1.TunnelPacket_State{State: &edriv1.TunnelState{Resume: true, Lost: 1, Ended: true, Last: 2, Problem: "{}"}}},
 		{Channel: 1, Packet: &edriv1.TunnelPacket_Leave{Leave: &edriv1.TunnelLeave{Revoked: true}}},
 	}})

@@ -39,7 +39,7 @@ type Join struct {
 // Ack is an edri.v1.TunnelAck.
 type Ack struct {
 	Have, Taken, Window, Forgotten uint64
-	Resume, Closed                 bool
+	Resume, Closed, Restarts       bool
 }
 
 // State is an edri.v1.TunnelState.
@@ -81,6 +81,7 @@ func (p *Packet) appendPart(b []byte) []byte {
 		b = wire.AppendBool(b, 4, p.Ack.Resume)
 		b = wire.AppendUint(b, 5, p.Ack.Forgotten)
 		b = wire.AppendBool(b, 6, p.Ack.Closed)
+		b = wire.AppendBool(b, 7, p.Ack.Restarts)
 	case IsState:
 		b = wire.AppendBool(b, 1, p.State.Resume)
 		b = wire.AppendUint(b, 2, p.State.Lost)
@@ -195,6 +196,8 @@ func (a *Ack) decode(b []byte) error {
 			f.SetUint64(&a.Forgotten)
 		case 6:
 			f.SetBool(&a.Closed)
+		case 7:
+			f.SetBool(&a.Restarts)
 		}
 	}
 	return f.Err()

@@ -18,7 +18,7 @@ func (e *End) NextPlace(through uint64, messages int) (p Place, ok bool) {
 	defer e.mu.Unlock()
 	at := Mark{Read: e.markLocked(through, &e.out.sent).Read}
 	if at.Read <= e.cfg.Mark.Read {
-		at.Frames = e.out.sent.Frames + uint64(messages)
+		at.Frames = e.out.sent.Frames + uint64(max(messages-len(e.earlier.left()), 0)) // a repeated reply adds no frame
 	}
 	last := &e.commit.place
 	switch cmp.Or(cmp.Compare(at.Read, last.Mark.Read), cmp.Compare(at.Frames, last.Mark.Frames)) {

@@ -26,6 +26,9 @@ type receiver struct {
 	discards          bool   // frames are read as they arrive
 	file              []byte // the last description of a file
 	reader            *reader
+	// given and beforeGiven are the last two messages that the program has received.
+	given, beforeGiven uint64
+	onRestart          func(count int)
 
 	window window
 	// unreported is the cost of the frames that were read since the last ack.
@@ -118,7 +121,7 @@ func (e *End) ackLocked() (Ack, bool) {
 	}
 	a := Ack{Have: r.have, Taken: r.taken, Window: uint64(r.window.bytes()), Resume: r.resume, Closed: r.closed}
 	if e.cfg.Kept {
-		a.Window = uint64(max(r.window.bytes()-r.held, 1))
+		a.Window, a.Restarts = uint64(max(r.window.bytes()-r.held, 1)), !e.cfg.Handler
 	}
 	if r.resume {
 		a.Forgotten = e.out.forgottenMessages()
@@ -169,14 +172,40 @@ func (e *End) popLocked() Frame {
 }
 
 // Next returns the next message, which the caller owns. It returns io.EOF after the other end's
-// half-close, and if the tunnel has ended well.
+// half-close, and if the tunnel has ended well. Without OnRestart, it never gets past a restart.
 func (e *End) Next() (Frame, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err := e.awaitLocked(); err != nil {
 		return Frame{}, err
 	}
+	if e.in.queue[0].Kind == KindRestart && e.in.onRestart == nil {
+		return Frame{}, RestartRefused()
+	}
 	return e.popLocked(), nil
+}
+
+// OnRestart sets the function that receivers of values and bytes call for a restart. It gets how many of the
+// receiver's last messages are taken back.
+func (e *End) OnRestart(f func(count int)) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.in.onRestart = f
+}
+
+// restarted tells the program of a restart. withFiles says that its messages include the descriptions of files.
+func (e *End) restarted(f *Frame, withFiles bool) error {
+	r, err := restartOf(f)
+	if !withFiles {
+		r.Count -= r.Files
+	}
+	e.mu.Lock()
+	tell := e.in.onRestart
+	e.mu.Unlock()
+	if err == nil && tell != nil {
+		tell(r.Count)
+	}
+	return err
 }
 
 // Confirm lets the sender forget the frames up to a number; see Config.Confirm.

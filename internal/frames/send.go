@@ -83,6 +83,13 @@ func (e *End) Send(f Frame) error {
 		}
 		return nil
 	}
+	e.awaitComparisonLocked()
+	if e.earlier.repeats(f) {
+		return e.overLocked()
+	}
+	if err := e.restartLocked(); err != nil {
+		return err
+	}
 	return e.sendLocked(f)
 }
 
@@ -104,8 +111,12 @@ func (e *End) sendBytes(data []byte) error {
 	if s.skipBytes == 0 {
 		s.skipFrames = 0
 	}
-	if data = data[skipped:]; len(data) == 0 {
+	e.awaitComparisonLocked()
+	if data = e.earlier.passBytes(data[skipped:]); len(data) == 0 {
 		return e.overLocked()
+	}
+	if err := e.restartLocked(); err != nil {
+		return err
 	}
 	return e.sendLocked(Frame{Kind: schema.MessageBytes, Data: data})
 }

@@ -19,6 +19,7 @@ var contentTypes = [...]string{
 	schema.MessageJSON:  "application/json",
 	schema.MessageFile:  "application/json",
 	KindClose:           "",
+	KindRestart:         "application/json",
 }
 
 // ContentType returns the content type of an event with the frame's data.
@@ -93,8 +94,16 @@ func Send[T any](e *End, number uint64, value T) error {
 func nextFor[T any](e *End) (Frame, error) {
 	_, all := any((*T)(nil)).(*schema.Message)
 	for {
-		if f, err := e.Next(); err != nil || all || f.Kind != schema.MessageFile {
+		switch f, err := e.Next(); {
+		case err != nil:
 			return f, err
+		case f.Kind == KindRestart:
+			if err := e.restarted(&f, all); err != nil {
+				return Frame{}, err
+			}
+		case all || f.Kind != schema.MessageFile:
+			e.gave(f.Number)
+			return f, nil
 		}
 	}
 }

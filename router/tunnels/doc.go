@@ -34,6 +34,9 @@
 //   - The mark is the point in a kept tunnel's frames at which the next handler starts. It never goes back, and is
 //     never beyond the frames that exist.
 //
+// A handler takes replies back with a restart frame, which is stored like any other. A caller that does not know such
+// frames gets an error in its place (relay_kept.go).
+//
 // # The relay
 //
 // Each client has one Session, at any node. That node reads a kept tunnel's frames from its own journal.

@@ -189,6 +189,11 @@ func (p *client) accept(within time.Duration) *frames.End {
 			t := p.c.row(event.Position(op.Position))
 			return p.line.Attach(p.c.ctx, frames.Config{
 				Tunnel: t.ID, Handler: true, Ticket: op.Ticket, Kept: t.Kept, Written: t.sides[handler].written, Mark: t.Mark, Lost: t.Lost, Commit: p.c.write,
+				ReadOutput: func(_ context.Context, after uint64) ([]frames.Frame, error) {
+					v := p.c.leading().View()
+					defer v.Close()
+					return Output(v, t.ID, op.Ticket, after, func(core.Right) error { return nil })
+				},
 			})
 		}
 	}

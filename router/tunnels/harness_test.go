@@ -322,8 +322,12 @@ func (c *cluster) submit(op uint32, body []byte) error {
 }
 
 // write implements frames.Config.Commit.
-func (c *cluster) write(_ context.Context, write []byte, _ frames.Effects) error {
+func (c *cluster) write(_ context.Context, write []byte, effects frames.Effects) error {
 	time.Sleep(latency)
+	if effects != nil {
+		_, err := effects() // only refusals are simulated
+		return err
+	}
 	err := c.submit(ops.WriteTunnel, write)
 	c.mu.Lock()
 	defer c.mu.Unlock()

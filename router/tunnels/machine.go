@@ -38,7 +38,7 @@ func (m *machine) stateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Losses: losses, Lose: m.purgeAll, Ops: []core.Row{
 		core.Op(ops.OpenTunnel, "open_tunnel", decodeOpen, m.checkOpen, m.open).Since(feature.Tunnels).NeedsIn(rightsToOpen),
 		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Since(feature.Tunnels).Needs(rightsToAttach),
-		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).Since(feature.Tunnels).NeedsIn(rightsToWrite),
+		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).SinceFor(levelOfWrite).NeedsIn(rightsToWrite),
 		core.Op(ops.CloseTunnel, "close_tunnel", decodeClose, func(closeOp) error { return nil }, m.close).Since(feature.Tunnels).
 			Spares().NeedsIn(rightsToClose).
 			Audits(func(o closeOp) core.Act { return core.Act{Done: "closed", Kind: "tunnel", Name: o.id.String()} }),

@@ -3,9 +3,11 @@ package tunnels
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
@@ -141,8 +143,12 @@ func (m *machine) checkAttach(o attachOp) error {
 }
 
 func checkWrite(w frames.Write) error {
+	check := (*frames.Frame).CheckInput
+	if w.Handler {
+		check = (*frames.Frame).Check
+	}
 	for i := range w.Frames {
-		if err := w.Frames[i].Check(); err != nil {
+		if err := check(&w.Frames[i]); err != nil {
 			return err
 		}
 	}
@@ -163,6 +169,13 @@ func checkWrite(w frames.Write) error {
 		return event.Errorf(event.CodeInvalid, "batch 0: batches begin at 1")
 	}
 	return checkTicket(w.Ticket)
+}
+
+func levelOfWrite(w frames.Write) uint32 {
+	if slices.ContainsFunc(w.Frames, func(f frames.Frame) bool { return f.Kind == frames.KindRestart }) {
+		return feature.TunnelRestarts
+	}
+	return feature.Tunnels
 }
 
 // closeOp is a decoded edri.v1.CloseTunnel, with which an operator ends a tunnel.

@@ -1,6 +1,8 @@
 package tunnels
 
 import (
+	"errors"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
@@ -17,6 +19,8 @@ type reading struct {
 	// This is how much data the client has requested, in units of Frame.Cost. It is 0 if no request is open.
 	room   int
 	listed bool // true if this caller or handler is in Session.readable
+	// restarts says that the request came from a client that knows frames.KindRestart.
+	restarts bool
 }
 
 // askLocked handles a client's request for a batch of a tunnel's stored messages. It ignores the request if the
@@ -28,7 +32,7 @@ func (e *end) askLocked(a *frames.Ack) {
 	if a.Have > e.sent {
 		e.sent, e.position = a.Have, 0
 	}
-	e.room = int(min(a.Window, frames.MaxWindow))
+	e.room, e.restarts = int(min(a.Window, frames.MaxWindow)), a.Restarts
 	e.offerLocked()
 }
 
@@ -52,8 +56,13 @@ func (s *Session) sendKept(send func([]byte) error) error {
 	defer m.release()
 	for e != nil {
 		v := s.node.View() // This view is at least as new as the tunnel's state above, so it has all its messages.
-		var err error
-		m.bytes, err = at.read(m.bytes, v, row.stream(1-e.side), e.channel)
+		err := at.read(v, row.stream(1-e.side), func(f frames.Frame) bool {
+			if f.Kind == frames.KindRestart && !at.restarts {
+				return false
+			}
+			m.bytes = (&frames.Packet{Channel: e.channel, What: frames.IsFrame, Frame: f}).Append(m.bytes)
+			return true
+		})
 		v.Close()
 		if err := s.finishRead(e, at, err); err != nil {
 			return err
@@ -84,27 +93,35 @@ func (s *Session) nextReadable() (*end, *Tunnel, reading) {
 }
 
 // finishRead records how far a tunnel's stored messages were read for the caller or handler e. If the messages were
-// purged, only e fails, and the session's other tunnels continue.
+// purged, or e cannot take a restart, only e fails, and the session's other tunnels continue.
 func (s *Session) finishRead(e *end, at reading, err error) error {
 	s.relay.mu.Lock()
 	defer s.relay.mu.Unlock()
 	e.reading = reading{sent: at.sent, position: at.position}
-	if code := event.CodeOf(err); code != event.CodeCompacted && code != event.CodeNotFound {
+	var why *event.Error
+	switch code := event.CodeOf(err); {
+	case errors.Is(err, errNotTaken):
+		why = frames.RestartRefused()
+	case code == event.CodeCompacted || code == event.CodeNotFound:
+		why = event.Errorf(event.CodeCompacted, "frame %d of tunnel %d was purged", at.sent+1, e.tunnel.ID)
+	default:
 		return err
 	}
 	if e.session != nil {
-		s.refuseLocked(e.channel, event.Errorf(event.CodeCompacted, "frame %d of tunnel %d was purged", at.sent+1, e.tunnel.ID))
+		s.refuseLocked(e.channel, why)
 		e.leaveLocked(false)
 	}
 	return nil
 }
 
-// read appends a tunnel's next stored messages to dst, until the amount that the client requested is reached. It fails
-// if it finds no message.
-func (at *reading) read(dst []byte, v *core.View, stream string, channel uint64) ([]byte, error) {
+var errNotTaken = errors.New("the reader does not take the frame")
+
+// read passes a tunnel's next stored messages to take, until the amount that the client requested is reached. A message
+// is valid only during that call. read fails if it finds no message, and with errNotTaken if take returns false.
+func (at *reading) read(v *core.View, stream string, take func(frames.Frame) bool) error {
 	head, err := v.Stream(stream)
 	if err != nil {
-		return dst, err
+		return err
 	}
 	from := at.position + 1
 	switch next := event.Revision(at.sent + 1); {
@@ -112,7 +129,7 @@ func (at *reading) read(dst []byte, v *core.View, stream string, channel uint64)
 		from = head.Position
 	case at.position == 0:
 		if from, err = v.Journal().Find(stream, next, head.Position); err != nil {
-			return dst, err
+			return err
 		}
 	}
 	q := log.Query{Stream: stream, To: head.Position}
@@ -124,13 +141,15 @@ func (at *reading) read(dst []byte, v *core.View, stream string, channel uint64)
 		record := r.Record()
 		f, err := frameOf(record.Revision, record.Event)
 		if err != nil {
-			return dst, err
+			return err
 		}
-		dst = (&frames.Packet{Channel: channel, What: frames.IsFrame, Frame: f}).Append(dst)
+		if !take(f) {
+			return errNotTaken
+		}
 		at.sent, at.position, at.room = f.Number, record.Position, at.room-f.Cost()
 	}
 	if r.Err() == nil && at.sent == before {
-		return dst, event.Errorf(event.CodeCompacted, "the frame is gone")
+		return event.Errorf(event.CodeCompacted, "the frame is gone")
 	}
-	return dst, r.Err()
+	return r.Err()
 }

@@ -113,6 +113,8 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 		e.leaveLocked(p.Revoked && s.member != "" || s.revoked())
 	case s.member != "":
 		return event.Errorf(event.CodeInvalid, "a peer stream only announces ends")
+	case p.Frame.Kind == frames.KindRestart:
+		return p.Frame.CheckInput()
 	case !e.tunnel.Kept:
 		e.forwardLocked(p)
 	case p.What == frames.IsAck:

@@ -19,6 +19,7 @@ var frameTypes = [...]string{
 	schema.MessageJSON:  "edri.tunnel.message",
 	schema.MessageFile:  "edri.tunnel.file",
 	frames.KindClose:    "edri.tunnel.closed",
+	frames.KindRestart:  "edri.tunnel.restarted",
 }
 
 // write executes the operation write_tunnel, which commits the messages, progress or outcome of a tunnel's caller or
@@ -115,6 +116,8 @@ func frameOf(revision event.Revision, encoded []byte) (frames.Frame, error) {
 		f.Kind = schema.MessageFile
 	case frameTypes[frames.KindClose]:
 		f.Kind = frames.KindClose
+	case frameTypes[frames.KindRestart]:
+		f.Kind = frames.KindRestart
 	}
 	return f, err
 }

@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// TunnelsName is the fully-qualified name of the Tunnels service.
 	TunnelsName = "edri.v1.Tunnels"
+	// TunnelOutputName is the fully-qualified name of the TunnelOutput service.
+	TunnelOutputName = "edri.v1.TunnelOutput"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -49,6 +51,8 @@ const (
 	TunnelsListProcedure = "/edri.v1.Tunnels/List"
 	// TunnelsCloseProcedure is the fully-qualified name of the Tunnels's Close RPC.
 	TunnelsCloseProcedure = "/edri.v1.Tunnels/Close"
+	// TunnelOutputReadProcedure is the fully-qualified name of the TunnelOutput's Read RPC.
+	TunnelOutputReadProcedure = "/edri.v1.TunnelOutput/Read"
 )
 
 // TunnelsClient is a client for the edri.v1.Tunnels service.
@@ -285,4 +289,76 @@ func (UnimplementedTunnelsHandler) List(context.Context, *connect.Request[edriv1
 
 func (UnimplementedTunnelsHandler) Close(context.Context, *connect.Request[edriv1.CloseTunnel]) (*connect.Response[edriv1.CloseTunnelResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Tunnels.Close is not implemented"))
+}
+
+// TunnelOutputClient is a client for the edri.v1.TunnelOutput service.
+type TunnelOutputClient interface {
+	// Returns stored frames of the output. stale_token: the handler no longer has the tunnel.
+	Read(context.Context, *connect.Request[edriv1.ReadTunnelOutputRequest]) (*connect.Response[edriv1.ReadTunnelOutputResponse], error)
+}
+
+// NewTunnelOutputClient constructs a client for the edri.v1.TunnelOutput service. By default, it
+// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewTunnelOutputClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TunnelOutputClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	tunnelOutputMethods := edriv1.File_edriv1_tunnels_proto.Services().ByName("TunnelOutput").Methods()
+	return &tunnelOutputClient{
+		read: connect.NewClient[edriv1.ReadTunnelOutputRequest, edriv1.ReadTunnelOutputResponse](
+			httpClient,
+			baseURL+TunnelOutputReadProcedure,
+			connect.WithSchema(tunnelOutputMethods.ByName("Read")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// tunnelOutputClient implements TunnelOutputClient.
+type tunnelOutputClient struct {
+	read *connect.Client[edriv1.ReadTunnelOutputRequest, edriv1.ReadTunnelOutputResponse]
+}
+
+// Read calls edri.v1.TunnelOutput.Read.
+func (c *tunnelOutputClient) Read(ctx context.Context, req *connect.Request[edriv1.ReadTunnelOutputRequest]) (*connect.Response[edriv1.ReadTunnelOutputResponse], error) {
+	return c.read.CallUnary(ctx, req)
+}
+
+// TunnelOutputHandler is an implementation of the edri.v1.TunnelOutput service.
+type TunnelOutputHandler interface {
+	// Returns stored frames of the output. stale_token: the handler no longer has the tunnel.
+	Read(context.Context, *connect.Request[edriv1.ReadTunnelOutputRequest]) (*connect.Response[edriv1.ReadTunnelOutputResponse], error)
+}
+
+// NewTunnelOutputHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewTunnelOutputHandler(svc TunnelOutputHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	tunnelOutputMethods := edriv1.File_edriv1_tunnels_proto.Services().ByName("TunnelOutput").Methods()
+	tunnelOutputReadHandler := connect.NewUnaryHandler(
+		TunnelOutputReadProcedure,
+		svc.Read,
+		connect.WithSchema(tunnelOutputMethods.ByName("Read")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/edri.v1.TunnelOutput/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case TunnelOutputReadProcedure:
+			tunnelOutputReadHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedTunnelOutputHandler returns CodeUnimplemented from all methods.
+type UnimplementedTunnelOutputHandler struct{}
+
+func (UnimplementedTunnelOutputHandler) Read(context.Context, *connect.Request[edriv1.ReadTunnelOutputRequest]) (*connect.Response[edriv1.ReadTunnelOutputResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.TunnelOutput.Read is not implemented"))
 }

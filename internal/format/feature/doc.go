@@ -292,6 +292,8 @@ const (
 	SafeDeploys = 7
 	// SettledEndings adds the grace period of a run, the default close policy, and a child's wait for its id.
 	SettledEndings = 7
+	// TunnelRestarts lets the handler of a kept tunnel take back the replies of an earlier attempt.
+	TunnelRestarts = 7
 	// FailDuplicates lets an append fail if its event is a duplicate.
 	FailDuplicates = 7
 	// AfterSuccess lets a commit depend on the success of its session's previous commit.
