@@ -158,7 +158,7 @@ func (h *Handler) serve(site *Site) {
 	}
 	s.handle("GET "+laterPath+"{position}/{ticket}", true, nil, never, (*exchange).later)
 	s.mux.HandleFunc("GET "+scriptPath, live.ServeScript)
-	s.mux.HandleFunc("GET "+tunnelScriptPath, serveTunnelScript)
+	s.mux.HandleFunc("GET "+tunnelScriptPath, s.serveTunnelScript)
 	s.mux.HandleFunc(anyPattern, s.refuse)
 	if site.docs {
 		s.handleDocs()

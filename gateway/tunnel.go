@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -129,19 +130,38 @@ func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, 
 	return t, func() { t.Detach(); cancel() }, nil
 }
 
+// restartJSON tells a client to discard its last messages, because the handler's answer starts again.
+type restartJSON struct {
+	Count int `json:"count"`
+}
+
 // outputOf returns a function that reads the tunnel's messages. A client that resumes gets no gap: a live
 // tunnel no longer has the messages that were lost with the client's connection.
-func outputOf(t *tunnel, call tunnelCall) func() (schema.Message, error) {
-	first := call.resumes
+//
+// That function passes each restart to tell, with the restart's number. If tell is nil, it fails instead.
+func outputOf(t *tunnel, call tunnelCall, tell func(uint64, restartJSON)) func() (schema.Message, error) {
+	last, known := call.options.After, call.resumes
+	if tell != nil {
+		t.OnRestart(func(count int) {
+			last++
+			tell(last, restartJSON{count})
+		})
+	}
 	return func() (schema.Message, error) {
 		m, err := t.Next()
-		if err == nil && first && m.Number != call.options.After+1 {
-			return m, event.Errorf(event.CodeBroken, "the messages %d to %d are lost", call.options.After+1, m.Number-1)
+		if err != nil {
+			return m, err
 		}
-		first = false
-		return m, err
+		if known && m.Number != last+1 {
+			return m, event.Errorf(event.CodeBroken, "the messages %d to %d are lost", last+1, m.Number-1)
+		}
+		last, known = m.Number, true
+		return m, nil
 	}
 }
+
+// letsFinish reports whether the handler finishes the stored messages of a client that has left.
+func (x *exchange) letsFinish(t *tunnel) bool { return t.Kept() && x.site.defaults >= defaults.V07 }
 
 // mayResume reports whether a client should connect again after an error.
 func mayResume(err error) bool {

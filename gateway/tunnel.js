@@ -1,4 +1,4 @@
-// edri.tunnel() speaks the subprotocol edri.tunnel.1. It reconnects by itself, and neither loses nor repeats
+// edri.tunnel() speaks the subprotocols edri.tunnel.1 and 2. It reconnects by itself, and neither loses nor repeats
 // a message.
 
 /**
@@ -12,6 +12,7 @@
  * @property {boolean} [remember] Keeps the key in this tab. After a reload, a kept tunnel sends all its output again.
  * @property {(message: unknown) => void} [onmessage] Gets a JSON value, a string or a Uint8Array.
  * @property {(file: {name?: string, type?: string, size?: number}) => void} [onfile] Gets the description of a file.
+ * @property {(count: number) => void} [onrestart] Must discard the last messages, because the answer starts again.
  * @property {(connected: boolean) => void} [onconnection] Is called when the connection comes or goes.
  * @property {() => void} [onend] Is called when the handler will send no more.
  * @property {(problem?: Problem) => void} [onclose] Is called once, when the tunnel has ended.
@@ -19,12 +20,15 @@
  * @typedef {object} Tunnel
  * @property {(message: unknown) => void} send Sends a JSON value, a string, an ArrayBuffer or a view of one.
  * @property {() => void} end Tells the handler that no more messages come.
- * @property {() => void} close Ends the tunnel at once, without a call of onclose.
+ * @property {() => void} close Leaves the tunnel, without a call of onclose. The site's defaults decide whether the handler finishes.
+ * @property {() => void} abort Ends the tunnel at once, without a call of onclose.
  */
 
 (() => {
   const MAX_UNCONFIRMED = 16;
   const MAX_BYTES = 1 << 20;
+  // The gateway sets this for a site with the defaults of 0.7.
+  const LETS_FINISH = false;
 
   /** @type {() => string} */
   const newKey = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36).padStart(7, "0")).join("");
@@ -64,12 +68,22 @@
     let last = 0; // the number of the last message received
     let failures = 0;
     let confirming = false, inputEnded = false, outputEnded = false, done = false;
+    let leaving = false; // close() waits until the gateway has all messages
+    let aborted = false;
 
     /** @type {(problem?: Problem) => void} */
     const finish = (problem) => {
       if (done) return;
       stop();
-      options.onclose?.(problem);
+      if (!leaving) options.onclose?.(problem);
+    };
+
+    /** @type {() => void} */
+    const sayGoodbye = () => {
+      stop();
+      if (socket?.readyState !== WebSocket.OPEN) return;
+      if (aborted) socket.send('{"abort":true}');
+      socket.close(1000);
     };
 
     /** @type {() => void} */
@@ -84,6 +98,7 @@
       for (; sent >= 0 && sent < Math.min(queue.length, MAX_UNCONFIRMED); sent++) {
         socket?.send(`{"n":${(confirmed ?? 0) + sent + 1},${queue[sent]}}`);
       }
+      if (leaving && sent === queue.length) sayGoodbye();
     };
 
     /** @type {(have: number) => void} */
@@ -94,7 +109,7 @@
       sent = Math.max(sent - safe, 0);
       failures = 0;
       flush();
-      if (first) options.onconnection?.(true);
+      if (first && !leaving) options.onconnection?.(true);
     };
 
     /** @type {() => void} Confirms all messages of one burst together. */
@@ -113,6 +128,7 @@
       if (done) return;
       if ("have" in m) return takeConfirmation(m.have);
       if ("problem" in m) return finish(m.problem);
+      if (leaving) return;
       if (m.end && !outputEnded) {
         outputEnded = true;
         options.onend?.();
@@ -120,6 +136,7 @@
       if (!(m.n > last)) return;
       last = m.n;
       confirm();
+      if ("restart" in m) return options.onrestart?.(m.restart.count);
       if ("file" in m) return options.onfile?.(m.file);
       options.onmessage?.("dataBase64" in m ? Uint8Array.from(atob(m.dataBase64), (c) => c.charCodeAt(0)) : m.text ?? m.data);
     };
@@ -135,10 +152,10 @@
     const connect = () => {
       if (confirmed !== undefined || last > 0) url.searchParams.set("last", String(last));
       let opened = false;
-      socket = new WebSocket(url.href.replace(/^http/, "ws"), "edri.tunnel.1");
+      socket = new WebSocket(url.href.replace(/^http/, "ws"), options.onrestart ? "edri.tunnel.2" : "edri.tunnel.1");
       socket.onopen = () => {
         opened = true;
-        if (done) socket?.close(1000);
+        if (done) sayGoodbye();
       };
       socket.onmessage = receive;
       socket.onclose = (event) => {
@@ -148,13 +165,13 @@
         if (done) return;
         timer = setTimeout(connect, (0.5 + Math.random() / 2) * Math.min(200 * 2 ** failures++, 5000));
         if (!opened) findRefusal();
-        if (wasConnected) options.onconnection?.(false);
+        if (wasConnected && !leaving) options.onconnection?.(false);
       };
     };
 
     /** @type {(member: string) => void} */
     const enqueue = (member) => {
-      if (done || inputEnded) throw new Error("the tunnel takes no more messages");
+      if (done || leaving || inputEnded) throw new Error("the tunnel takes no more messages");
       queue.push(member);
       flush();
     };
@@ -163,12 +180,17 @@
     return {
       send: (message) => enqueue(encode(message)),
       end: () => {
-        if (!done && !inputEnded) enqueue('"end":true');
+        if (!done && !leaving && !inputEnded) enqueue('"end":true');
         inputEnded = true;
       },
       close: () => {
-        stop();
-        if (socket?.readyState === WebSocket.OPEN) socket.close(1000);
+        leaving = true;
+        if (LETS_FINISH && !done && queue.length > 0) flush();
+        else sayGoodbye();
+      },
+      abort: () => {
+        aborted = true;
+        sayGoodbye();
       },
     };
   };

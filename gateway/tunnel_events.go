@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/sse"
 	"github.com/edri-io/edri/schema"
 )
@@ -55,7 +56,7 @@ func (x *exchange) tunnelByEvents(rt *route, call tunnelCall) error {
 	if err == nil {
 		defer detach()
 		events := make(chan []byte)
-		s.workers.Go(func() { s.end(tunnelEvents(s.ctx, t, call, events)) })
+		s.workers.Go(func() { s.end(x.tunnelEvents(s.ctx, t, call, events)) })
 		if !sendEvents(s.ctx, out, strconv.FormatUint(call.options.After, 10), events) {
 			return nil
 		}
@@ -84,27 +85,31 @@ func sendEvents(ctx context.Context, out patientWriter, lastID string, events <-
 }
 
 // tunnelEvents turns the handler's messages into events, and returns why the tunnel has ended.
-func tunnelEvents(ctx context.Context, t *tunnel, call tunnelCall, events chan<- []byte) error {
-	for next := outputOf(t, call); ; {
-		m, err := next()
-		var text []byte
-		switch {
-		case err == nil:
-			text = eventOf(m)
-		case errors.Is(err, io.EOF):
-			text = appendEvent(nil, "end", endID, "")
-		default:
-			return err
-		}
+func (x *exchange) tunnelEvents(ctx context.Context, t *tunnel, call tunnelCall, events chan<- []byte) error {
+	send := func(text []byte) {
 		select {
 		case events <- text:
 		case <-ctx.Done():
-			return nil
-		}
-		if err != nil {
-			return cmp.Or(t.Wait(), error(errTunnelEnded))
 		}
 	}
+	var tell func(uint64, restartJSON)
+	if x.site.defaults >= defaults.V07 { // an EventSource ignores events that its page does not know
+		tell = func(number uint64, r restartJSON) {
+			send(appendEvent(nil, "restart", strconv.FormatUint(number, 10), string(encoded(r))))
+		}
+	}
+	for next := outputOf(t, call, tell); ctx.Err() == nil; {
+		m, err := next()
+		if errors.Is(err, io.EOF) {
+			send(appendEvent(nil, "end", endID, ""))
+			return cmp.Or(t.Wait(), error(errTunnelEnded))
+		}
+		if err != nil {
+			return err
+		}
+		send(eventOf(m))
+	}
+	return nil
 }
 
 func eventOf(m schema.Message) []byte {

@@ -20,6 +20,8 @@ import (
 const (
 	// tunnelProtocol is the subprotocol that numbers the messages, so that a client can resume.
 	tunnelProtocol = "edri.tunnel.1"
+	// restartProtocol is tunnelProtocol for a client that can take messages back.
+	restartProtocol = "edri.tunnel.2"
 	// maxNumberedMessage leaves room for the encoding of a message's data.
 	maxNumberedMessage = 2 * maxBody
 	// maxUnconfirmed is how many messages a client may send ahead of the gateway's confirmation. The gateway
@@ -35,12 +37,14 @@ type numbered struct {
 	DataBase64 *[]byte         `json:"dataBase64,omitempty"`
 	End        bool            `json:"end,omitempty"`
 	Have       *uint64         `json:"have,omitempty"`
+	Abort      bool            `json:"abort,omitempty"`
 }
 
 // numberedNotice is a message of the subprotocol that only the gateway sends.
 type numberedNotice struct {
 	N       uint64          `json:"n,omitempty"`
 	File    json.RawMessage `json:"file,omitempty"`
+	Restart *restartJSON    `json:"restart,omitempty"`
 	Problem json.RawMessage `json:"problem,omitempty"`
 }
 
@@ -57,16 +61,31 @@ func offers(r *http.Request, protocol string) bool {
 // errGoodbye is the cause of a session whose client has ended the tunnel.
 var errGoodbye = closing{ws.Normal, "the client has ended the tunnel"}
 
+// errAborted is the cause of a session whose client has aborted the tunnel.
+var errAborted = closing{ws.Normal, "the client has aborted the tunnel"}
+
 // serveNumbered speaks the subprotocol. The tunnel outlasts the connection, unless the client says goodbye.
 func (s *tunnelSocket) serveNumbered() {
+	input, forwarded := make(chan numbered, maxUnconfirmed), make(chan uint64, 1)
 	if s.tunnel != nil {
-		input := make(chan numbered, maxUnconfirmed)
 		s.workers.Go(func() { s.end(s.readNumbered(input)) })
-		s.workers.Go(func() { s.forward(input) })
+		s.workers.Go(func() { forwarded <- s.forward(input) })
 		s.workers.Go(func() { s.end(s.writeNumbered()) })
 	}
 	<-s.ctx.Done()
 	switch cause := context.Cause(s.ctx); {
+	case cause == error(errGoodbye) && s.x.letsFinish(s.tunnel):
+		s.x.closeSocket(s.conn, cause)
+		defer time.AfterFunc(answerTime, s.tunnel.Detach).Stop() // ends a wait for the cluster
+		sent := <-forwarded
+		var err error
+		for len(input) > 0 && err == nil {
+			sent, err = s.pass(<-input, sent)
+		}
+		s.leave(err == nil)
+	case cause == error(errAborted):
+		_ = s.tunnel.Abort() // else the handler's own timeout ends it
+		s.x.closeSocket(s.conn, cause)
 	case cause == error(errGoodbye):
 		_ = s.tunnel.Close() // else the handler's own timeout ends it
 		s.x.closeSocket(s.conn, cause)
@@ -94,6 +113,9 @@ func (s *tunnelSocket) readNumbered(input chan<- numbered) error {
 		if err != nil {
 			return err
 		}
+		if m.Abort {
+			return errAborted
+		}
 		if m.Have != nil {
 			s.tunnel.Confirm(*m.Have)
 			continue
@@ -106,7 +128,7 @@ func (s *tunnelSocket) readNumbered(input chan<- numbered) error {
 	}
 }
 
-var errNotNumbered = event.Errorf(event.CodeInvalid, "a message must be a JSON object with have, or with n and one of data, text, dataBase64 and end")
+var errNotNumbered = event.Errorf(event.CodeInvalid, "a message must be a JSON object with have or abort, or with n and one of data, text, dataBase64 and end")
 
 func parseNumbered(text []byte) (m numbered, _ error) {
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -115,12 +137,12 @@ func parseNumbered(text []byte) (m numbered, _ error) {
 		return m, errNotNumbered
 	}
 	parts := 0
-	for _, has := range []bool{m.Data != nil, m.Text != nil, m.DataBase64 != nil, m.End, m.Have != nil} {
+	for _, has := range []bool{m.Data != nil, m.Text != nil, m.DataBase64 != nil, m.End, m.Have != nil, m.Abort} {
 		if has {
 			parts++
 		}
 	}
-	if parts != 1 || (m.N == 0) != (m.Have != nil) {
+	if parts != 1 || (m.N == 0) != (m.Have != nil || m.Abort) {
 		return m, errNotNumbered
 	}
 	if size := len(m.message().Data); size > maxBody {
@@ -140,41 +162,44 @@ func (m numbered) message() schema.Message {
 }
 
 // forward sends the queued input to the handler, and tells the client how far it is safe. Its first
-// confirmation says where the client must go on.
-func (s *tunnelSocket) forward(input <-chan numbered) {
+// confirmation says where the client must go on. It returns the number of the last message that it has sent.
+func (s *tunnelSocket) forward(input <-chan numbered) uint64 {
 	sent, err := s.confirm()
 	for err == nil {
-		var m numbered
 		select {
-		case m = <-input:
+		case m := <-input:
+			sent, err = s.pass(m, sent)
 		case <-s.ctx.Done():
-			return
+			return sent
 		}
-		switch {
-		case m.N <= sent: // a repeat
-		case m.N > sent+1:
-			err = event.Errorf(event.CodeInvalid, "message %d follows message %d; send them in order", m.N, sent)
-		case m.End:
-			err = s.tunnel.CloseSend()
-		default:
-			err = s.tunnel.Send(m.message())
-		}
-		sent = max(sent, m.N)
 		if err == nil && len(input) == 0 {
 			_, err = s.confirm()
 		}
 	}
 	if isRefusedInput(err) || err == error(errClientLeft) {
 		s.end(err)
-		return
+		return sent
 	}
 	for { // the tunnel has ended, but the client's confirmations must still be read
 		select {
 		case <-input:
 		case <-s.ctx.Done():
-			return
+			return sent
 		}
 	}
+}
+
+// pass sends a message of the client that follows the message sent, and returns the number of the last message then.
+func (s *tunnelSocket) pass(m numbered, sent uint64) (uint64, error) {
+	switch {
+	case m.N <= sent: // a repeat
+		return sent, nil
+	case m.N > sent+1:
+		return sent, event.Errorf(event.CodeInvalid, "message %d follows message %d; send them in order", m.N, sent)
+	case m.End:
+		return m.N, s.tunnel.CloseSend()
+	}
+	return m.N, s.tunnel.Send(m.message())
 }
 
 // confirm waits until all input is safe, and tells the client its last number.
@@ -193,6 +218,13 @@ func (s *tunnelSocket) write(message []byte) error {
 	}
 	_ = timing.Sleep(s.ctx, time.Second)
 	return errClientLeft
+}
+
+// writeRestart tells the client to discard its last messages. If that fails, no later message may reach the client.
+func (s *tunnelSocket) writeRestart(number uint64, r restartJSON) {
+	if s.write(encoded(numberedNotice{N: number, Restart: &r})) != nil {
+		s.conn.Close(errClientLeft.code, errClientLeft.reason)
+	}
 }
 
 // writeNumbered sends the handler's messages to the client, and returns why the tunnel has ended.

@@ -1,11 +1,14 @@
 package gateway
 
 import (
+	"bytes"
 	_ "embed"
 	"html/template"
 	"maps"
 	"net/http"
 	"slices"
+
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // tunnelScriptPath is the URL of the script with edri.tunnel().
@@ -14,10 +17,14 @@ const tunnelScriptPath = ownPath + "tunnel.js"
 //go:embed tunnel.js
 var tunnelScript []byte
 
-func serveTunnelScript(w http.ResponseWriter, _ *http.Request) {
+func (s *served) serveTunnelScript(w http.ResponseWriter, _ *http.Request) {
+	script := tunnelScript
+	if s.site.defaults >= defaults.V07 {
+		script = bytes.Replace(script, []byte("LETS_FINISH = false"), []byte("LETS_FINISH = true"), 1)
+	}
 	w.Header().Set("Content-Type", "text/javascript; charset=utf-8")
 	w.Header()["Cache-Control"] = noCache
-	_, _ = w.Write(tunnelScript) // fails only if the client has left
+	_, _ = w.Write(script) // fails only if the client has left
 }
 
 // tunnelScriptTag returns the element of the script, if the site has tunnels. It is not deferred, so that
@@ -64,7 +71,7 @@ func (rt *route) describeTunnel(about object) {
 		parameters = append(parameters, object{"name": lastField, "in": "query", "schema": object{"type": "integer", "minimum": 0}})
 		anyBody["text/event-stream"] = object{"schema": textSchema}
 		maps.Copy(responses, object{
-			"101": object{"description": "a WebSocket, with or without the subprotocol " + tunnelProtocol},
+			"101": object{"description": "a WebSocket, with or without the subprotocol " + tunnelProtocol + " or " + restartProtocol},
 			"200": object{"description": "the handler's output, as events or as a download", "content": anyBody},
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
@@ -27,7 +28,8 @@ type tunnelSocket struct {
 // tunnelBySocket upgrades the request, and serves the WebSocket until it ends. The tunnel opens after the
 // upgrade, because a browser hides the reason for a failed upgrade from its page.
 func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
-	numbered := offers(x.r, tunnelProtocol)
+	restarts := offers(x.r, restartProtocol)
+	numbered := restarts || offers(x.r, tunnelProtocol)
 	limit := int64(maxBody)
 	switch {
 	case numbered && call.options.Key == "":
@@ -42,7 +44,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 		return err
 	}
 	defer session.close()
-	conn := ws.Accept(x.w, x.r, limit, tunnelProtocol)
+	conn := ws.Accept(x.w, x.r, limit, restartProtocol, tunnelProtocol)
 	if conn == nil {
 		return nil
 	}
@@ -52,7 +54,11 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 		s.end(err)
 	} else {
 		defer detach()
-		s.tunnel, s.next = t, outputOf(t, call)
+		var tell func(uint64, restartJSON)
+		if restarts {
+			tell = s.writeRestart
+		}
+		s.tunnel, s.next = t, outputOf(t, call, tell)
 	}
 	if numbered {
 		s.serveNumbered()
@@ -65,18 +71,37 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 // servePlain passes on each message as it is. The tunnel ends with the connection.
 func (s *tunnelSocket) servePlain() {
 	if s.tunnel != nil {
-		defer s.tunnel.Close()
+		defer s.tunnel.Close() // does nothing after leave
 		s.workers.Go(func() { s.end(s.readPlain()) })
 		s.workers.Go(func() { s.end(s.writePlain()) })
 	}
 	<-s.ctx.Done()
-	s.x.closeSocket(s.conn, context.Cause(s.ctx))
+	cause := context.Cause(s.ctx)
+	s.x.closeSocket(s.conn, cause)
+	if (cause == error(errGoodbye) || cause == error(errClientLeft)) && s.x.letsFinish(s.tunnel) {
+		s.leave(cause == error(errGoodbye))
+	}
 }
 
-// readPlain sends the client's messages to the handler. After a goodbye, the handler has drainTime to read the rest.
+// leave stores the client's messages, and leaves the tunnel to its handler. The handler gets the end of the input only
+// if the client has said that it is complete.
+func (s *tunnelSocket) leave(complete bool) {
+	defer s.tunnel.Detach()
+	defer time.AfterFunc(answerTime, s.tunnel.Detach).Stop()
+	if complete {
+		_ = s.tunnel.CloseSend() // fails only if the tunnel has ended
+	}
+	_, _ = s.tunnel.Flush() // the client is gone, so nobody can be told
+}
+
+// readPlain sends the client's messages to the handler. After a goodbye, the handler has drainTime to read the rest,
+// unless it may finish.
 func (s *tunnelSocket) readPlain() error {
 	for {
 		data, binary, err := s.conn.Read()
+		if ws.IsGoodbye(err) && s.x.letsFinish(s.tunnel) {
+			return errGoodbye
+		}
 		if ws.IsGoodbye(err) && s.tunnel.CloseSend() == nil {
 			_ = timing.Sleep(s.ctx, drainTime)
 		}

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,6 +34,8 @@ type tunnelOpenFlags struct {
 	payload.EventFlags
 	options client.TunnelOptions
 	lines   bool
+	// restarts: a restart of the answer is printed, and is no error.
+	restarts bool
 }
 
 func openCommand(a *app.App) *cobra.Command {
@@ -50,7 +53,11 @@ reconnect to a tunnel with a key, run the same command again. If the tunnel stor
 messages (--kept), the command prints them from the beginning, or after the message number
 in --after. A file that you redirect to standard input continues where it stopped. Input
 from a pipe, or with --lines, is sent from its beginning after the earlier input, and the
-command warns about that.`,
+command warns about that.
+
+If a retried handler takes back a part of its answer, the command fails. With --restarts and
+JSON output, it prints an object such as {"restart":{"count":2}} instead, which means that
+you must discard the last two messages.`,
 		Example: `  edri tunnel open --type file.store --subject report.pdf <report.pdf
   edri tunnel open --type chat.session --kept --lines --key "$(cat chat.key)"`,
 		Args: cobra.NoArgs,
@@ -61,6 +68,7 @@ command warns about that.`,
 	flags.StringVar(&f.options.Key, "key", "", "a secret of 16 to 256 bytes with which you can reconnect to the tunnel; default a random one")
 	flags.Uint64Var(&f.options.After, "after", 0, "with --key: print only the messages after this number")
 	flags.BoolVar(&f.lines, "lines", false, linesUsage)
+	flags.BoolVar(&f.restarts, "restarts", false, "with JSON output: go on if the handler's answer starts again")
 	flagvalue.DurationVar(flags, &f.options.Timeout, "within", client.DefaultRequestTimeout, "how long to wait for the first handler")
 	cmd.RunE = a.Action(func(ctx context.Context, _ []string) error {
 		switch {
@@ -68,6 +76,8 @@ command warns about that.`,
 			return cli.Usagef("--data-file -: standard input goes into the tunnel; give the data with --data or in a file")
 		case f.options.After > 0 && f.options.Key == "":
 			return cli.Usagef("--after needs the --key of a tunnel")
+		case f.restarts && a.Output == output.Text:
+			return cli.Usagef("--restarts needs JSON output, because printed text cannot be taken back; add -o jsonl")
 		case f.options.Timeout < time.Millisecond:
 			return cli.Usagef("--within %s: must be at least 1ms", event.FormatDays(f.options.Timeout))
 		}
@@ -118,7 +128,7 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 			}
 		}()
 	}
-	go func() { printed <- printTunnel(a, t, f.lines) }()
+	go func() { printed <- printTunnel(a, t, f) }()
 	select {
 	case err = <-printed:
 	case err = <-failed:
@@ -211,17 +221,23 @@ func sendBytes(in io.Reader, send func(schema.Message) error) error {
 }
 
 // printTunnel prints the handler's messages, and returns the tunnel's outcome.
-func printTunnel(a *app.App, t *callerTunnel, lines bool) (err error) {
+func printTunnel(a *app.App, t *callerTunnel, f tunnelOpenFlags) (err error) {
 	write := func(m schema.Message) error {
-		_, err := a.Stdout.Write(plain(m, lines))
+		_, err := a.Stdout.Write(plain(m, f.lines))
 		return output.WrapWrite(err)
 	}
 	if a.Output != output.Text {
 		out := output.NewListWriter(a.Stdout, a.Output)
 		defer func() { err = errors.Join(err, out.Close()) }()
-		write = func(m schema.Message) error {
-			err := out.Item(nil, func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, newMessageJSON(m)) })
-			return errors.Join(err, out.Flush())
+		var failed error // of a restart's line, which the next message reports
+		defer func() { err = cmp.Or(err, failed) }()
+		writeJSON := func(item any) error {
+			err := out.Item(nil, func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, item) })
+			return errors.Join(failed, err, out.Flush())
+		}
+		write = func(m schema.Message) error { return writeJSON(newMessageJSON(m)) }
+		if f.restarts {
+			t.OnRestart(func(count int) { failed = writeJSON(map[string]any{"restart": map[string]int{"count": count}}) })
 		}
 	}
 	for m, err := range t.Receive() {
