@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from ._asyncio import OnLoop, PerLoop
 from ._batch import Batcher
-from ._caller import AsyncTunnel
+from ._caller import AsyncTunnel, OnRestart
 from ._calls import EventCalls
 from ._calls_define import DefiningCalls
 from ._calls_keys import KeyCalls
@@ -92,7 +92,14 @@ class AsyncClient(Calls):
             runner.close()
 
     async def open_tunnel(
-        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: Seconds | None = 30
+        self,
+        event: AnyEvent,
+        *,
+        stream: str = "",
+        key: str = "",
+        kept: bool = False,
+        timeout: Seconds | None = 30,
+        on_restart: OnRestart | None = None,
     ) -> AsyncTunnel:
         """Opens a tunnel with an event. It returns before a handler attaches, which must be within timeout.
 
@@ -100,12 +107,17 @@ class AsyncClient(Calls):
         A registered type decides by itself whether its tunnels are kept.
 
         stream: The stream that stores the opening event.
+        on_restart: Gets the number of the last messages to discard, if a retried handler answers differently.
         """
-        return await open_tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0)
+        request = opening(event, self._source, stream, kept, timeout)
+        return await open_tunnel(self._transport, request, key, 0, on_restart)
 
-    async def attach_tunnel(self, key: str, *, after: int = 0) -> AsyncTunnel:
-        """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after."""
-        return await open_tunnel(self._transport, {}, key, after)
+    async def attach_tunnel(self, key: str, *, after: int = 0, on_restart: OnRestart | None = None) -> AsyncTunnel:
+        """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after.
+
+        on_restart: As for open_tunnel.
+        """
+        return await open_tunnel(self._transport, {}, key, after, on_restart)
 
     async def _write(self, op: bytes) -> Message:
         return await self._batcher.own().write([op])
@@ -127,7 +139,9 @@ def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: Seco
     return {"event": encode_event(first, source), "stream": stream, "kept": kept, "timeout": nanoseconds(timeout)}
 
 
-async def open_tunnel(transport: Transport, request: Message, key: str, after: int) -> AsyncTunnel:
+async def open_tunnel(
+    transport: Transport, request: Message, key: str, after: int, on_restart: OnRestart | None
+) -> AsyncTunnel:
     key, ticket = key or secrets.token_hex(16), base64.b64encode(os.urandom(16)).decode()
     opened = await transport.ask("Tunnels/Open", {**request, "key": key, "ticket": ticket}, Tries(transport.timeout))
-    return AsyncTunnel(transport, opened, key, ticket, after)
+    return AsyncTunnel(transport, opened, key, ticket, after, on_restart)

@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 
 from ._async_client import open_tunnel
 from ._asyncio import OnLoop
+from ._caller import OnRestart
 from ._consumer import Consumer
 from ._runners import Runner, run_until_stopped
 from ._transport import Transport
@@ -128,10 +129,10 @@ def _handling(number: int, default: Any, handler: Any) -> Iterator[None]:
 class Tunnel:
     """The caller's end of a tunnel, with the calls of AsyncTunnel. Use it in `with`, or call close."""
 
-    def __init__(self, blocking: Transport, request: Message, key: str, after: int) -> None:
+    def __init__(self, blocking: Transport, request: Message, key: str, after: int, on_restart: OnRestart | None) -> None:
         self._background = _Background(blocking, "edri-tunnel")
         try:
-            self._end = self._background.run(open_tunnel(self._background.transport, request, key, after))
+            self._end = self._background.run(open_tunnel(self._background.transport, request, key, after, on_restart))
         except BaseException:
             self._background.close()
             raise
@@ -173,8 +174,12 @@ class Tunnel:
         self._background.run(self._end.wait())
 
     def close(self) -> None:
-        """Aborts the tunnel, unless it has ended."""
+        """Leaves the tunnel. With the defaults of 0.7, a kept tunnel's handler finishes. Any other tunnel is aborted."""
         self._finish(self._end.close)
+
+    def abort(self) -> None:
+        """Ends the tunnel at once, and discards the messages that the handler has not committed."""
+        self._finish(self._end.abort)
 
     def detach(self) -> None:
         """Disconnects, but leaves the tunnel open for a caller who has its key."""

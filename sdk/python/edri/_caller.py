@@ -11,7 +11,7 @@ import asyncio
 import base64
 import math
 import time
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from typing import Any
 
@@ -30,23 +30,31 @@ from ._transport import Transport, Tries, decode_error, encode
 from ._tunnel import End, decode_message, encode_message
 from ._values import Message
 
+OnRestart = Callable[[int], object]
+"""Discards so many of the last messages that the caller has received."""
+
 
 class AsyncTunnel(End):
     """The caller's end of a tunnel. Use it in `async with`, or call close.
 
-    The end of `async with` calls wait if all messages were received, and otherwise close.
+    The end of `async with` calls wait if all messages were received, and otherwise close. With the defaults of 0.7,
+    an exception only detaches from a kept tunnel, so its handler does not take a part of the input for the whole.
     It has the tunnel's id and key, whether it is kept, and the number of the last message received.
     Its calls raise Problem if the handler has ended the tunnel with one, and Error if the tunnel is broken.
     """
 
-    def __init__(self, transport: Transport, opened: Message, key: str, ticket: str, after: int) -> None:
+    def __init__(
+        self, transport: Transport, opened: Message, key: str, ticket: str, after: int, on_restart: OnRestart | None
+    ) -> None:
         super().__init__()
         self.id, self.key, self.kept = int(opened["id"]), key, bool(opened.get("kept"))
         self.received = after
         """The number of the last message that was received. Give it as `after` to go on in another caller."""
         self._transport, self._ticket, self._lost = transport, ticket, int(opened.get("lost", 0))
         self._again = int(opened.get("callers", 0)) > 1
-        self._in = Input(after)
+        self._on_restart, self._discards = on_restart, False
+        self._gentle = self.kept and transport.declaration.has("0.7")
+        self._in = Input(after, restarts=self._gentle or (self.kept and on_restart is not None))
         self._out = Output(opened.get("in", {}), self.kept, self._again)
         self._round = self._batch = 0
         self._last: int | None = None  # once the tunnel has ended: the last frame that is still to be received
@@ -58,6 +66,9 @@ class AsyncTunnel(End):
         return self
 
     async def __aexit__(self, kind: object, *_: object) -> None:
+        if kind is not None and self._gentle:
+            await self.detach()
+            return
         try:
             if kind is None and self._in.closed and not self._in.queue:
                 await self.wait()
@@ -84,6 +95,7 @@ class AsyncTunnel(End):
     async def wait(self) -> None:
         """Ends the input, discards further messages, and returns when the handler has finished well."""
         await self.close_send()
+        self._discards = True
         async for _ in self:
             pass
         while self._last is None:
@@ -91,7 +103,21 @@ class AsyncTunnel(End):
         self._raise_error()
 
     async def close(self) -> None:
-        """Breaks the tunnel off, unless it has ended."""
+        """Leaves the tunnel. With the defaults of 0.7, a kept tunnel's handler finishes all messages that were sent.
+
+        Any other tunnel is aborted, unless it has ended.
+        """
+        if not self._gentle or self._last is not None:
+            await self.abort()
+            return
+        try:
+            await self.close_send()
+            await self.flush()
+        finally:
+            await self.detach()
+
+    async def abort(self) -> None:
+        """Ends the tunnel at once. The handler is canceled, and the messages that it has not committed are discarded."""
         if self._last is None:
             await self._abort("the caller closed the tunnel")
         await self.detach()
@@ -105,6 +131,14 @@ class AsyncTunnel(End):
         await asyncio.wait(self._tasks)
 
     async def _next(self) -> Any:
+        while (frame := await self._next_frame()).kind == "RESTART":
+            if self._on_restart and not self._discards:
+                told = self._on_restart(from_json(frame.data)["count"])
+                if isinstance(told, Awaitable):
+                    await told
+        return decode_message(frame.kind, frame.data)
+
+    async def _next_frame(self) -> Frame:
         source = self._in
         while not source.queue:
             if source.closed:
@@ -113,11 +147,13 @@ class AsyncTunnel(End):
                 self._raise_error()
                 raise EOFError("the tunnel has ended")
             await self._change()
+        if source.queue[0].kind == "RESTART" and not (self._on_restart or self._discards):
+            raise Error("broken", "the handler was retried and its answer starts again; pass on_restart to go on")
         frame = source.pop()
         self.received = frame.number
         source.due = source.due or not self.kept
         self._due.set()
-        return decode_message(frame.kind, frame.data)
+        return frame
 
     async def _send(self, kind: str, data: bytes) -> None:
         out = self._out

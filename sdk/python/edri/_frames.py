@@ -32,7 +32,9 @@ class Frame(NamedTuple):
 class Input:
     """The frames from the handler. The other end may forget those up to taken."""
 
-    def __init__(self, after: int) -> None:
+    def __init__(self, after: int, restarts: bool) -> None:
+        self.restarts = restarts
+        """The node may send RESTART frames. Nodes before feature level 7 do not know that field."""
         self.queue: deque[Frame] = deque()
         self.have = self.taken = after
         self.held = 0
@@ -58,6 +60,8 @@ class Input:
             return None
         taken = self.taken if self.queue else self.have
         ack = {"have": self.have, "taken": taken, "window": _WINDOW_BYTES - kept * self.held, "closed": self.closed}
+        if self.restarts:
+            ack["restarts"] = True
         if self.resume:
             ack.update(resume=True, forgotten=forgotten)
         self.due = self.resume = False

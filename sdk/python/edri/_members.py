@@ -206,7 +206,7 @@ class Members(Part):
         delivery = Delivery(event, message["attempt"], message["effectId"], _keys=keys, subscription=name)
         if message.get("progress"):
             delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
-        tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
+        tunnel = HandlerTunnel(outbox, message, delivery, self._declaration.has("0.7")) if "tunnel" in message else None
         with Following(self._declaration):
             task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)
@@ -231,6 +231,7 @@ class Members(Part):
             if tunnel:
                 code = self._runners[handler.subscription].code
                 line = await _serve(id, await_within(code.middleware, code.work(delivery), lambda: handler.call(delivery, tunnel)))
+                tunnel._check_attempt()
             elif handler.tunnels:
                 raise Reject("the handler serves tunnels, but the event opens none")
             elif message.get("mayDecline") and self._runners[handler.subscription].is_full():

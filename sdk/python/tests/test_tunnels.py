@@ -114,6 +114,22 @@ class Tunnels(AppCase):
             await tunnel.close_send()
             self.assertEqual([m async for m in tunnel], ["b"])
 
+    async def test_an_exception_leaves_a_kept_tunnel_open_with_the_defaults_of_07(self):
+        async def collect(_, tunnel):
+            await tunnel.send([message async for message in tunnel])
+
+        await self.handle(collect)
+        client = self.connect_async(defaults="0.7")
+        with self.assertRaises(OSError):
+            async with await client.open_tunnel(self.event(), kept=True) as tunnel:
+                await tunnel.send("a")
+                await tunnel.flush()
+                raise OSError("the rest of the input is unreadable")
+        async with await client.attach_tunnel(tunnel.key) as again:
+            await again.send("b")
+            await again.close_send()
+            self.assertEqual(await again.receive(), ["a", "b"])
+
     async def test_each_end_learns_that_the_other_has_failed(self):
         async def handler(order, tunnel):
             await tunnel.send("here")

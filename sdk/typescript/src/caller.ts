@@ -8,6 +8,7 @@ import { check, type Messages, parse } from "./definitions.js";
 import { EdriError, hasCode, Problem } from "./errors.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import { hasDefaults, type Judge } from "./judge.js";
 import { streamPackets } from "./packets.js";
 import { decodeError } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
@@ -29,6 +30,11 @@ export interface TunnelOptions {
   timeoutMs?: number;
   /** Leaves out the handler's messages up to this number. */
   after?: number;
+  /**
+   * Must discard the last `count` messages, because a retried handler answers differently. The iteration then goes on
+   * with the new answer. Without this option, it throws "broken".
+   */
+  onRestart?: (count: number) => unknown;
 }
 
 /** Iterate over it to get the handler's messages. An error of the tunnel ends the iteration. */
@@ -46,8 +52,13 @@ export interface Tunnel<In = unknown, Out = unknown> extends AsyncIterable<Out> 
   flush(): Promise<void>;
   /** Drops further output, and waits for the tunnel's end. Throws Problem or EdriError unless it has ended well. */
   wait(): Promise<void>;
-  /** Breaks the tunnel off, unless it has ended or both directions have. */
+  /**
+   * Leaves the tunnel. With the defaults of 0.7, a kept tunnel's handler finishes all messages that were sent.
+   * Any other tunnel is aborted, unless it has ended or both directions have.
+   */
   close(): Promise<void>;
+  /** Ends the tunnel at once. The handler is canceled, and the messages that it has not committed are discarded. */
+  abort(): Promise<void>;
   /** Leaves the tunnel open for another caller. */
   detach(): void;
 }
@@ -63,13 +74,16 @@ export async function openTunnel<In, Out>(
   event: Message | undefined,
   options: TunnelOptions & Messages<In, Out>,
   closed: AbortSignal,
+  judge: Judge,
 ): Promise<Tunnel<In, Out>> {
   const { key = uniqueId(), kept, stream } = options;
   const ticket = toBase64(randomBytes(16));
   const request = { key, ticket, event, kept, stream, timeout: nanoseconds(options.timeoutMs) };
-  return new Caller(transport, await transport.call("Tunnels/Open", request), key, ticket, options, closed);
+  const declared = hasDefaults(judge, "0.7");
+  return new Caller(transport, await transport.call("Tunnels/Open", request), key, ticket, options, closed, declared);
 }
 
+const closedError = () => new EdriError("broken", "this end has closed the tunnel");
 const cost = (frame: Frame) => 64 + Math.floor((frame.data?.length ?? 0) * 0.75);
 
 class Caller<In, Out> implements Tunnel<In, Out> {
@@ -112,6 +126,7 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     private readonly ticket: string,
     private readonly options: TunnelOptions & Messages<In, Out>,
     closed: AbortSignal,
+    private readonly declared: boolean,
   ) {
     this.id = Number(opened.id);
     this.#kept = !!opened.kept;
@@ -131,6 +146,8 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     for (;;) {
       await this.#until(() => queue.length > 0 || this.#in.closed || this.#left.signal.aborted);
       if (this.#stopped) throw this.#stopped;
+      if (queue[0]?.kind === "RESTART" && !this.options.onRestart)
+        throw new EdriError("broken", "the handler was retried and its answer starts again; pass onRestart to go on");
       const frame = queue.shift();
       if (!frame && !this.#in.closed && this.#ended?.error) throw this.#ended.error;
       if (!frame) return;
@@ -138,7 +155,10 @@ class Caller<In, Out> implements Tunnel<In, Out> {
       this.#read(frame);
       const type = frame.kind === "TEXT" ? "text/plain" : frame.kind ? "application/json" : "";
       const message = decodeData(fromBase64(frame.data), type);
-      if (frame.kind !== "FILE") yield await parse(this.options.output, message, `message ${frame.number}`);
+      if (frame.kind === "RESTART") {
+        const { count, files } = message as { count: number; files: number };
+        await this.options.onRestart?.(count - files); // the iteration leaves out the descriptions of files
+      } else if (frame.kind !== "FILE") yield await parse(this.options.output, message, `message ${frame.number}`);
     }
   }
 
@@ -172,13 +192,21 @@ class Caller<In, Out> implements Tunnel<In, Out> {
   }
 
   async close(): Promise<void> {
+    const finished = this.#out.closed && this.#in.closed && this.#in.queue.length === 0;
+    if (this.#over || !(finished || (this.#kept && this.declared))) return this.abort();
     try {
-      if (this.#over) return;
-      const finished = this.#out.closed && this.#in.closed && this.#in.queue.length === 0;
-      if (finished) return await (this.#kept ? this.flush() : this.wait());
-      await this.#break("the caller closed the tunnel");
+      await this.closeSend();
+      await (this.#kept ? this.flush() : this.wait());
     } finally {
-      this.#stop(new EdriError("broken", "this end has closed the tunnel"));
+      this.#stop(closedError());
+    }
+  }
+
+  async abort(): Promise<void> {
+    try {
+      if (!this.#over) await this.#break("the caller closed the tunnel");
+    } finally {
+      this.#stop(closedError());
     }
   }
 
@@ -327,7 +355,9 @@ class Caller<In, Out> implements Tunnel<In, Out> {
     // The half-close can always be sent again.
     const forgotten = resume ? out.sent - (out.queue.length || Number(out.closed)) : 0;
     const window = this.#kept ? windowBytes - held : windowBytes;
-    this.#write({ round: this.#round, ack: { have, taken, window, resume, closed, forgotten } });
+    // Nodes before feature level 7 do not know this field.
+    const restarts = (this.#kept && (this.declared || !!this.options.onRestart)) || undefined;
+    this.#write({ round: this.#round, ack: { have, taken, window, resume, closed, forgotten, restarts } });
   }
 
   #acked(ack: Message): void {

@@ -305,12 +305,12 @@ export class Client {
       this.#source,
       this.#judge,
     );
-    return openTunnel(this.#transport, opening, { ...event.messages, ...withoutUndefined(options) }, this.#closed.signal);
+    return openTunnel(this.#transport, opening, { ...event.messages, ...withoutUndefined(options) }, this.#closed.signal, this.#judge);
   }
 
   /** Takes the place of the caller of a tunnel, who gets "stale_token". */
-  attachTunnel<In = unknown, Out = unknown>(key: string, { after = 0 } = {}): Promise<Tunnel<In, Out>> {
-    return openTunnel(this.#transport, undefined, { key, after }, this.#closed.signal);
+  attachTunnel<In = unknown, Out = unknown>(key: string, { after = 0, onRestart }: Pick<TunnelOptions, "after" | "onRestart"> = {}): Promise<Tunnel<In, Out>> {
+    return openTunnel(this.#transport, undefined, { key, after, onRestart }, this.#closed.signal, this.#judge);
   }
 
   /** Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way. */

@@ -3,16 +3,27 @@
 import { Buffer } from "node:buffer";
 import { check, type Defined, type Messages, parse } from "./definitions.js";
 import { EdriError, Problem } from "./errors.js";
-import type { Conversation } from "./handler.js";
-import { toJSON } from "./json.js";
-import type { Judge } from "./judge.js";
+import type { Conversation, TunnelCommitOptions } from "./handler.js";
+import { fromJSON, toJSON } from "./json.js";
+import { hasDefaults, type Judge } from "./judge.js";
 import { checkLine } from "./link.js";
+import * as is from "./rules.js";
 import type { Delivery } from "./types.js";
 import { fromBase64, type Message, toBase64 } from "./wire.js";
 import type { Write } from "./workflow.js";
 import { Writes } from "./writes.js";
 
 const firstWindow = 65_536;
+const commitOptions = is.shape<TunnelCommitOptions>({
+  replies: is.optional(is.suchThat("an array of messages", Array.isArray)),
+  through: is.optional(is.integer),
+});
+
+/** Returns the field of a frame that has a message. */
+function contentOf(message: unknown): Message {
+  if (message instanceof Uint8Array) return { dataBase64: toBase64(message) };
+  return typeof message === "string" ? { text: message } : { data: message ?? null };
+}
 
 export class HandlerTunnel implements Conversation {
   readonly event;
@@ -25,7 +36,13 @@ export class HandlerTunnel implements Conversation {
   readonly #queue: { frame: Message; bytes: number }[] = [];
   #waiters: (() => void)[] = [];
   #inputEnded = false;
+  /** The defaults of 0.7 apply. */
+  readonly #strict: boolean;
+  /** The last frame that was taken from the queue. */
   #read = 0;
+  /** The last two messages that the iteration gave. */
+  received = 0;
+  #receivedBefore = 0;
   #committed = { read: 0, next: 0 };
   #window = firstWindow;
   /** The number of the next frame, and the last frame that the caller had when this attempt began. */
@@ -42,6 +59,7 @@ export class HandlerTunnel implements Conversation {
   ) {
     ({ event: this.event, attempt: this.attempt, effectId: this.effectId, signal: this.signal } = delivery);
     this.kept = kept;
+    this.#strict = kept && hasDefaults(judge, "0.7");
     this.resumed = next > 1;
     this.#next = next;
     this.#had = sent;
@@ -64,6 +82,7 @@ export class HandlerTunnel implements Conversation {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<unknown, void> {
+    if (this.#strict) await this.#commitLateReplies();
     for (;;) {
       await this.#until(() => this.#queue.length > 0 || this.#inputEnded);
       const next = this.#queue.shift();
@@ -78,20 +97,15 @@ export class HandlerTunnel implements Conversation {
       } catch (error) {
         throw error instanceof TypeError ? new Problem(400, "Bad Request", error.message) : error;
       }
+      this.#receivedBefore = this.received;
+      this.received = n;
       yield message;
-      // A retry never repeats the replies to committed input, and would drop as many new replies instead.
-      if (this.kept && this.#committed.read === this.#read && this.#committed.next < this.#next) await this.commit();
+      await this.#commitLateReplies();
     }
   }
 
   async send(message: unknown): Promise<void> {
-    const body =
-      message instanceof Uint8Array
-        ? { dataBase64: toBase64(message) }
-        : typeof message === "string"
-          ? { text: message }
-          : { data: message ?? null };
-    const line = checkLine(toJSON({ frame: { id: this.id, n: this.#next++, ...body } }));
+    const line = checkLine(toJSON({ frame: { id: this.id, n: this.#next++, ...contentOf(message) } }));
     return this.#enqueue(async () => {
       await check(this.#messages.output, message, "the message");
       return line;
@@ -102,12 +116,27 @@ export class HandlerTunnel implements Conversation {
     return (this.#sending = this.#sending.then(() => this.write(`{"end":{"id":${this.id}}}`)));
   }
 
-  async commit(...effects: Write[]): Promise<void> {
+  commit(effects: readonly Write[], options?: TunnelCommitOptions): Promise<void>;
+  commit(...effects: Write[]): Promise<void>;
+  async commit(...args: unknown[]): Promise<void> {
+    const [effects, options = {}] = Array.isArray(args[0]) ? args : [args];
+    const { replies = [], through } = is.checked(commitOptions, options as TunnelCommitOptions, "options of commit", this.judge);
     const writes = new Writes(this.judge);
-    const read = this.#read;
-    writes.add(effects);
-    this.#committed = { read, next: this.#next };
-    return this.#enqueue(async () => checkLine(toJSON({ commit: { id: this.id, read, ...(await writes.fields()) } })));
+    writes.add(effects as Write[]);
+    if (through !== undefined && (through < 0 || through > this.received))
+      throw new RangeError(`through is ${through}, but the last message that was received is ${this.received}`);
+    if (through === undefined && this.#strict && this.#receivedBefore > this.#committed.read) {
+      const several = `the handler has received several messages that no commit covers, up to message ${this.received}`;
+      const refusal = new EdriError("invalid", `${several}; name the last one that is handled with the option through`);
+      return this.#enqueue(() => Promise.reject(refusal)); // so the attempt fails, also if the handler catches it
+    }
+    const read = through ?? (this.#strict ? this.received : this.#read);
+    const frames = this.#numbered(replies);
+    this.#committed = { read: Math.max(read, this.#committed.read), next: this.#next };
+    return this.#enqueue(async () => {
+      for (const reply of replies) await check(this.#messages.output, reply, "the reply");
+      return checkLine(toJSON({ commit: { id: this.id, read, replies: frames, ...(await writes.fields()) } }));
+    });
   }
 
   continue(): number {
@@ -119,6 +148,21 @@ export class HandlerTunnel implements Conversation {
   /** Waits until all lines are written. It throws if one was not, even if the handler did not wait for it. */
   sent(): Promise<void> {
     return this.#sending;
+  }
+
+  /** Encodes the replies of a commit at once, since the handler may change them afterwards. */
+  #numbered(replies: readonly unknown[]): unknown {
+    if (replies.length === 0) return undefined;
+    const first = this.#strict ? this.#next : Math.max(this.#next, this.#had + 1); // only a comparison drops them
+    const frames = fromJSON(toJSON(replies.map((reply, i) => ({ n: first + i, ...contentOf(reply) }))));
+    this.#next = first + replies.length;
+    return frames;
+  }
+
+  /** A retry does not get committed input, so it would never repeat the replies that have followed that commit. */
+  async #commitLateReplies(): Promise<void> {
+    const { read, next } = this.#committed;
+    if (this.kept && read > 0 && read === this.#read && next < this.#next) await this.commit();
   }
 
   #enqueue(make: () => Promise<string>): Promise<void> {

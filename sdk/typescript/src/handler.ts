@@ -25,19 +25,37 @@ export interface Asked<T = unknown> extends Delivery<T> {
   reply(http: Reply): void;
 }
 
+export interface TunnelCommitOptions<Out = unknown> {
+  /** Messages that are sent if, and only if, the commit succeeds. */
+  replies?: readonly Out[];
+  /**
+   * The last message that the commit covers, as a value of `received`. With the defaults of 0.7, a kept tunnel needs it
+   * if the handler has received several messages that no commit covers.
+   */
+  through?: number;
+}
+
 /** The handler's end of a tunnel. Iterate over it to get the caller's messages. */
 export interface Conversation<In = unknown, Out = unknown, Data = unknown> extends Delivery<Data>, AsyncIterable<In> {
   readonly kept: boolean;
   /** An earlier attempt has committed output. This attempt goes on after that commit, so it must not greet again. */
   readonly resumed: boolean;
+  /** The number of the last message that the iteration gave in this attempt, or 0. */
+  readonly received: number;
   /** Sends a string as text, a Uint8Array as bytes, and the rest as JSON. Waits while the caller is behind. */
   send(message: Out): Promise<void>;
   /** Ends the output. The input goes on. */
   closeSend(): Promise<void>;
-  /** Commits effects. In a kept tunnel it also commits the output, and marks the input so far as read. */
-  commit(...effects: Write[]): Promise<void>;
   /**
-   * For a handler that cannot repeat itself: the next message follows all that the caller has.
+   * Commits effects. In a kept tunnel it also commits the output, and marks the input so far as read.
+   * To give options, pass the effects as an array.
+   */
+  commit: {
+    (...effects: Write[]): Promise<void>;
+    (effects: readonly Write[], options?: TunnelCommitOptions<Out>): Promise<void>;
+  };
+  /**
+   * The next message follows all that the caller has, and the caller keeps those messages.
    * Returns how many messages the caller has of an earlier attempt, after the last commit.
    */
   continue(): number;

@@ -10,7 +10,7 @@ export { EdriError, Failure, OutcomeUnknown, Problem, Reject, Retry, RunFailed }
 export { ExactNumber } from "./json.js";
 export type { Arrived, Json } from "./arrived.js";
 export type * from "./types.js";
-export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber } from "./handler.js";
+export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber, type TunnelCommitOptions } from "./handler.js";
 export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from "./queues.js";
 export type { Middleware, Work } from "./middleware.js";
 export type { OutputOptions, OutputPart } from "./output.js";

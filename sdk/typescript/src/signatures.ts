@@ -151,9 +151,9 @@ export const ofClient: Record<keyof Client, Signature> = {
   readUpload: { delivery: is.having("event", "the handler's delivery"), file: is.having("sha256", "a file of the request") },
   openTunnel: {
     event: o.event,
-    options: options<TunnelOptions>({ key: text, kept: flag, stream: text, timeoutMs: ms, after: integer }),
+    options: options<TunnelOptions>({ key: text, kept: flag, stream: text, timeoutMs: ms, after: integer, onRestart: optional(is.callback) }),
   },
-  attachTunnel: { key, options: options({ after: integer }) },
+  attachTunnel: { key, options: options({ after: integer, onRestart: optional(is.callback) }) },
   start: { workflow: o.workflow, input, options: options<types.StartOptions>(o.start) },
   signal: { run, name },
   query: { run, name },

@@ -7,10 +7,12 @@ import { inspect } from "node:util";
 import * as edri from "edri";
 import { testCluster } from "edri/testing";
 import { Calls } from "../dist/src/calls.js";
+import { HandlerTunnel } from "../dist/src/conversation.js";
 import { Copy } from "../dist/src/copy.js";
 import { handlerOf } from "../dist/src/deliveries.js";
 import { handle } from "../dist/src/effects.js";
 import { enter, leave } from "../dist/src/guards.js";
+import { throwing } from "../dist/src/judge.js";
 import { Sessions } from "../dist/src/sessions.js";
 import { Transport } from "../dist/src/transport.js";
 import { Writes } from "../dist/src/writes.js";
@@ -101,7 +103,6 @@ test("each option takes a value of another type for what it means, or refuses it
     },
     Context: (call, args) => commandsOf((ctx) => ctx[call](...args)),
     Attempt: written,
-    Conversation: written,
     Asked(call, args) {
       const answering = edri.handler("h").answer(edri.requestType("t"), (_, asked) => void asked[call](...args));
       return handle("h", handlerOf(answering), { effectId: "h/1", event: { type: "t", attributes: { edrikind: "request" } } }, {});
@@ -134,6 +135,14 @@ test("each option takes a value of another type for what it means, or refuses it
   t.mock.restoreAll();
   equal(faults.length, 0, faults.join("\n"));
   ok(cases.length > 5000 && cases.some(({ path }) => path === "Context.nextEvent#1.match.region"));
+});
+
+test("a tunnel's commit refuses wrong effects and options", async () => {
+  const tunnel = new HandlerTunnel(1, { signal: new AbortController().signal }, { kept: true }, () => {}, throwing);
+  await rejects(tunnel.commit({ replies: ["a"] }), /pass an operation/);
+  await rejects(tunnel.commit([], { replies: "booked" }), /replies .*: pass an array/);
+  await rejects(tunnel.commit([], { through: "soon" }), /through .*: pass an integer/);
+  await rejects(tunnel.commit([], { through: 1 }), /the last message that was received is 0/);
 });
 
 test("a wrong option stops at most its own run", async (t) => {
