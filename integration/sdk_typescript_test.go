@@ -53,6 +53,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"output":       sdk.runsPage("output"),
 		"elsewhere":    sdk.runsPage("workflows-elsewhere"),
 		"version":      sdk.showsVersion,
+		"tunnels":      sdk.playsDrawnConversations,
 		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {
