@@ -43,4 +43,4 @@ warnings:
   - code: tunnel-partial-summary
     in: [go]
     meaning: A retry answers after its `Receive` loop, but has not received the messages that earlier attempts handled.
-    remedy: Read the messages with `Next`.
+    remedy: Declare the defaults of 0.7, or read the messages with `Next`.

@@ -43,14 +43,14 @@ warnings:
   - code: tunnel-repeats-replies
     in: [host]
     meaning: A retry saves its progress before it has repeated all earlier replies, so the caller may get some twice.
-    remedy: Commit after each message.
+    remedy: Declare the defaults of 0.7, or commit after each message.
 
   - code: tunnel-reply-before-commit
     in: [host]
     meaning: A commit was refused after the tunnel's handler had replied.
-    remedy: Commit before you send a reply that depends on the commit.
+    remedy: Declare the defaults of 0.7, or pass a reply that depends on the commit to that commit.
 
   - code: tunnel-reads-ahead
     in: [host]
     meaning: A tunnel's handler seems to read ahead, so a retry loses the messages in the handler's own queue.
-    remedy: Read the next message only after the commit.
+    remedy: Declare the defaults of 0.7, and let each commit name the last message that it covers.
