@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"net/http"
+	"net/textproto"
 	"slices"
 	"strings"
 	"unicode"
@@ -19,7 +20,7 @@ func cookiesOf(r *http.Request) map[string]string {
 	}
 	for _, line := range r.Header["Cookie"] {
 		for pair := range strings.SplitSeq(line, ";") {
-			name, value, _ := strings.Cut(strings.TrimSpace(pair), "=")
+			name, value, _ := strings.Cut(textproto.TrimString(pair), "=") // a space beyond ASCII makes another name
 			_, known := cookies[name]
 			isText := utf8.ValidString(value) && !strings.ContainsFunc(value, unicode.IsControl)
 			if !known && isText && (&http.Cookie{Name: name}).Valid() == nil {
@@ -44,6 +45,18 @@ func (x *exchange) setGuardCookies(cookies []string) {
 		x.w = unstored{x.w}
 		forbidStoring(x.w.Header()) // for an answer that writes nothing
 	}
+}
+
+// staticRequest returns the request for a static file. If the answer has a guard's cookies, the request loses the
+// conditions that lead to 304: a cache adds the headers of a 304 to the copy that it already shares.
+func (x *exchange) staticRequest() *http.Request {
+	if _, hasCookies := x.w.(unstored); !hasCookies {
+		return x.r
+	}
+	r := x.r.Clone(x.r.Context())
+	r.Header.Del("If-None-Match")
+	r.Header.Del("If-Modified-Since")
+	return r
 }
 
 // unstored keeps an answer out of all caches, whatever headers the answer has set.

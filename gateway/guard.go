@@ -150,7 +150,6 @@ func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, pa
 		}
 		return nil, false, nil
 	}
-	x.setGuardCookies(reply.cookies)
 	known, err := newUser(answer.Data)
 	if err != nil {
 		return nil, false, err
@@ -163,6 +162,7 @@ func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, pa
 		x.reporter.Once("null", t.name).Warn(warnings.GuardWithoutObject, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.name)
 		return nil, false, refusal{http.StatusForbidden, "access is denied"}
 	}
+	x.setGuardCookies(reply.cookies)
 	if len(reply.cookies) == 0 { // otherwise the next client with the same headers would be this user, without the cookies
 		x.guards.put(key, known, time.Now())
 	}

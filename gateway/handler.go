@@ -154,7 +154,7 @@ func (h *Handler) serve(site *Site) {
 		s.handle(rt.pattern(), rt.open, rt.allow, rt.isEndless, func(x *exchange) error { return x.follow(rt) })
 	}
 	for _, a := range site.assets {
-		s.handle(a.pattern(), a.open, nil, a.isKept, func(x *exchange) error { return a.serve(x.w, x.r) })
+		s.handle(a.pattern(), a.open, nil, a.isKept, func(x *exchange) error { return a.serve(x.w, x.staticRequest()) })
 	}
 	s.handle("GET "+laterPath+"{position}/{ticket}", true, nil, never, (*exchange).later)
 	s.mux.HandleFunc("GET "+scriptPath, live.ServeScript)

@@ -228,7 +228,7 @@ func (rt *route) channels(given fields) ([]live.Channel, error) {
 	for i, r := range slices.Concat(rt.with, rt.changes) {
 		at, err := r.at.fill(given.part)
 		isChange := i >= len(rt.with)
-		if (r.optional || isChange && hasOptionalRequest) && rt.lacksSources(err, given) {
+		if (r.optional || isChange && hasOptionalRequest) && rt.lacksCookies(r, err, given) {
 			continue
 		}
 		if err != nil {

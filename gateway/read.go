@@ -105,9 +105,10 @@ func (x *exchange) readAll(of *route, given fields) (data map[string]any, lists 
 		default:
 			data[r.name], err = x.read(of, r, at, given)
 		}
+		maySkip := r.kind != "request" || x.site.defaults >= defaults.V07 // a handler that is not asked cannot refuse
 		switch {
 		case err == nil:
-		case r.optional && (isNotFound(err) || of.lacksSources(err, given)):
+		case r.optional && (isNotFound(err) || maySkip && of.lacksCookies(r, err, given)):
 			data[r.name] = of.nothing(r)
 		case event.CodeOf(err) == event.CodeNotFound || nobucket.Is(err):
 			return nil, nil, event.Errorf(event.CodeNotFound, "there is no such %s", r.name) // clients do not know the bucket
@@ -123,13 +124,18 @@ func isNotFound(err error) bool {
 	return nobucket.Is(err) || problemOf(err).Status == http.StatusNotFound
 }
 
-// lacksSources reports whether err only says that the client has not sent cookies, headers or parameters that from
-// names. A missing field of the user does not count: it may be the only reason why the client cannot see the page.
-func (rt *route) lacksSources(err error, given fields) bool {
+// lacksCookies reports whether a read has failed only because the client has not sent cookies that from names. No
+// other source counts: a missing user, or a proxy's header, may be the only reason why the client cannot see the page.
+func (rt *route) lacksCookies(r read, err error, given fields) bool {
+	isUnsent := func(name string) bool {
+		return given.text(name) == "" && slices.ContainsFunc(rt.from, func(s source) bool { return s.field == name && s.kind == "cookie" })
+	}
 	wrong, ok := errors.AsType[invalid](err)
 	for _, f := range wrong {
-		name := fieldAt(f.Pointer)
-		ok = ok && given.text(name) == "" && slices.ContainsFunc(rt.from, func(s source) bool { return s.field == name && s.kind != "user" })
+		ok = ok && isUnsent(fieldAt(f.Pointer))
+	}
+	for _, name := range r.at.names { // err names only the first that is wrong
+		ok = ok && (isUnsent(name) || reasonNoPart(given.text(name)) == "")
 	}
 	return ok
 }

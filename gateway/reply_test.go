@@ -91,6 +91,7 @@ func openReplies(t *testing.T) *replies {
 func (s *replies) site(t *testing.T, site, page string) *shop {
 	t.Helper()
 	files := map[string]string{"site.yaml": site, "types.yaml": replyTypes, "pages/a.html": page, "static/a.css": "p {}"}
+	files["static/large.txt"] = strings.Repeat("a", 1<<20+1) // which is not kept in memory
 	return s.another(t, siteOf(t, files), gateway.Options{})
 }
 
@@ -128,6 +129,17 @@ routes:
 		}
 	}
 	g.dial(t, "/socket", as(rotates)...)
+
+	// A proxy that has the file would add the headers of a 304 to its copy.
+	for condition, value := range map[string]string{"If-None-Match": "*", "If-Modified-Since": "Fri, 01 Jan 2100 00:00:00 GMT"} {
+		g.do(t, "GET", "/static/large.txt", "", append(as(order{Data: ann}), condition, value)...).want(t, 304)
+		g.do(t, "GET", "/static/large.txt", "", append(as(rotates), condition, value)...).want(t, 200)
+	}
+
+	// A guard that finds no user gives the client no session.
+	nobody := g.do(t, "GET", "/", "", as(order{Reply: rotates.Reply})...)
+	nobody.want(t, 403)
+	nobody.wantHeader(t, "Set-Cookie", "")
 
 	// The page is in the gateway's cache now, but not the cookies.
 	a := g.do(t, "GET", "/", "", as(order{Data: ann})...)
@@ -204,7 +216,7 @@ func TestDefaultsOfAStatusUnderWith(t *testing.T) {
 	}
 }
 
-func TestOptionalCoversWhatTheClientHasNotSent(t *testing.T) {
+func TestOptionalCoversAMissingCookie(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	s := openReplies(t)
@@ -212,7 +224,10 @@ func TestOptionalCoversWhatTheClientHasNotSent(t *testing.T) {
 	g := s.site(t, versions[1]+`buckets: [shop]
 routes:
   GET /: {page: a.html, from: {cart: cookie cart}, `+with+`}
-  GET /json: {from: {cart: header Cart}, `+with+`}
+  GET /json: {from: {cart: cookie cart}, `+with+`}
+  GET /header: {page: a.html, from: {cart: header Cart}, `+with+`}
+  GET /query: {page: a.html, from: {cart: query cart}, `+with+`}
+  GET /both: {page: a.html, from: {cart: cookie cart, owner: user}, with: {a: "optional key shop/{cart}/{owner}"}}
   GET /user: {page: a.html, from: {cart: user}, `+with+`}
   GET /needed: {page: a.html, from: {cart: cookie cart}, with: {a: "key shop/{cart}"}}
   GET /live: {page: a.html, from: {cart: cookie cart}, with: {e: optional request cart.get}, changes: ["events {cart}", events notes]}
@@ -223,8 +238,9 @@ routes:
 	g.do(t, "GET", "/", "", "Cookie", "cart=").want(t, 200, "[]")
 	g.do(t, "GET", "/json", "").want(t, 200, `{"a":null,"b":{"items":[],"more":false},"c":{"items":[],"more":false},"d":null,"e":null}`)
 	g.do(t, "GET", "/", "", "Cookie", "cart=a/b").want(t, 422)
-	g.do(t, "GET", "/user", "").want(t, 422)
-	g.do(t, "GET", "/needed", "").want(t, 422)
+	for _, path := range []string{"/user", "/header", "/query", "/both", "/needed"} {
+		g.do(t, "GET", path, "").want(t, 422)
+	}
 	g.listen(t, "/")("[]")
 	g.listen(t, "/live")("[]")
 
@@ -233,6 +249,20 @@ routes:
 	s.gone.Store(true)
 	g.do(t, "POST", "/", "").want(t, 202)
 	await("event: reset") // the browser reloads the page, and sees the status
+}
+
+func TestDefaultsOfAnOptionalRequestWithoutItsCookie(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	s := openReplies(t)
+	for i, version := range versions {
+		g := s.site(t, version+`buckets: [shop]
+routes:
+  GET /key: {page: a.html, from: {cart: cookie cart}, with: {a: "optional key shop/{cart}"}}
+  GET /request: {page: a.html, from: {cart: cookie cart}, with: {a: optional request cart.get}}`, "hello")
+		g.do(t, "GET", "/key", "").want(t, 200)
+		g.do(t, "GET", "/request", "").want(t, [2]int{422, 200}[i])
+	}
 }
 
 func TestACookieMayHoldJSON(t *testing.T) {
@@ -246,6 +276,7 @@ func TestACookieMayHoldJSON(t *testing.T) {
 		`c={"a":1}; c=plain`:       "plain",
 		`c={"a":1}; c={"a":2}`:     `{"a":1}`,
 		"c=\xff":                   "",
+		"a=1; \u2000c=other":       "", // to a browser this is another name, without the rules of a prefix such as __Host-
 	} {
 		text := g.do(t, "GET", "/", "", "Cookie", header).text
 		var got string

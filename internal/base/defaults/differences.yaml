@@ -323,6 +323,14 @@
   tests:
     - gateway/reply_test.go TestDefaultsOfAStatusUnderWith
 
+- subject: Optional requests without their cookie
+  version: "0.7"
+  before: A gateway responds with 422 if an `optional request` under `with` requires a cookie that the client has not sent.
+  after: The gateway does not ask the handler, and shows the page without that entry.
+  check: If the handler decides who may see the page, remove the word `optional`.
+  tests:
+    - gateway/reply_test.go TestDefaultsOfAnOptionalRequestWithoutItsCookie
+
 - subject: Static files
   version: "0.7"
   before: A gateway responds with 404 for a static directory's URL, and for the files in `.well-known`.
