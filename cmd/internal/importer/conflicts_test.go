@@ -84,3 +84,17 @@ func TestAnInterruptedTableReportsItsConflictsAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoredLineIsNoConflictIfItsIDIsUsedAgainLater(t *testing.T) {
+	t.Parallel()
+	s, ctx := newSite(t), t.Context()
+	cfg := s.file("a", `{"specversion":"1.0","id":"1","source":"/s","type":"sale"}`, table.Options{})
+	cfg.Table = nil
+	must(s.run(ctx, cfg))
+	for _, id := range []string{"2", "3", "4", "1"} { // the window forgets the first event
+		must(s.Append(ctx, "other", event.ExpectAny, event.Event{ID: id, Source: "/s", Type: "other"}))
+	}
+	if got := must(s.run(ctx, cfg)); got.Skipped != 1 || got.Bad != 0 {
+		t.Errorf("got %+v", got)
+	}
+}

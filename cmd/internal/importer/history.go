@@ -84,12 +84,13 @@ func (h *history) lookUp(ctx context.Context, lines []line) (map[int]client.OpRe
 			return nil, err
 		}
 		f := e.Fingerprint()
-		r, err := h.known.get(identityOf(&f))
+		content := contentOf(&f, cmp.Or(stream, e.Subject, e.Source))
+		r, err := h.known.find(identityOf(&f), content)
 		switch {
 		case err != nil:
 			return nil, err
 		case r == 0:
-		case r.content() == contentOf(&f, cmp.Or(stream, e.Subject, e.Source)):
+		case r.content() == content:
 			found[i] = client.OpResult{Appended: client.Appended{Position: r.position(), Duplicate: true}}
 		default:
 			found[i] = client.OpResult{Err: event.IDConflict(e.Source, e.ID, r.position())}
@@ -238,7 +239,7 @@ func (h *history) read(ctx context.Context, q client.Query) error {
 		if err != nil {
 			return err
 		}
-		h.known.put(identityOf(&f.Fingerprint), newRecorded(f.Position, contentOf(&f.Fingerprint, f.Stream)))
+		h.known.add(identityOf(&f.Fingerprint), newRecorded(f.Position, contentOf(&f.Fingerprint, f.Stream)))
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -29,10 +30,32 @@ type knownEvents struct {
 	bucket     [bucketBytes]byte
 }
 
-func (k *knownEvents) put(identity uint64, r recorded) {
-	if len(k.memory) >= maxKnownInMemory && k.memory[identity] == 0 && !k.unwritable {
-		if k.write(identity, r) == nil {
-			return
+// add keeps a record. Outside the window, events with different content may have one identity. The record that
+// is replaced then moves to a key that depends on its content.
+func (k *knownEvents) add(identity uint64, r recorded) {
+	if replaced := k.put(identity, r); replaced != 0 && replaced.content() != r.content() {
+		k.put(withContent(identity, replaced.content()), replaced)
+	}
+}
+
+// find returns 0 for an unknown identity. Of several records, it prefers one with the given content.
+func (k *knownEvents) find(identity uint64, content uint32) (recorded, error) {
+	r, err := k.get(identity)
+	if err != nil || r == 0 || r.content() == content {
+		return r, err
+	}
+	same, err := k.get(withContent(identity, content))
+	return cmp.Or(same, r), err
+}
+
+func withContent(identity uint64, content uint32) uint64 { return identity + 1 + uint64(content) }
+
+func (k *knownEvents) put(identity uint64, r recorded) (replaced recorded) {
+	replaced = k.memory[identity]
+	if len(k.memory) >= maxKnownInMemory && replaced == 0 && !k.unwritable {
+		var err error
+		if replaced, err = k.write(identity, r); err == nil {
+			return replaced
 		}
 		k.unwritable = true
 	}
@@ -40,6 +63,7 @@ func (k *knownEvents) put(identity uint64, r recorded) {
 		k.memory = make(map[uint64]recorded)
 	}
 	k.memory[identity] = r
+	return replaced
 }
 
 // get returns 0 for an unknown identity.
@@ -57,19 +81,19 @@ func (k *knownEvents) close() {
 	}
 }
 
-func (k *knownEvents) write(identity uint64, r recorded) (err error) {
+func (k *knownEvents) write(identity uint64, r recorded) (replaced recorded, err error) {
 	if k.file == nil {
 		if k.file, err = unnamedFile(); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	offset, _, err := k.findSlot(identity)
+	offset, replaced, err := k.findSlot(identity)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	slot := binary.BigEndian.AppendUint64(k.bucket[:0], identity)
 	_, err = k.file.WriteAt(binary.BigEndian.AppendUint64(slot, uint64(r)), offset)
-	return err
+	return replaced, err
 }
 
 // findSlot returns the slot that has an identity, or else the free slot for the identity.
