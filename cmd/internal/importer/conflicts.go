@@ -37,9 +37,14 @@ func progressOf(ctx context.Context, c *client.Client, name string) (found progr
 
 // rechecks reports whether the skipped lines are compared with the history.
 func (im *Import) rechecks() bool {
-	name, _ := parseTableName(im.producer)
-	interrupted := im.earlier.done.line < name.rows
-	return im.cfg.Producer == "" && (im.table == nil || im.earlier.conflicts || interrupted)
+	return im.cfg.Producer == "" && (im.table == nil || im.earlier.conflicts || im.mayHaveMissedConflicts())
+}
+
+// mayHaveMissedConflicts reports whether an import of these very rows ended before the last row, and so perhaps before
+// it saw a conflict. An import also ends there if the last row is bad, so another version of the file does not count.
+// Nor do numbered rows, whose ids no other file has.
+func (im *Import) mayHaveMissedConflicts() bool {
+	return !im.numbersRows() && im.isFirstVersion() && im.earlier.done.line < im.table.Count
 }
 
 // rememberConflicts makes the later imports of a table compare its rows with the history.

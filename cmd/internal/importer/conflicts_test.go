@@ -85,6 +85,29 @@ func TestAnInterruptedTableReportsItsConflictsAgain(t *testing.T) {
 	}
 }
 
+func TestABadLastRowMakesNoConflictsOfTheRowsBeforeIt(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for name, test := range map[string]struct {
+		first, second string
+		with          table.Options // in the second import
+	}{
+		"corrected": {"id,zip\n1,10115\n2", "id,zip\n1,10115\n2,01067", table.Options{IDColumn: "id"}},
+		"completed": {`{"id":1,"zip":10115}` + "\n{", `{"id":1,"zip":10115}` + "\n" + `{"id":2}`, table.Options{IDColumn: "id", Strings: []string{"zip"}}},
+		"accepted":  {"n,zip\n?,10115\n2", "n,zip\n?,10115\n2", table.Options{ShortRows: true, Nulls: []string{"?"}}},
+	} {
+		test.with.Type = name
+		if got := must(s.run(t.Context(), s.file(name, test.first, table.Options{Type: name, IDColumn: test.with.IDColumn}))); got.Stored != 1 || got.Bad != 1 {
+			t.Fatalf("%s: the first import gives %+v", name, got)
+		}
+		for range 2 {
+			if got := must(s.run(t.Context(), s.file(name, test.second, test.with))); got.Stored+got.Skipped != 2 || got.Bad != 0 {
+				t.Errorf("%s: got %+v", name, got)
+			}
+		}
+	}
+}
+
 func TestAStoredLineIsNoConflictIfItsIDIsUsedAgainLater(t *testing.T) {
 	t.Parallel()
 	s, ctx := newSite(t), t.Context()

@@ -210,7 +210,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)
 	bad.close()
-	if err == nil && sd.total.Unconfirmed > 0 { // the lost results may have been conflicts
+	if err == nil && sd.total.Unconfirmed > 0 && !im.numbersRows() { // the lost results may have been conflicts
 		im.rememberConflicts(ctx, o.client)
 	}
 	return sd.total, err
