@@ -162,7 +162,12 @@ func (t *Table) checkHeader(first record) error {
 	for i, c := range t.columns {
 		name := trim(header.cells[i])
 		isYear := i > 0 && len(name) == 4 && name >= "1900" && name < "2100" && isDigits(name)
-		if kind := typeOf(name); kind != typeString && (t.Count == 0 || kind == c.apparentType()) && !isYear {
+		kind := typeOf(name)
+		isData := kind != typeString && kind == c.apparentType()
+		if t.Count == 0 {
+			isData = kind != typeString || isDigits(name) || isAmount(name)
+		}
+		if isData && !isYear {
 			return fmt.Errorf("%s, which does not look like a column's name: give --header-line, or --columns if the file has no header", example{header.place, name})
 		}
 		for _, typed := range []*tally{&c.numbers, &c.times} {

@@ -187,12 +187,12 @@ func TestTimesOfEvents(t *testing.T) {
 
 func TestALoneRowIsNoHeader(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"2025-03-14,Corner shop,-3.50\n", "shop;-3,50", "14 Mar 2025\tshop", "42", "x,1\nx,1\n"} {
+	for _, text := range []string{"2025-03-14,Corner shop,-3.50\n", "shop;-3,50", "14 Mar 2025\tshop", "42", "x,1\nx,1\n", "shop,$3.50", "Laden;1.234,50 €", "ann,01067"} {
 		if got := read(t, text, Options{}, "data"); !strings.Contains(got, "--columns if the file has no header") {
 			t.Errorf("%q gives %s", text, got)
 		}
 	}
-	for text, o := range map[string]Options{"day,shop,total\n": {}, "land,2019,2020": {}, "id,1,2": {HeaderLine: 1}} {
+	for text, o := range map[string]Options{"day,shop,total\n": {}, "land,2019,2020": {}, ",a,$,%,Q1": {}, "id,1,2": {HeaderLine: 1}} {
 		if got := read(t, text, o, "data"); got != "" {
 			t.Errorf("the header %q gives %s", text, got)
 		}
