@@ -143,6 +143,7 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 		edriv1connect.ArchiveName:       !archives,
 		edriv1connect.FailoverName:      !watchesLosses,
 		edriv1connect.SubscriptionsName: s.cfg.Router == nil,
+		edriv1connect.LossesName:        s.cfg.Router == nil,
 		edriv1connect.RequestsName:      s.cfg.Router == nil,
 		edriv1connect.FilesName:         s.cfg.Router == nil,
 		edriv1connect.KeysName:          !s.cfg.Keys,

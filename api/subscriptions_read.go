@@ -174,7 +174,7 @@ func configMessage(c *event.Subscription) (*edriv1.SubscriptionConfig, error) {
 		MaxInFlight: uint32(c.MaxInFlight), MaxPending: uint32(c.MaxPending), Priority: int32(c.Priority),
 		DeadLetterStream: c.DeadLetterStream, Description: c.Description, Version: c.Version,
 		MaxHoldAge: int64(c.MaxHoldAge), MaxHoldBytes: c.MaxHoldBytes, OnDead: c.OnDead,
-		Stream: c.Stream, StreamPrefix: c.StreamPrefix, Where: c.Where,
+		Stream: c.Stream, StreamPrefix: c.StreamPrefix, Where: c.Where, OnLoss: c.OnLoss,
 	}
 	if t := c.Target; t != nil {
 		m.Target = &edriv1.SubscriptionTarget{

@@ -53,5 +53,8 @@ func (s *service) waitSubscription(ctx context.Context, request *edriv1.WaitSubs
 	for _, p := range h.Held {
 		m.Held = append(m.Held, uint64(p))
 	}
+	for _, p := range h.Lost {
+		m.Lost = append(m.Lost, uint64(p))
+	}
 	return m, nil
 }

@@ -118,10 +118,16 @@ func (c *Client) completeSchedule(ctx context.Context, spec *edriv1.ScheduleSpec
 	}
 }
 
-// completeTarget is like completeOps, for a subscription's target. A target with a maker was read from the cluster. It
+// completeSubscription is like completeOps, for a subscription. A target with a maker was read from the cluster. It
 // stays as it is, because a change would make the caller its maker.
-func (c *Client) completeTarget(ctx context.Context, s event.Subscription) event.Subscription {
-	if t := s.Target; t != nil && t.StartWorkflow != "" && t.Signal != "" && t.Maker == "" && c.defaults(ctx) >= defaults.V07 {
+func (c *Client) completeSubscription(ctx context.Context, s event.Subscription) event.Subscription {
+	if c.defaults(ctx) < defaults.V07 {
+		return s
+	}
+	if s.OnLoss == "" {
+		s.OnLoss = event.OnLossAlarm
+	}
+	if t := s.Target; t != nil && t.StartWorkflow != "" && t.Signal != "" && t.Maker == "" {
 		s.Target = new(*t)
 		s.Target.SameWorkflow = true
 	}

@@ -18,10 +18,13 @@ type Handled struct {
 	Dead []event.Position
 	// Held lists the events that are blocked by a dead letter with the same ordering key, newest first, at most 100.
 	Held []event.Position
+	// Lost lists the events that retention or a purge deleted before they were handled, newest first, at most 100. They
+	// are listed until somebody dismisses their loss.
+	Lost []event.Position
 }
 
 // WaitHandled waits until a subscription has handled all events up to a position. Each matching
-// event is then done, a dead letter, or held back behind a dead letter. Use it to read your own
+// event is then done, lost, a dead letter, or held back behind a dead letter. Use it to read your own
 // write from a projection that the subscription keeps. Position 0 means the end of the journal at
 // the time of the call.
 //
@@ -44,6 +47,9 @@ func (c *Client) WaitHandled(ctx context.Context, subscription string, position 
 		}
 		for _, p := range m.Held {
 			h.Held = append(h.Held, event.Position(p))
+		}
+		for _, p := range m.Lost {
+			h.Lost = append(h.Lost, event.Position(p))
 		}
 		return nil
 	})

@@ -82,7 +82,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
 	}
-	s = c.completeTarget(ctx, s)
+	s = c.completeSubscription(ctx, s)
 	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: c.subscriptionStart(ctx, start)}
 	info, unsure, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
@@ -122,7 +122,7 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 	}
 	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
 	was, err = invoke(ctx, c.askBeforeReplacing, subscriptionsGet, request)
-	config = configMessage(c.completeTarget(ctx, s))
+	config = configMessage(c.completeSubscription(ctx, s))
 	keepUnknown(config, was.GetConfig())
 	return config, was, err
 }
@@ -148,7 +148,8 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 	before, _ := newSubscriptionInfo(was) // only decoding the filter can fail, and Fields omits the filter
 	now := made.Fields()
 	for i, field := range before.Fields() {
-		if !reflect.DeepEqual(field.Value, now[i].Value) {
+		unset := field.Name == "on_loss" && before.OnLoss == "" // nobody has chosen that
+		if !unset && !reflect.DeepEqual(field.Value, now[i].Value) {
 			c.advice.Warn(warnings.SubscriptionChanged, "the program's definition replaced a setting of its subscription", "subscription", s.Name, "setting", field.Name,
 				"was", reflect.ValueOf(field.Value).Elem().Interface(), "now", reflect.ValueOf(now[i].Value).Elem().Interface())
 		}
@@ -255,6 +256,8 @@ func explainUnknownSetting(err error) error {
 		return event.Errorf(event.CodeInvalid, "target: a node runs a release that cannot push, start runs or signal; upgrade all nodes first")
 	case strings.HasSuffix(err.Error(), "unknown field 8"):
 		return event.Errorf(event.CodeInvalid, "headers: a node runs a release that cannot push with headers; upgrade all nodes first")
+	case strings.HasSuffix(err.Error(), "unknown field 19"):
+		return event.Errorf(event.CodeInvalid, "on_loss: a node runs a release that does not record losses; upgrade all nodes first")
 	case strings.HasSuffix(err.Error(), "unknown field 18"):
 		return event.Errorf(event.CodeInvalid, "where: a node runs a release that cannot select by data; upgrade all nodes first")
 	}

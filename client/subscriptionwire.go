@@ -27,6 +27,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 		Stream:           s.Stream,
 		StreamPrefix:     s.StreamPrefix,
 		Where:            s.Where,
+		OnLoss:           s.OnLoss,
 	}
 	if s.OnDead != event.OnDeadContinue { // omit the default, because earlier releases do not know this field
 		m.OnDead = s.OnDead
@@ -89,7 +90,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	s.Priority, s.Version = int(m.Config.Priority), m.Config.Version
 	s.MaxHoldAge, s.MaxHoldBytes = time.Duration(m.Config.MaxHoldAge), m.Config.MaxHoldBytes
 	s.Stream, s.StreamPrefix = m.Config.Stream, m.Config.StreamPrefix
-	s.OnDead, s.Where = m.Config.OnDead, m.Config.Where
+	s.OnDead, s.OnLoss, s.Where = m.Config.OnDead, m.Config.OnLoss, m.Config.Where
 	if t := m.Config.Target; t != nil {
 		s.Target = &event.Target{
 			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,

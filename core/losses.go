@@ -12,7 +12,8 @@ import (
 
 // A loss is a set of events that are deleted although a reader, such as a subscription, still needs them. View.Losses
 // is the only function that finds losses. It asks each state machine through StateMachine.Losses. Purges, retention
-// rules, the retention of the whole journal and dry runs all use it. The code in losses_notify.go notifies the readers.
+// rules, the retention of the whole journal and dry runs all use it. The code in losses_notify.go notifies the readers,
+// and losses_record.go stores their losses.
 
 const (
 	// maxLossesLooked limits how many events a search reads to count the events that readers would miss after a
@@ -32,6 +33,13 @@ const (
 	ByPurge     Cause = "purge"
 	ByRule      Cause = "rule"
 	ByRetention Cause = "retention"
+)
+
+// These causes appear only in recorded losses: a subscription's changed filter skips the events, or the other side of a
+// link has deleted them.
+const (
+	ByFilter Cause = "filter"
+	ByGap    Cause = "gap"
 )
 
 // Deletion selects events that are about to be deleted.
@@ -79,7 +87,13 @@ type Loss struct {
 	// reader needs no notice, because its read will fail.
 	Key []byte
 
-	machine string
+	machine   string
+	positions Ranges
+}
+
+// Lost returns the events that the reader loses.
+func (l *Loss) Lost() Lost {
+	return Lost{Events: min(l.Events, l.positions.Size()), More: l.More, Positions: l.positions}
 }
 
 // Search holds the progress of a search for readers that still need the events of one planned deletion.
@@ -231,6 +245,7 @@ func (s *Search) singleRecords(q log.Query) iter.Seq2[log.Record, error] {
 // affected reader is overlooked.
 func (s *Search) stopCounting(l *Loss) bool {
 	if l.Events > 0 && s.looked >= maxLossesLooked {
+		l.positions.Add(l.To+1, s.To)
 		l.More, l.To = true, s.To
 	}
 	return l.More
@@ -242,6 +257,7 @@ func (l *Loss) add(p event.Position) {
 	}
 	l.Events++
 	l.To = p
+	l.positions.Add(p, p)
 }
 
 // Holds reports whether retention must still wait for a reader, such as a subscription. That is the case if the reader

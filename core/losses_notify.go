@@ -13,11 +13,20 @@ import (
 // Readers must be told if events that they still need are deleted. Apply cannot find these readers, because it does not
 // read the journal. So the node that proposes a deletion lists them in field 4 of the operation. The stored layout is:
 //
-//	texts: prefix of streams, prefix of types, machine, key | uvarints: events, more, from, to | …
+//	texts: prefix of streams, prefix of types, machine, key | uvarints: events, flags, from, to | with flagRanges: ranges | …
 //
 // The prefixes identify the retention rule. Apply notifies the readers in the same commit that deletes the events, so a
 // crash cannot lose the notice. A reader that starts between the search and the commit is treated as if it started
 // after the commit.
+
+// The flags of a reader in that list. Without flagRanges, any position in [from, to] may be lost.
+const (
+	flagMore = 1 << iota
+	flagRanges
+)
+
+// maxExactBytes is the size of the list beyond which further readers get no ranges, so that the commit stays small.
+const maxExactBytes = 256 << 10
 
 // Plan is a prepared operation that deletes events, together with the readers that still need these events.
 type Plan struct {
@@ -73,7 +82,7 @@ func (v *View) plan(op uint32, body []byte, deletions ...Deletion) (Plan, error)
 				p.Losses = append(p.Losses, l)
 			}
 			if l.Key != nil {
-				list = appendLoss(list, d, l)
+				list = appendLoss(list, d, l, v.Feature >= feature.RecordedLosses && len(list) < maxExactBytes)
 			}
 		}
 	}
@@ -83,18 +92,39 @@ func (v *View) plan(op uint32, body []byte, deletions ...Deletion) (Plan, error)
 	return p, nil
 }
 
-func appendLoss(list []byte, d Deletion, l Loss) []byte {
+func appendLoss(list []byte, d Deletion, l Loss, exact bool) []byte {
 	for _, text := range [...]string{d.StreamPrefix, d.TypePrefix, l.machine, string(l.Key)} {
 		list = wire.AppendText(list, text)
 	}
-	more := uint64(0)
+	flags := uint64(0)
 	if l.More {
-		more = 1
+		flags |= flagMore
 	}
-	for _, n := range [...]uint64{l.Events, more, uint64(l.From), uint64(l.To)} {
+	if exact {
+		flags |= flagRanges
+	}
+	for _, n := range [...]uint64{l.Events, flags, uint64(l.From), uint64(l.To)} {
 		list = binary.AppendUvarint(list, n)
 	}
+	if exact {
+		list = l.positions.append(list)
+	}
 	return list
+}
+
+// readLoss reads the part of a reader's entry that follows the prefixes. It cuts the loss to the deleted range.
+func readLoss(r *wire.Row, d Deletion) Loss {
+	l := Loss{machine: string(r.Text()), Key: r.Text(), Events: r.Uvarint()}
+	flags := r.Uvarint()
+	l.More = flags&flagMore != 0
+	l.From = max(event.Position(r.Uvarint()), d.From)
+	l.To = min(event.Position(r.Uvarint()), d.To)
+	if flags&flagRanges != 0 {
+		l.positions = readRanges(r).Within(l.From, l.To)
+	} else {
+		l.positions.Add(l.From, l.To)
+	}
+	return l
 }
 
 // TellLosses notifies readers that events which they still needed were deleted, by calling StateMachine.Lose. The
@@ -105,9 +135,7 @@ func (t *Tx) TellLosses(d Deletion, list []byte) error {
 	r := wire.ReadRow(list)
 	for r.More() {
 		streams, types := string(r.Text()), string(r.Text())
-		l := Loss{machine: string(r.Text()), Key: r.Text(), Events: r.Uvarint(), More: r.Uvarint() != 0}
-		l.From = max(event.Position(r.Uvarint()), d.From)
-		l.To = min(event.Position(r.Uvarint()), d.To)
+		l := readLoss(&r, d)
 		if streams != d.StreamPrefix || types != d.TypePrefix || l.From > l.To {
 			continue
 		}

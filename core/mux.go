@@ -64,6 +64,8 @@ type StateMachine struct {
 	// Lose tells a reader that events which it still needed were deleted. The Owner field of the Loss is not set. Apply
 	// calls Lose in the commit that deletes the events. An error stops the node.
 	Lose func(tx *Tx, d Deletion, l Loss) error
+	// RecordsLosses is the kind of object whose losses the machine stores with Tx.RecordLoss, or empty.
+	RecordsLosses Object
 	// Leftovers and Quotes help an erasure to find copies of deleted data; see leftovers.go. Leftovers finds the rows
 	// that still contain such data. Quotes reports whether an encoded edri.v1.OpResult contains data that the machine
 	// stores. Apply calls Quotes.

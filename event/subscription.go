@@ -72,6 +72,10 @@ type Subscription struct {
 	// Where narrows the selection by a condition such as `data.total > 100`; see client.Query.Where. It
 	// cannot have a relative time. The cluster checks its syntax.
 	Where string
+	// OnLoss says whether it raises an alarm if retention deletes events that the subscription still needs: OnLossAlarm
+	// or OnLossAllow. If it is empty, there is an alarm only if MaxHoldAge and MaxHoldBytes have their defaults. A
+	// program with the defaults of 0.7 gets OnLossAlarm instead.
+	OnLoss string
 }
 
 // Values of Subscription.OrderingKey, besides JSON pointers.
@@ -87,6 +91,14 @@ const (
 	OnDeadContinue = "continue"
 	// OnDeadHold holds those events back until the dead letter is redriven and done, or dismissed.
 	OnDeadHold = "hold"
+)
+
+// Values of Subscription.OnLoss. With both, the loss is recorded until somebody dismisses it.
+const (
+	// OnLossAlarm raises an alarm for as long as the loss is recorded.
+	OnLossAlarm = "alarm"
+	// OnLossAllow says that the subscription may lose events.
+	OnLossAllow = "allow"
 )
 
 // Fields is the table of the fields, each with a pointer to its value in s. Name, Filter and Target
@@ -128,6 +140,8 @@ func (s *Subscription) Fields() []SubscriptionField {
 			"description of the subscription, at most 8 KiB"),
 		numberField("version", &s.Version, 1, math.MaxUint32,
 			"version number of these settings; a program that declares a lower version is rejected"),
+		textField("on_loss", &s.OnLoss, checkOnLoss,
+			"if retention deletes unhandled events, raise an alarm (alarm) or only list the loss (allow); by default, an alarm if both hold limits have their defaults"),
 	}
 }
 
@@ -186,6 +200,13 @@ func (s Subscription) Normalised() (Subscription, error) {
 func checkOnDead(what string) error {
 	if what != OnDeadContinue && what != OnDeadHold {
 		return Errorf(CodeInvalid, "on_dead %s: is neither %s nor %s", quote(what), OnDeadContinue, OnDeadHold)
+	}
+	return nil
+}
+
+func checkOnLoss(what string) error {
+	if what != "" && what != OnLossAlarm && what != OnLossAllow {
+		return Errorf(CodeInvalid, "on_loss %s: is neither %s nor %s", quote(what), OnLossAlarm, OnLossAllow)
 	}
 	return nil
 }

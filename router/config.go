@@ -66,6 +66,11 @@ func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 				// check (levelOfConfig) would not notice it.
 				f.Unknown()
 			}
+		case 19:
+			f.SetString(&s.OnLoss)
+			if s.OnLoss == "" { // like an empty where
+				f.Unknown()
+			}
 		default:
 			f.Unknown()
 		}
@@ -141,6 +146,8 @@ func levelOfCreate(o createOp) uint32 {
 // levelOfConfig returns the lowest feature level at which all nodes understand the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {
+	case err == nil && s.OnLoss != "":
+		return feature.RecordedLosses
 	case err == nil && s.Target != nil && s.Target.SameWorkflow:
 		return feature.SameWorkflow
 	case err == nil && s.Where != "":

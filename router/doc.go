@@ -48,7 +48,7 @@
 //
 //	key                                  row
 //	's' name                             subscription: generation, id, flags, note, config
-//	'g' BE8 generation                   progress: cursor, trimmed, pin, lastOldDead, name
+//	'g' BE8 generation                   progress: cursor, trimmed, pin, lastOldDead, lastLost, name
 //	'p' BE8 generation, BE8 position     pending: key's hash, due, timer, failed attempts;
 //	                                     or done: position of the commit that settled it
 //	'q' BE8 generation, BE8 position     block: takes the place of 'p' for up to 32 events that have
@@ -71,6 +71,7 @@
 //	'm'                                  number of subscriptions with a target
 //	'k' hash of principal and key        idempotency key: position of its first commit, digest
 //	'c'                                  number of idempotency keys
+//	'y' name, 'z' name                   recorded losses, see core/losses_record.go
 //
 // Invariants after every operation:
 //
@@ -85,7 +86,7 @@
 //     event that still exists. Dead letters and requests pin their own events until they are released (release.go).
 //   - If there are too many dead letters whose events are gone, the oldest are deleted (forget.go).
 //   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (needs.go).
-//     The commit that deletes a needed event announces the loss (losses.go).
+//     The commit that deletes a needed event announces the loss (losses.go), and records it (losses_record.go).
 //   - A barrier belongs to a dead letter of its generation. Later events of its ordering key stay pending, and the
 //     leader does not deliver them. A redriven dead letter is delivered before them. An operator may also dismiss
 //     the dead letter, but it is never deleted automatically.

@@ -186,6 +186,11 @@ func announceSkipped(tx *core.Tx, g *progress, o *tallyOp, events uint64) error 
 	if err != nil {
 		return err
 	}
+	skipped := core.Lost{Events: events}
+	skipped.Positions.Add(o.from, o.last)
+	if err := recordLoss(tx, &config, core.ByFilter, false, skipped); err != nil {
+		return err
+	}
 	data := new(jsonwrite.Object).String("subscription", config.Name).String("generation", strconv.FormatUint(o.generation, 10)).
 		String("from", o.from.String()).String("to", o.last.String()).String("cursor", o.passed.String()).
 		JSON("pending", []byte("0")).String("by", "filter").JSON("events", strconv.AppendUint(nil, events, 10))

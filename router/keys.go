@@ -10,6 +10,7 @@ import (
 const machineName = "router"
 
 // The first byte of every key says which kind of row it is. The section "Rows" in doc.go explains each kind.
+// Package core uses 'y' and 'z' for the recorded losses.
 const (
 	kindCount        = 'n'
 	kindSubscription = 's'

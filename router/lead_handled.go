@@ -11,15 +11,15 @@ import (
 
 // Handled describes a subscription's progress on the events up to a position.
 type Handled struct {
-	// Done is true if each matching event is done, is a dead letter, or is held back behind a dead letter.
+	// Done is true if each matching event is done, is lost, is a dead letter, or is held back behind a dead letter.
 	Done bool
-	// Dead lists the dead letters, and Held lists the events that are held back. Each list has at most maxMissing
-	// positions, newest first.
-	Dead, Held []event.Position
+	// Dead lists the dead letters, Held the events that are held back, and Lost the events of recorded losses. Each list
+	// has at most maxMissing positions, newest first.
+	Dead, Held, Lost []event.Position
 }
 
 const (
-	// maxMissing is the maximum length of Handled.Dead and Handled.Held.
+	// maxMissing is the maximum length of each list in Handled.
 	maxMissing = 100
 	// maxWatches is how many callers may wait for subscriptions at a time.
 	maxWatches = 10_000
@@ -154,6 +154,9 @@ func handled(node Viewer, name string, to event.Position) (Handled, error) {
 	}
 	h := Handled{Done: true}
 	h.Dead, err = lastDeadOf(v, s.ID, to, maxMissing)
+	if err == nil {
+		h.Lost, err = lastLostOf(v, &s, to, maxMissing)
+	}
 	return h, err
 }
 

@@ -60,6 +60,12 @@ func (d *dispatcher) note(notes []any) error {
 			if q := d.byGeneration[n.generation]; q != nil {
 				d.lost(q, n.from, n.to)
 			}
+		case noteDeleted:
+			if q := d.byGeneration[n.generation]; q != nil && !q.live {
+				// Search for the next match again, so that even a subscription without members moves past these events.
+				d.dropAhead(q)
+				d.enqueue(q)
+			}
 		case noteForgotten:
 			d.forgotten(n)
 		case noteSubscription:

@@ -72,8 +72,15 @@ func (d *dispatcher) releaseHeld(now int64) error {
 	if err := h.look(); err != nil {
 		return ignoreCompacted(err)
 	}
+	search := &core.Search{View: v}
 	for _, q := range h.generations {
-		d.propose(encodeRelease(q.Generation, q.releaseBefore, maxRelease))
+		body, err := planRelease(search, q)
+		if err != nil {
+			return ignoreCompacted(err)
+		}
+		if body != nil {
+			d.propose(body)
+		}
 	}
 	for batch := range slices.Chunk(h.unpinned, maxRelease) {
 		d.propose(encodeUnpin(batch))

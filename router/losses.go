@@ -29,12 +29,13 @@ func losses(s *core.Search) (all []core.Loss, _ error) {
 	return slices.DeleteFunc(all, func(l core.Loss) bool { return l.Events == 0 }), nil
 }
 
-func lossOf(sub *Subscription, kind string, pinName []byte) core.Loss {
+// lossOf makes the counted events (l) a loss of the given subscription.
+func lossOf(sub *Subscription, kind string, pinName []byte, l core.Loss) core.Loss {
 	name := sub.Config.Name
-	return core.Loss{
-		Owner:   core.Owner{Kind: kind, Name: name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: name}},
-		HoldAge: sub.Config.MaxHoldAge, HoldBytes: uint64(sub.Config.MaxHoldBytes), Key: append(pinName, name...),
-	}
+	l.Owner = core.Owner{Kind: kind, Name: name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: name}}
+	l.HoldAge, l.HoldBytes = sub.Config.MaxHoldAge, uint64(sub.Config.MaxHoldBytes)
+	l.Key = append(pinName, name...)
+	return l
 }
 
 // lostDeliveries counts, for each subscription, the unfinished events that a planned deletion would remove.
@@ -56,7 +57,7 @@ func lostDeliveries(s *core.Search) (list []core.Loss, _ error) {
 		if sub.Generation != binary.BigEndian.Uint64(it.Key()[1:]) {
 			continue
 		}
-		l := lossOf(&sub, "subscription", generationPin(sub.Generation))
+		l := lossOf(&sub, "subscription", generationPin(sub.Generation), core.Loss{})
 		if t := sub.Config.Target; t != nil && t.Push != "" {
 			l.Kind = "push"
 		}
@@ -82,6 +83,11 @@ func countUndelivered(s *core.Search, sub *Subscription, l *core.Loss) error {
 	if err := it.Err(); err != nil {
 		return err
 	}
+	return countAhead(s, sub, l)
+}
+
+// countAhead counts the matching events beyond the subscription's cursor that a planned deletion would remove.
+func countAhead(s *core.Search, sub *Subscription, l *core.Loss) error {
 	ahead := queryOf(&sub.Config)
 	ahead.From = sub.Cursor + 1
 	var cache filter.Cache
@@ -99,9 +105,7 @@ func lostDeadLetters(s *core.Search) (list []core.Loss, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		l, count := lossOf(&sub, "dead_letter", deadPin(sub.ID)), counts[sub.ID]
-		l.Events, l.More, l.From, l.To = count.Events, count.More, count.From, count.To
-		list = append(list, l)
+		list = append(list, lossOf(&sub, "dead_letter", deadPin(sub.ID), counts[sub.ID]))
 	}
 	return list, nil
 }
@@ -162,7 +166,7 @@ func lostRequests(s *core.Search) (list []core.Loss, _ error) {
 }
 
 // tellLoss implements core.StateMachine.Lose. It runs when a deletion removes events that a subscription still needed,
-// and only appends a report of that loss. The leader skips the deleted events when it finds them gone, and a member
+// and only records and reports that loss. The leader skips the deleted events when it finds them gone, and a member
 // that already has one may still acknowledge it.
 func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	if len(l.Key) <= pinNameBytes {
@@ -185,13 +189,19 @@ func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	if err != nil {
 		return err
 	}
-	counted, pending := "dead", uint64(0)
+	counted, pending, lost := "dead", uint64(0), l.Lost()
 	if !letters {
 		list, end, err := pendingBetween(tx, sub.generation, l.From, l.To+1, maxRelease)
 		if err != nil || len(list) == 0 && end > l.To && g.cursor >= l.To {
 			return err // The subscription has handled the events meanwhile.
 		}
 		counted, pending = "events", min(uint64(len(list)), l.Events)
+		lost = stillNeeded(lost, list, end, g.cursor)
+		expectLateAcks(tx, sub.generation, g, l.To)
+		tx.Note(noteDeleted{sub.generation})
+	}
+	if err := recordLoss(tx, &config, d.By, letters, lost); err != nil {
+		return err
 	}
 	data := new(jsonwrite.Object).String("subscription", config.Name).String("generation", strconv.FormatUint(sub.generation, 10)).
 		String("from", l.From.String()).String("to", l.To.String()).String("cursor", g.cursor.String()).

@@ -25,6 +25,9 @@ type noteLost struct {
 	from, to   event.Position
 }
 
+// noteDeleted tells the leader that a purge or a rule has deleted events that a subscription still needed.
+type noteDeleted struct{ generation uint64 }
+
 // noteForgotten tells the leader that surplus dead letters were deleted. Its fields are the subscription's id, the
 // number of these dead letters, and the position of the last.
 type noteForgotten struct {

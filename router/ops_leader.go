@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -64,6 +65,10 @@ type releaseOp struct {
 	before     event.Position
 	limit      int
 	pinned     []pinned
+	// From feature.RecordedLosses on, ahead has the matching events beyond the cursor, and gone lists the pending events
+	// that were deleted earlier. Below that level, ahead is nil.
+	ahead *core.Lost
+	gone  []event.Position
 }
 
 type answerOp struct {
@@ -135,6 +140,15 @@ func encodeSweep(number uint64, limit int) []byte {
 // encodeRelease encodes the operation by which a subscription lets retention delete the events before a position.
 func encodeRelease(generation uint64, before event.Position, limit int) []byte {
 	return wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, generation), 2, uint64(before)), 3, uint64(limit))
+}
+
+// appendReleased adds the fields ahead and gone to an encoded releaseOp.
+func appendReleased(body []byte, ahead core.Lost, gone []event.Position) []byte {
+	var packed []byte
+	for _, p := range gone {
+		packed = protowire.AppendVarint(packed, uint64(p))
+	}
+	return wire.AppendBytes(wire.AppendBytes(body, 5, ahead.Append(nil)), 6, packed)
 }
 
 // encodeUnpin encodes the operation that lets retention delete the events of the listed dead letters and requests.
@@ -261,6 +275,17 @@ func decodeRelease(b []byte) (releaseOp, error) {
 			if f.Err() == nil {
 				f.Fail(wire.EachVarint(packed, func(v uint64) error { numbers = append(numbers, v); return nil }))
 			}
+		case 5:
+			if f.Once() && f.WantBytes() {
+				ahead, err := core.ParseLost(f.Bytes)
+				o.ahead = &ahead
+				f.Fail(err)
+			}
+		case 6:
+			f.Each(func(p uint64) error {
+				o.gone = append(o.gone, event.Position(p))
+				return nil
+			})
 		default:
 			f.Unknown()
 		}

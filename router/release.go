@@ -36,7 +36,7 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	}
 	before := min(o.before, tx.Position()+1)
 	if g.pin != 0 && g.pin < before {
-		err = m.lose(tx, o.generation, &g, before, min(o.limit, maxRelease))
+		err = m.lose(tx, &o, &g, before)
 	}
 	if err == nil && g.pin != was.pin {
 		putProgress(tx, o.generation, &g)
@@ -46,14 +46,14 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 
 // lose drops a subscription's pending events before a position, so that retention can delete them. It examines only a
 // limited number of rows, so another call may be needed.
-func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event.Position, limit int) error {
-	from := g.pin
-	list, end, err := pendingBetween(tx, generation, from, before, limit)
+func (m *Machine) lose(tx *core.Tx, o *releaseOp, g *progress, before event.Position) error {
+	generation, from := o.generation, g.pin
+	list, end, err := pendingBetween(tx, generation, from, before, min(o.limit, maxRelease))
 	if err != nil || end == from {
 		return err
 	}
 	if len(list) > 0 || end > g.cursor+1 {
-		if err := m.announceLost(tx, generation, g, end-1, len(list)); err != nil {
+		if err := m.announceLost(tx, o, g, end-1, list); err != nil {
 			return fmt.Errorf("append what is lost: %w", fatalError{err})
 		}
 		for _, position := range list {
@@ -103,9 +103,9 @@ func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position 
 	return c.end(g.trimmed)
 }
 
-// announceLost appends a report that a subscription has lost events to retention. The lost range runs from the oldest
+// announceLost records and reports that a subscription has lost events to retention. The lost range runs from the oldest
 // protected position (g.pin) to the given position.
-func (m *Machine) announceLost(tx *core.Tx, generation uint64, g *progress, to event.Position, count int) error {
+func (m *Machine) announceLost(tx *core.Tx, o *releaseOp, g *progress, to event.Position, pending []event.Position) error {
 	s, err := ownSubscription(tx, g.name)
 	if err != nil {
 		return err
@@ -114,7 +114,10 @@ func (m *Machine) announceLost(tx *core.Tx, generation uint64, g *progress, to e
 	if err != nil {
 		return err
 	}
-	return announce(tx, &config, lostType, lostData(config.Name, generation, g, to, count))
+	if err := recordLoss(tx, &config, core.ByRetention, false, o.releasedEvents(pending, g.cursor, to)); err != nil {
+		return err
+	}
+	return announce(tx, &config, lostType, lostData(config.Name, o.generation, g, to, len(pending)))
 }
 
 // lostData returns the JSON data of the event which reports that a subscription lost events to retention. The JSON is

@@ -8,10 +8,13 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
+// versionWithLost is the version of a progress row whose lastLost is not 0.
+const versionWithLost = rowVersion + 1
+
 // progress records how far a subscription has come since its creation or last seek. The row is kept small, because each
 // move of the cursor writes it. The stored layout is:
 //
-//	version | BE8 cursor | BE8 trimmed | BE8 pin | BE8 lastOldDead | name
+//	version | BE8 cursor | BE8 trimmed | BE8 pin | BE8 lastOldDead | in versionWithLost: BE8 lastLost | name
 type progress struct {
 	// name is the subscription's name. It shares memory with the stored row.
 	name []byte
@@ -25,22 +28,37 @@ type progress struct {
 	// lastOldDead is the position of the last dead letter that a backward seek left beyond the cursor. It is 0 if there
 	// was none, or if the cursor has passed it.
 	lastOldDead event.Position
+	// lastLost is the newest position that a purge or a rule has deleted while the subscription needed it, or 0.
+	lastLost event.Position
 }
 
 func (g *progress) append(dst []byte) []byte {
-	dst = append(dst, rowVersion)
+	version := byte(rowVersion)
+	if g.lastLost != 0 {
+		version = versionWithLost
+	}
+	dst = append(dst, version)
 	for _, p := range []event.Position{g.cursor, g.trimmed, g.pin, g.lastOldDead} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(p))
+	}
+	if g.lastLost != 0 {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(g.lastLost))
 	}
 	return append(dst, g.name...)
 }
 
 func parseProgress(row []byte) (progress, error) {
 	r := wire.ReadRow(row)
-	r.Version(rowVersion)
+	version := r.Byte()
+	if version != rowVersion && version != versionWithLost {
+		r.Fail()
+	}
 	g := progress{
 		cursor: event.Position(r.BE8()), trimmed: event.Position(r.BE8()),
 		pin: event.Position(r.BE8()), lastOldDead: event.Position(r.BE8()),
+	}
+	if version == versionWithLost {
+		g.lastLost = event.Position(r.BE8())
 	}
 	g.name = r.Rest()
 	return g, r.Done(errRow, "progress")
@@ -58,5 +76,5 @@ func getProgress(tx *core.Tx, generation uint64) (progress, bool, error) {
 }
 
 func putProgress(tx *core.Tx, generation uint64, g *progress) {
-	tx.Put(numberKey(kindProgress, generation), g.append(make([]byte, 0, 33+len(g.name))))
+	tx.Put(numberKey(kindProgress, generation), g.append(make([]byte, 0, 41+len(g.name))))
 }

@@ -63,6 +63,9 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 		c.addFailure(o.reason)
 		err = c.giveUpAs(o.name)
 	}
+	if err == nil && o.verb == verbAck && o.position <= g.lastLost {
+		err = tx.RetractLoss(string(o.name), o.position)
+	}
 	if err != nil {
 		return nil, err
 	}

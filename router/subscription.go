@@ -163,6 +163,9 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	if err := markDeletion(tx); err != nil {
 		return nil, err
 	}
+	if err := tx.OrphanLosses(string(name)); err != nil {
+		return nil, err
+	}
 	tx.Delete(subscriptionKey(name))
 	tx.Note(noteSubscription{string(name), tx.Stamp()})
 	return nil, count(tx, -1)

@@ -10,7 +10,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: tellLoss, Leftovers: leftovers, Dependents: dependents, Unreached: unreached, Restored: pausePushes, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: tellLoss, RecordsLosses: core.Subscriptions, Leftovers: leftovers, Dependents: dependents, Unreached: unreached, Restored: pausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
 			SinceFor(levelOfCreate).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return rightsToRedefine(v, o.name, o.config) }),
@@ -32,6 +32,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(feature.Barriers).
 			Audits(func(o dismissOp) core.Act { return act("dismissed", o.name) }).
 			Needs(func(o dismissOp) []core.Right { return on(core.Control, o.name) }),
+		core.DismissLossesOp(ops.DismissSubscriptionLosses, "subscription", core.Subscriptions),
 		core.Op(ops.ChangePending, "change_pending", decodeChangePending, checkChangePending, m.changePending).Since(feature.RetryNow).
 			Audits(actOnPending).
 			Needs(func(o changePendingOp) []core.Right { return on(core.Control, o.name) }),

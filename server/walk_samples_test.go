@@ -16,6 +16,7 @@ var samples = map[protoreflect.Name]string{
 	"SeekSubscription":     `{"name":"s","start":{"now":true}}`,
 	"Redrive":              `{"subscription":"s"}`,
 	"Dismiss":              `{"subscription":"s","reason":"r"}`,
+	"DismissLosses":        `{"name":"s"}`,
 	"ChangePending":        `{"subscription":"s","position":1}`,
 	"StoryRequest":         `{"position":1}`,
 	"Settle":               `{"subscription":"s","position":1,"token":"AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"}`,

@@ -42,6 +42,7 @@ var allowed = []struct{ role, follows, may string }{
 		Keys: ListBuckets
 		Schedules: List Preview
 		Delayed: List
+		Losses: List
 		Workflows: ListDefinitions ListVersions List
 		Types: List
 		Links: List
@@ -75,6 +76,8 @@ var allowed = []struct{ role, follows, may string }{
 		Paths: POST/v1/events`},
 	{role: access.Worker, follows: access.Writer, may: `
 		Subscriptions: Create Update Delete Pause Seek Redrive Dismiss Deliver Fetch Extend
+		Losses: DismissOfSubscription
+		Op: dismiss_subscription_losses
 		Keys: CreateBucket UpdateBucket DeleteBucket
 		Types: Apply
 		Files: Read
@@ -105,6 +108,8 @@ var allowed = []struct{ role, follows, may string }{
 		Op: receive withdraw_request`}, // and overLinks
 	{role: access.Admin, may: `
 		Links: Create Update Pause Resume Skip Delete
+		Losses: DismissOfLink
+		Op: dismiss_link_losses
 		People: Lock
 		Access: SetRole DeleteRole BindRole UnbindRole AddToken DeleteToken RevokeKey RestoreKey List`},
 }
@@ -117,6 +122,8 @@ const onCall = `
 	Types: Get
 	Links: Get Pause Resume Skip
 	Deletions: LinkBacklog
+	Losses: DismissOfSubscription DismissOfLink
+	Op: dismiss_subscription_losses dismiss_link_losses
 	Queues: Get Pause
 	Op: pause_queue
 	Workflows: Get Query Wait WaitMany SetVersion Answer MoveRuns Cancel Terminate Pause Retry Complete Reset Delete

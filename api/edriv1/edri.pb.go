@@ -129,7 +129,7 @@ func (x Settle_Verb) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Settle_Verb.Descriptor instead.
 func (Settle_Verb) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{21, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type RequestOutcome_State int32
@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{107, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{108, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -427,7 +427,9 @@ type Op struct {
 	//	*Op_AttachTunnel
 	//	*Op_WriteTunnel
 	//	*Op_CloseTunnel
+	//	*Op_DismissSubscriptionLosses
 	//	*Op_CheckStream
+	//	*Op_DismissLinkLosses
 	//	*Op_DismissRun
 	//	*Op_StartBulkRepair
 	//	*Op_StopBulkRepair
@@ -990,10 +992,28 @@ func (x *Op) GetCloseTunnel() *CloseTunnel {
 	return nil
 }
 
+func (x *Op) GetDismissSubscriptionLosses() *DismissLosses {
+	if x != nil {
+		if x, ok := x.Op.(*Op_DismissSubscriptionLosses); ok {
+			return x.DismissSubscriptionLosses
+		}
+	}
+	return nil
+}
+
 func (x *Op) GetCheckStream() *CheckStream {
 	if x != nil {
 		if x, ok := x.Op.(*Op_CheckStream); ok {
 			return x.CheckStream
+		}
+	}
+	return nil
+}
+
+func (x *Op) GetDismissLinkLosses() *DismissLosses {
+	if x != nil {
+		if x, ok := x.Op.(*Op_DismissLinkLosses); ok {
+			return x.DismissLinkLosses
 		}
 	}
 	return nil
@@ -1296,8 +1316,16 @@ type Op_CloseTunnel struct {
 	CloseTunnel *CloseTunnel `protobuf:"bytes,98,opt,name=close_tunnel,json=closeTunnel,proto3,oneof"`
 }
 
+type Op_DismissSubscriptionLosses struct {
+	DismissSubscriptionLosses *DismissLosses `protobuf:"bytes,131,opt,name=dismiss_subscription_losses,json=dismissSubscriptionLosses,proto3,oneof"`
+}
+
 type Op_CheckStream struct {
 	CheckStream *CheckStream `protobuf:"bytes,144,opt,name=check_stream,json=checkStream,proto3,oneof"`
+}
+
+type Op_DismissLinkLosses struct {
+	DismissLinkLosses *DismissLosses `protobuf:"bytes,168,opt,name=dismiss_link_losses,json=dismissLinkLosses,proto3,oneof"`
 }
 
 type Op_DismissRun struct {
@@ -1442,7 +1470,11 @@ func (*Op_WriteTunnel) isOp_Op() {}
 
 func (*Op_CloseTunnel) isOp_Op() {}
 
+func (*Op_DismissSubscriptionLosses) isOp_Op() {}
+
 func (*Op_CheckStream) isOp_Op() {}
+
+func (*Op_DismissLinkLosses) isOp_Op() {}
 
 func (*Op_DismissRun) isOp_Op() {}
 
@@ -2013,7 +2045,11 @@ type SubscriptionConfig struct {
 	// one removes it. From feature level 4 on.
 	Target *SubscriptionTarget `protobuf:"bytes,17,opt,name=target,proto3" json:"target,omitempty"`
 	// A condition as in ReadRequest, beside the filter, and without relative times. From feature level 5 on.
-	Where         string `protobuf:"bytes,18,opt,name=where,proto3" json:"where,omitempty"`
+	Where string `protobuf:"bytes,18,opt,name=where,proto3" json:"where,omitempty"`
+	// Whether it raises an "alarm" if retention deletes events that the subscription still needs, or whether
+	// that is allowed: "allow". Empty: an alarm if max_hold_age and max_hold_bytes have their defaults.
+	// From feature level 7 on.
+	OnLoss        string `protobuf:"bytes,19,opt,name=on_loss,json=onLoss,proto3" json:"on_loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2170,6 +2206,13 @@ func (x *SubscriptionConfig) GetTarget() *SubscriptionTarget {
 func (x *SubscriptionConfig) GetWhere() string {
 	if x != nil {
 		return x.Where
+	}
+	return ""
+}
+
+func (x *SubscriptionConfig) GetOnLoss() string {
+	if x != nil {
+		return x.OnLoss
 	}
 	return ""
 }
@@ -2818,6 +2861,61 @@ func (x *Dismiss) GetReason() string {
 	return ""
 }
 
+// DismissLosses deletes recorded losses of a subscription or link, which need not exist any more.
+// From feature level 7 on.
+type DismissLosses struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Of the losses, at most 1,000; none: all.
+	Numbers       []uint64 `protobuf:"varint,2,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DismissLosses) Reset() {
+	*x = DismissLosses{}
+	mi := &file_edriv1_edri_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DismissLosses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DismissLosses) ProtoMessage() {}
+
+func (x *DismissLosses) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DismissLosses.ProtoReflect.Descriptor instead.
+func (*DismissLosses) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *DismissLosses) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DismissLosses) GetNumbers() []uint64 {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
 // ChangePending ends the backoff of a pending event, so that it is delivered again at once. It fails
 // with not_found if the event is not pending, and with check_failed if it does not wait for a retry.
 // From feature level 4 on.
@@ -2836,7 +2934,7 @@ type ChangePending struct {
 
 func (x *ChangePending) Reset() {
 	*x = ChangePending{}
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2946,7 @@ func (x *ChangePending) String() string {
 func (*ChangePending) ProtoMessage() {}
 
 func (x *ChangePending) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2959,7 @@ func (x *ChangePending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePending.ProtoReflect.Descriptor instead.
 func (*ChangePending) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ChangePending) GetSubscription() string {
@@ -2905,7 +3003,7 @@ type Redrive struct {
 
 func (x *Redrive) Reset() {
 	*x = Redrive{}
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3015,7 @@ func (x *Redrive) String() string {
 func (*Redrive) ProtoMessage() {}
 
 func (x *Redrive) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3028,7 @@ func (x *Redrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redrive.ProtoReflect.Descriptor instead.
 func (*Redrive) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Redrive) GetSubscription() string {
@@ -2965,7 +3063,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3075,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3088,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Settle) GetSubscription() string {
@@ -3061,7 +3159,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3171,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3184,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SendRequest) GetStream() string {
@@ -3164,7 +3262,7 @@ type Once struct {
 
 func (x *Once) Reset() {
 	*x = Once{}
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3274,7 @@ func (x *Once) String() string {
 func (*Once) ProtoMessage() {}
 
 func (x *Once) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3287,7 @@ func (x *Once) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Once.ProtoReflect.Descriptor instead.
 func (*Once) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Once) GetKey() string {
@@ -3228,7 +3326,7 @@ type Respond struct {
 
 func (x *Respond) Reset() {
 	*x = Respond{}
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3338,7 @@ func (x *Respond) String() string {
 func (*Respond) ProtoMessage() {}
 
 func (x *Respond) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3351,7 @@ func (x *Respond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Respond.ProtoReflect.Descriptor instead.
 func (*Respond) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Respond) GetRequest() uint64 {
@@ -3296,7 +3394,7 @@ type ClaimRequest struct {
 
 func (x *ClaimRequest) Reset() {
 	*x = ClaimRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3308,7 +3406,7 @@ func (x *ClaimRequest) String() string {
 func (*ClaimRequest) ProtoMessage() {}
 
 func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3419,7 @@ func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRequest.ProtoReflect.Descriptor instead.
 func (*ClaimRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClaimRequest) GetSubscription() string {
@@ -3364,7 +3462,7 @@ type RequestClaimed struct {
 
 func (x *RequestClaimed) Reset() {
 	*x = RequestClaimed{}
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3474,7 @@ func (x *RequestClaimed) String() string {
 func (*RequestClaimed) ProtoMessage() {}
 
 func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3487,7 @@ func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestClaimed.ProtoReflect.Descriptor instead.
 func (*RequestClaimed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RequestClaimed) GetTimeLeft() int64 {
@@ -3422,7 +3520,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3434,7 +3532,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3447,7 +3545,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WithdrawRequest) GetKey() string {
@@ -3481,7 +3579,7 @@ type RequestWithdrawn struct {
 
 func (x *RequestWithdrawn) Reset() {
 	*x = RequestWithdrawn{}
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3493,7 +3591,7 @@ func (x *RequestWithdrawn) String() string {
 func (*RequestWithdrawn) ProtoMessage() {}
 
 func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3506,7 +3604,7 @@ func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestWithdrawn.ProtoReflect.Descriptor instead.
 func (*RequestWithdrawn) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RequestWithdrawn) GetMadeAt() uint64 {
@@ -3527,7 +3625,7 @@ type SubscriptionChanged struct {
 
 func (x *SubscriptionChanged) Reset() {
 	*x = SubscriptionChanged{}
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3637,7 @@ func (x *SubscriptionChanged) String() string {
 func (*SubscriptionChanged) ProtoMessage() {}
 
 func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3650,7 @@ func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionChanged.ProtoReflect.Descriptor instead.
 func (*SubscriptionChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SubscriptionChanged) GetGeneration() uint64 {
@@ -3578,7 +3676,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +3688,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +3701,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Redriven) GetCount() uint32 {
@@ -3622,7 +3720,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3634,7 +3732,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3647,7 +3745,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Dismissed) GetCount() uint32 {
@@ -3669,7 +3767,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3681,7 +3779,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3694,7 +3792,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Settled) GetPosition() uint64 {
@@ -3729,7 +3827,7 @@ type RequestSent struct {
 
 func (x *RequestSent) Reset() {
 	*x = RequestSent{}
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3741,7 +3839,7 @@ func (x *RequestSent) String() string {
 func (*RequestSent) ProtoMessage() {}
 
 func (x *RequestSent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3754,7 +3852,7 @@ func (x *RequestSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSent.ProtoReflect.Descriptor instead.
 func (*RequestSent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RequestSent) GetPosition() uint64 {
@@ -3805,7 +3903,7 @@ type Responded struct {
 
 func (x *Responded) Reset() {
 	*x = Responded{}
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3817,7 +3915,7 @@ func (x *Responded) String() string {
 func (*Responded) ProtoMessage() {}
 
 func (x *Responded) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3830,7 +3928,7 @@ func (x *Responded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Responded.ProtoReflect.Descriptor instead.
 func (*Responded) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Responded) GetPosition() uint64 {
@@ -3871,7 +3969,7 @@ type CommitResult struct {
 
 func (x *CommitResult) Reset() {
 	*x = CommitResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3883,7 +3981,7 @@ func (x *CommitResult) String() string {
 func (*CommitResult) ProtoMessage() {}
 
 func (x *CommitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3896,7 +3994,7 @@ func (x *CommitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResult.ProtoReflect.Descriptor instead.
 func (*CommitResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CommitResult) GetSession() uint64 {
@@ -3976,7 +4074,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4086,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4099,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *OpResult) GetResult() isOpResult_Result {
@@ -4388,7 +4486,7 @@ type Appended struct {
 
 func (x *Appended) Reset() {
 	*x = Appended{}
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4498,7 @@ func (x *Appended) String() string {
 func (*Appended) ProtoMessage() {}
 
 func (x *Appended) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4511,7 @@ func (x *Appended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Appended.ProtoReflect.Descriptor instead.
 func (*Appended) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Appended) GetPosition() uint64 {
@@ -4446,7 +4544,7 @@ type SessionOpened struct {
 
 func (x *SessionOpened) Reset() {
 	*x = SessionOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4458,7 +4556,7 @@ func (x *SessionOpened) String() string {
 func (*SessionOpened) ProtoMessage() {}
 
 func (x *SessionOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4471,7 +4569,7 @@ func (x *SessionOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOpened.ProtoReflect.Descriptor instead.
 func (*SessionOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SessionOpened) GetSession() uint64 {
@@ -4492,7 +4590,7 @@ type ProducerOpened struct {
 
 func (x *ProducerOpened) Reset() {
 	*x = ProducerOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4504,7 +4602,7 @@ func (x *ProducerOpened) String() string {
 func (*ProducerOpened) ProtoMessage() {}
 
 func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4517,7 +4615,7 @@ func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerOpened.ProtoReflect.Descriptor instead.
 func (*ProducerOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ProducerOpened) GetSession() uint64 {
@@ -4543,7 +4641,7 @@ type CommitFrame struct {
 
 func (x *CommitFrame) Reset() {
 	*x = CommitFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4555,7 +4653,7 @@ func (x *CommitFrame) String() string {
 func (*CommitFrame) ProtoMessage() {}
 
 func (x *CommitFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4568,7 +4666,7 @@ func (x *CommitFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFrame.ProtoReflect.Descriptor instead.
 func (*CommitFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CommitFrame) GetCommits() []*Commit {
@@ -4587,7 +4685,7 @@ type CommitResultFrame struct {
 
 func (x *CommitResultFrame) Reset() {
 	*x = CommitResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4697,7 @@ func (x *CommitResultFrame) String() string {
 func (*CommitResultFrame) ProtoMessage() {}
 
 func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4710,7 @@ func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResultFrame.ProtoReflect.Descriptor instead.
 func (*CommitResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CommitResultFrame) GetResults() []*CommitResult {
@@ -4653,7 +4751,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4665,7 +4763,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4678,7 +4776,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Error) GetCode() string {
@@ -4776,7 +4874,7 @@ type Violation struct {
 
 func (x *Violation) Reset() {
 	*x = Violation{}
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4788,7 +4886,7 @@ func (x *Violation) String() string {
 func (*Violation) ProtoMessage() {}
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4801,7 +4899,7 @@ func (x *Violation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Violation.ProtoReflect.Descriptor instead.
 func (*Violation) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Violation) GetOp() uint32 {
@@ -4866,7 +4964,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4878,7 +4976,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4891,7 +4989,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadRequest) GetStream() string {
@@ -5087,7 +5185,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5197,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5210,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReadResponse) GetEvents() []*RecordedEvent {
@@ -5179,7 +5277,7 @@ type RecordedEvent struct {
 
 func (x *RecordedEvent) Reset() {
 	*x = RecordedEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5191,7 +5289,7 @@ func (x *RecordedEvent) String() string {
 func (*RecordedEvent) ProtoMessage() {}
 
 func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5204,7 +5302,7 @@ func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEvent.ProtoReflect.Descriptor instead.
 func (*RecordedEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RecordedEvent) GetPosition() uint64 {
@@ -5281,7 +5379,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5293,7 +5391,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5306,7 +5404,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetRequest) GetPosition() uint64 {
@@ -5345,7 +5443,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5357,7 +5455,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5370,7 +5468,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListStreamsRequest) GetPrefix() string {
@@ -5419,7 +5517,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5431,7 +5529,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5444,7 +5542,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -5473,7 +5571,7 @@ type Stream struct {
 
 func (x *Stream) Reset() {
 	*x = Stream{}
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5485,7 +5583,7 @@ func (x *Stream) String() string {
 func (*Stream) ProtoMessage() {}
 
 func (x *Stream) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5498,7 +5596,7 @@ func (x *Stream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stream.ProtoReflect.Descriptor instead.
 func (*Stream) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Stream) GetName() string {
@@ -5536,7 +5634,7 @@ type ListProducersRequest struct {
 
 func (x *ListProducersRequest) Reset() {
 	*x = ListProducersRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5548,7 +5646,7 @@ func (x *ListProducersRequest) String() string {
 func (*ListProducersRequest) ProtoMessage() {}
 
 func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5561,7 +5659,7 @@ func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersRequest.ProtoReflect.Descriptor instead.
 func (*ListProducersRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListProducersRequest) GetPrefix() string {
@@ -5603,7 +5701,7 @@ type ListProducersResponse struct {
 
 func (x *ListProducersResponse) Reset() {
 	*x = ListProducersResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5615,7 +5713,7 @@ func (x *ListProducersResponse) String() string {
 func (*ListProducersResponse) ProtoMessage() {}
 
 func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5628,7 +5726,7 @@ func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersResponse.ProtoReflect.Descriptor instead.
 func (*ListProducersResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListProducersResponse) GetProducers() []*Producer {
@@ -5658,7 +5756,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5670,7 +5768,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5683,7 +5781,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Producer) GetName() string {
@@ -5715,7 +5813,7 @@ type DeleteProducerResponse struct {
 
 func (x *DeleteProducerResponse) Reset() {
 	*x = DeleteProducerResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5727,7 +5825,7 @@ func (x *DeleteProducerResponse) String() string {
 func (*DeleteProducerResponse) ProtoMessage() {}
 
 func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5740,7 +5838,7 @@ func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 type GetRetentionRequest struct {
@@ -5754,7 +5852,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5766,7 +5864,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5779,7 +5877,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GetRetentionRequest) GetConsistency() Consistency {
@@ -5813,7 +5911,7 @@ type SetRetentionRequest struct {
 
 func (x *SetRetentionRequest) Reset() {
 	*x = SetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5825,7 +5923,7 @@ func (x *SetRetentionRequest) String() string {
 func (*SetRetentionRequest) ProtoMessage() {}
 
 func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5838,7 +5936,7 @@ func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SetRetentionRequest) GetAge() int64 {
@@ -5877,7 +5975,7 @@ type SetRetentionRuleRequest struct {
 
 func (x *SetRetentionRuleRequest) Reset() {
 	*x = SetRetentionRuleRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5889,7 +5987,7 @@ func (x *SetRetentionRuleRequest) String() string {
 func (*SetRetentionRuleRequest) ProtoMessage() {}
 
 func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5902,7 +6000,7 @@ func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRuleRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRuleRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SetRetentionRuleRequest) GetStreamPrefix() string {
@@ -5940,7 +6038,7 @@ type RetentionRule struct {
 
 func (x *RetentionRule) Reset() {
 	*x = RetentionRule{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5952,7 +6050,7 @@ func (x *RetentionRule) String() string {
 func (*RetentionRule) ProtoMessage() {}
 
 func (x *RetentionRule) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5965,7 +6063,7 @@ func (x *RetentionRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionRule.ProtoReflect.Descriptor instead.
 func (*RetentionRule) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RetentionRule) GetStreamPrefix() string {
@@ -6020,7 +6118,7 @@ type RetentionResponse struct {
 
 func (x *RetentionResponse) Reset() {
 	*x = RetentionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6032,7 +6130,7 @@ func (x *RetentionResponse) String() string {
 func (*RetentionResponse) ProtoMessage() {}
 
 func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6045,7 +6143,7 @@ func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionResponse.ProtoReflect.Descriptor instead.
 func (*RetentionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RetentionResponse) GetAge() int64 {
@@ -6123,7 +6221,7 @@ type RetentionHolder struct {
 
 func (x *RetentionHolder) Reset() {
 	*x = RetentionHolder{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6135,7 +6233,7 @@ func (x *RetentionHolder) String() string {
 func (*RetentionHolder) ProtoMessage() {}
 
 func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6148,7 +6246,7 @@ func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
 func (*RetentionHolder) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RetentionHolder) GetStreamPrefix() string {
@@ -6197,7 +6295,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6209,7 +6307,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6222,7 +6320,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -6247,7 +6345,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6259,7 +6357,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6272,7 +6370,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 type EraseRequest struct {
@@ -6283,7 +6381,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6295,7 +6393,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6308,7 +6406,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 type EraseResponse struct {
@@ -6321,7 +6419,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6333,7 +6431,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6346,7 +6444,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -6364,7 +6462,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6376,7 +6474,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6389,7 +6487,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 type StatusResponse struct {
@@ -6441,7 +6539,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6453,7 +6551,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6466,7 +6564,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -6657,7 +6755,7 @@ type RoundTrip struct {
 
 func (x *RoundTrip) Reset() {
 	*x = RoundTrip{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6669,7 +6767,7 @@ func (x *RoundTrip) String() string {
 func (*RoundTrip) ProtoMessage() {}
 
 func (x *RoundTrip) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6682,7 +6780,7 @@ func (x *RoundTrip) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundTrip.ProtoReflect.Descriptor instead.
 func (*RoundTrip) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RoundTrip) GetFrom() string {
@@ -6724,7 +6822,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6736,7 +6834,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6749,7 +6847,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Member) GetServerId() string {
@@ -6825,7 +6923,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6837,7 +6935,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6850,7 +6948,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MemberChange) GetText() string {
@@ -6898,7 +6996,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6910,7 +7008,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6923,7 +7021,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -6952,7 +7050,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6964,7 +7062,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6977,7 +7075,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -7008,7 +7106,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7020,7 +7118,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7033,7 +7131,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -7065,7 +7163,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7077,7 +7175,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7090,7 +7188,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 type ResumeResponse struct {
@@ -7101,7 +7199,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7113,7 +7211,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7126,7 +7224,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 type MemberResponse struct {
@@ -7139,7 +7237,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7151,7 +7249,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7164,7 +7262,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -7206,7 +7304,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7218,7 +7316,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7231,7 +7329,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -7333,7 +7431,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7345,7 +7443,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7358,7 +7456,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -7396,7 +7494,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7408,7 +7506,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7421,7 +7519,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -7454,7 +7552,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7466,7 +7564,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7479,7 +7577,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -7503,7 +7601,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7515,7 +7613,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7528,7 +7626,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -7573,7 +7671,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7585,7 +7683,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7598,7 +7696,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -7639,7 +7737,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7651,7 +7749,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7664,7 +7762,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -7730,7 +7828,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7742,7 +7840,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7755,7 +7853,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Subscription) GetName() string {
@@ -7934,7 +8032,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7946,7 +8044,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7959,7 +8057,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -8004,7 +8102,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8016,7 +8114,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8029,7 +8127,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -8094,7 +8192,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8106,7 +8204,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8119,7 +8217,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -8147,21 +8245,23 @@ func (x *WaitSubscriptionRequest) GetWait() int64 {
 type SubscriptionHandled struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Position uint64                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
-	// Each of them that matches is done, a dead letter, or held back behind one. False: the wait
+	// Each of them that matches is done, lost, a dead letter, or held back behind one. False: the wait
 	// was over before.
 	Handled bool `protobuf:"varint,2,opt,name=handled,proto3" json:"handled,omitempty"`
 	// Positions of the dead letters among them, the last first, at most 100. A projection lacks
 	// these events.
 	Dead []uint64 `protobuf:"varint,3,rep,packed,name=dead,proto3" json:"dead,omitempty"`
 	// The same of events that are held back.
-	Held          []uint64 `protobuf:"varint,4,rep,packed,name=held,proto3" json:"held,omitempty"`
+	Held []uint64 `protobuf:"varint,4,rep,packed,name=held,proto3" json:"held,omitempty"`
+	// The same of events that were deleted before they were handled, until their loss is dismissed.
+	Lost          []uint64 `protobuf:"varint,5,rep,packed,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8173,7 +8273,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8186,7 +8286,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -8217,6 +8317,13 @@ func (x *SubscriptionHandled) GetHeld() []uint64 {
 	return nil
 }
 
+func (x *SubscriptionHandled) GetLost() []uint64 {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
 type ListDeadRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Subscription string                 `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
@@ -8231,7 +8338,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8243,7 +8350,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8256,7 +8363,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -8297,7 +8404,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8309,7 +8416,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8322,7 +8429,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -8355,7 +8462,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8367,7 +8474,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8380,7 +8487,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -8429,7 +8536,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8441,7 +8548,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8454,7 +8561,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -8501,7 +8608,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8513,7 +8620,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8526,7 +8633,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -8602,7 +8709,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8614,7 +8721,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8627,7 +8734,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -8660,7 +8767,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8672,7 +8779,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8685,7 +8792,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -8722,7 +8829,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8734,7 +8841,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8747,7 +8854,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -8798,7 +8905,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8810,7 +8917,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8823,7 +8930,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -8902,7 +9009,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8914,7 +9021,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8927,7 +9034,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -8969,7 +9076,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8981,7 +9088,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8994,7 +9101,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -9035,7 +9142,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9047,7 +9154,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9060,7 +9167,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -9084,7 +9191,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9096,7 +9203,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9109,7 +9216,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -9145,7 +9252,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9157,7 +9264,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9170,7 +9277,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -9202,7 +9309,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9321,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9334,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -9263,7 +9370,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9275,7 +9382,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9288,7 +9395,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -9316,7 +9423,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9328,7 +9435,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9341,7 +9448,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -9367,7 +9474,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[105]
+	mi := &file_edriv1_edri_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9379,7 +9486,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[105]
+	mi := &file_edriv1_edri_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9392,7 +9499,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -9414,7 +9521,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[106]
+	mi := &file_edriv1_edri_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9426,7 +9533,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[106]
+	mi := &file_edriv1_edri_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9439,7 +9546,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{106}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -9480,7 +9587,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[107]
+	mi := &file_edriv1_edri_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9492,7 +9599,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[107]
+	mi := &file_edriv1_edri_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9505,7 +9612,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{107}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -9573,7 +9680,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xf7\x1e\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\x9d \n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -9641,8 +9748,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"openTunnel\x12<\n" +
 	"\rattach_tunnel\x18` \x01(\v2\x15.edri.v1.AttachTunnelH\x00R\fattachTunnel\x129\n" +
 	"\fwrite_tunnel\x18a \x01(\v2\x14.edri.v1.WriteTunnelH\x00R\vwriteTunnel\x129\n" +
-	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnel\x12:\n" +
-	"\fcheck_stream\x18\x90\x01 \x01(\v2\x14.edri.v1.CheckStreamH\x00R\vcheckStream\x127\n" +
+	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnel\x12Y\n" +
+	"\x1bdismiss_subscription_losses\x18\x83\x01 \x01(\v2\x16.edri.v1.DismissLossesH\x00R\x19dismissSubscriptionLosses\x12:\n" +
+	"\fcheck_stream\x18\x90\x01 \x01(\v2\x14.edri.v1.CheckStreamH\x00R\vcheckStream\x12I\n" +
+	"\x13dismiss_link_losses\x18\xa8\x01 \x01(\v2\x16.edri.v1.DismissLossesH\x00R\x11dismissLinkLosses\x127\n" +
 	"\vdismiss_run\x18\xc0\x01 \x01(\v2\x13.edri.v1.DismissRunH\x00R\n" +
 	"dismissRun\x12G\n" +
 	"\x11start_bulk_repair\x18\xc1\x01 \x01(\v2\x18.edri.v1.StartBulkRepairH\x00R\x0fstartBulkRepair\x12D\n" +
@@ -9686,7 +9795,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x0e\n" +
 	"\fCloseSession\"$\n" +
 	"\x0eDeleteProducer\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\xd9\x04\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xf2\x04\n" +
 	"\x12SubscriptionConfig\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\tR\x06filter\x12!\n" +
 	"\fordering_key\x18\x02 \x01(\tR\vorderingKey\x12\x19\n" +
@@ -9709,7 +9818,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x06stream\x18\x0f \x01(\tR\x06stream\x12#\n" +
 	"\rstream_prefix\x18\x10 \x01(\tR\fstreamPrefix\x123\n" +
 	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\x12\x14\n" +
-	"\x05where\x18\x12 \x01(\tR\x05where\"\x83\x02\n" +
+	"\x05where\x18\x12 \x01(\tR\x05where\x12\x17\n" +
+	"\aon_loss\x18\x13 \x01(\tR\x06onLoss\"\x83\x02\n" +
 	"\x12SubscriptionTarget\x12\x12\n" +
 	"\x04push\x18\x01 \x01(\tR\x04push\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x16\n" +
@@ -9749,7 +9859,10 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\aDismiss\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1c\n" +
 	"\tpositions\x18\x02 \x03(\x04R\tpositions\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"{\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"=\n" +
+	"\rDismissLosses\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\anumbers\x18\x02 \x03(\x04R\anumbers\"{\n" +
 	"\rChangePending\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x12\n" +
@@ -10160,12 +10273,13 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x17WaitSubscriptionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x12\n" +
-	"\x04wait\x18\x03 \x01(\x03R\x04wait\"s\n" +
+	"\x04wait\x18\x03 \x01(\x03R\x04wait\"\x87\x01\n" +
 	"\x13SubscriptionHandled\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x18\n" +
 	"\ahandled\x18\x02 \x01(\bR\ahandled\x12\x12\n" +
 	"\x04dead\x18\x03 \x03(\x04R\x04dead\x12\x12\n" +
-	"\x04held\x18\x04 \x03(\x04R\x04held\"\x99\x01\n" +
+	"\x04held\x18\x04 \x03(\x04R\x04held\x12\x12\n" +
+	"\x04lost\x18\x05 \x03(\x04R\x04lost\"\x99\x01\n" +
 	"\x0fListDeadRequest\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x14\n" +
@@ -10329,7 +10443,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 109)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -10353,152 +10467,153 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*PauseSubscription)(nil),          // 19: edri.v1.PauseSubscription
 	(*SeekSubscription)(nil),           // 20: edri.v1.SeekSubscription
 	(*Dismiss)(nil),                    // 21: edri.v1.Dismiss
-	(*ChangePending)(nil),              // 22: edri.v1.ChangePending
-	(*Redrive)(nil),                    // 23: edri.v1.Redrive
-	(*Settle)(nil),                     // 24: edri.v1.Settle
-	(*SendRequest)(nil),                // 25: edri.v1.SendRequest
-	(*Once)(nil),                       // 26: edri.v1.Once
-	(*Respond)(nil),                    // 27: edri.v1.Respond
-	(*ClaimRequest)(nil),               // 28: edri.v1.ClaimRequest
-	(*RequestClaimed)(nil),             // 29: edri.v1.RequestClaimed
-	(*WithdrawRequest)(nil),            // 30: edri.v1.WithdrawRequest
-	(*RequestWithdrawn)(nil),           // 31: edri.v1.RequestWithdrawn
-	(*SubscriptionChanged)(nil),        // 32: edri.v1.SubscriptionChanged
-	(*Redriven)(nil),                   // 33: edri.v1.Redriven
-	(*Dismissed)(nil),                  // 34: edri.v1.Dismissed
-	(*Settled)(nil),                    // 35: edri.v1.Settled
-	(*RequestSent)(nil),                // 36: edri.v1.RequestSent
-	(*Responded)(nil),                  // 37: edri.v1.Responded
-	(*CommitResult)(nil),               // 38: edri.v1.CommitResult
-	(*OpResult)(nil),                   // 39: edri.v1.OpResult
-	(*Appended)(nil),                   // 40: edri.v1.Appended
-	(*SessionOpened)(nil),              // 41: edri.v1.SessionOpened
-	(*ProducerOpened)(nil),             // 42: edri.v1.ProducerOpened
-	(*CommitFrame)(nil),                // 43: edri.v1.CommitFrame
-	(*CommitResultFrame)(nil),          // 44: edri.v1.CommitResultFrame
-	(*Error)(nil),                      // 45: edri.v1.Error
-	(*Violation)(nil),                  // 46: edri.v1.Violation
-	(*ReadRequest)(nil),                // 47: edri.v1.ReadRequest
-	(*ReadResponse)(nil),               // 48: edri.v1.ReadResponse
-	(*RecordedEvent)(nil),              // 49: edri.v1.RecordedEvent
-	(*GetRequest)(nil),                 // 50: edri.v1.GetRequest
-	(*ListStreamsRequest)(nil),         // 51: edri.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),        // 52: edri.v1.ListStreamsResponse
-	(*Stream)(nil),                     // 53: edri.v1.Stream
-	(*ListProducersRequest)(nil),       // 54: edri.v1.ListProducersRequest
-	(*ListProducersResponse)(nil),      // 55: edri.v1.ListProducersResponse
-	(*Producer)(nil),                   // 56: edri.v1.Producer
-	(*DeleteProducerResponse)(nil),     // 57: edri.v1.DeleteProducerResponse
-	(*GetRetentionRequest)(nil),        // 58: edri.v1.GetRetentionRequest
-	(*SetRetentionRequest)(nil),        // 59: edri.v1.SetRetentionRequest
-	(*SetRetentionRuleRequest)(nil),    // 60: edri.v1.SetRetentionRuleRequest
-	(*RetentionRule)(nil),              // 61: edri.v1.RetentionRule
-	(*RetentionResponse)(nil),          // 62: edri.v1.RetentionResponse
-	(*RetentionHolder)(nil),            // 63: edri.v1.RetentionHolder
-	(*PurgeStreamRequest)(nil),         // 64: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 65: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 66: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 67: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 68: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 69: edri.v1.StatusResponse
-	(*RoundTrip)(nil),                  // 70: edri.v1.RoundTrip
-	(*Member)(nil),                     // 71: edri.v1.Member
-	(*MemberChange)(nil),               // 72: edri.v1.MemberChange
-	(*Replacement)(nil),                // 73: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 74: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 75: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 76: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 77: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 78: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 79: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 80: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 81: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 82: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 83: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 84: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 85: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 86: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 87: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 88: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 89: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 90: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 91: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 92: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 93: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 94: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 95: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 96: edri.v1.Held
-	(*Settlement)(nil),                 // 97: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 98: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 99: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 100: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 101: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 102: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 103: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 104: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 105: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 106: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 107: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 108: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 109: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 110: edri.v1.RequestOutcome
-	(*RetryStep)(nil),                  // 111: edri.v1.RetryStep
-	(*CreateBucket)(nil),               // 112: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 113: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 114: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 115: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 116: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 117: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 118: edri.v1.KeyTransaction
-	(*SetQueue)(nil),                   // 119: edri.v1.SetQueue
-	(*PauseQueue)(nil),                 // 120: edri.v1.PauseQueue
-	(*DeleteQueue)(nil),                // 121: edri.v1.DeleteQueue
-	(*CreateSchedule)(nil),             // 122: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 123: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 124: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 125: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 126: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 127: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 128: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 129: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 130: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 131: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 132: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 133: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 134: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 135: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 136: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 137: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 138: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 139: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 140: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 141: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 142: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 143: edri.v1.CompleteStep
-	(*OpenTunnel)(nil),                 // 144: edri.v1.OpenTunnel
-	(*AttachTunnel)(nil),               // 145: edri.v1.AttachTunnel
-	(*WriteTunnel)(nil),                // 146: edri.v1.WriteTunnel
-	(*CloseTunnel)(nil),                // 147: edri.v1.CloseTunnel
-	(*DismissRun)(nil),                 // 148: edri.v1.DismissRun
-	(*StartBulkRepair)(nil),            // 149: edri.v1.StartBulkRepair
-	(*StopBulkRepair)(nil),             // 150: edri.v1.StopBulkRepair
-	(*DismissForgottenFailures)(nil),   // 151: edri.v1.DismissForgottenFailures
-	(*DeclaredQueue)(nil),              // 152: edri.v1.DeclaredQueue
-	(*ResetQueue)(nil),                 // 153: edri.v1.ResetQueue
-	(*AnswerChanges)(nil),              // 154: edri.v1.AnswerChanges
-	(*CloudEvent)(nil),                 // 155: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 156: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 157: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 158: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 159: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 160: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 161: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 162: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 163: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 164: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 165: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 166: edri.v1.RunAdvanced
-	(*BulkRepairStarted)(nil),          // 167: edri.v1.BulkRepairStarted
+	(*DismissLosses)(nil),              // 22: edri.v1.DismissLosses
+	(*ChangePending)(nil),              // 23: edri.v1.ChangePending
+	(*Redrive)(nil),                    // 24: edri.v1.Redrive
+	(*Settle)(nil),                     // 25: edri.v1.Settle
+	(*SendRequest)(nil),                // 26: edri.v1.SendRequest
+	(*Once)(nil),                       // 27: edri.v1.Once
+	(*Respond)(nil),                    // 28: edri.v1.Respond
+	(*ClaimRequest)(nil),               // 29: edri.v1.ClaimRequest
+	(*RequestClaimed)(nil),             // 30: edri.v1.RequestClaimed
+	(*WithdrawRequest)(nil),            // 31: edri.v1.WithdrawRequest
+	(*RequestWithdrawn)(nil),           // 32: edri.v1.RequestWithdrawn
+	(*SubscriptionChanged)(nil),        // 33: edri.v1.SubscriptionChanged
+	(*Redriven)(nil),                   // 34: edri.v1.Redriven
+	(*Dismissed)(nil),                  // 35: edri.v1.Dismissed
+	(*Settled)(nil),                    // 36: edri.v1.Settled
+	(*RequestSent)(nil),                // 37: edri.v1.RequestSent
+	(*Responded)(nil),                  // 38: edri.v1.Responded
+	(*CommitResult)(nil),               // 39: edri.v1.CommitResult
+	(*OpResult)(nil),                   // 40: edri.v1.OpResult
+	(*Appended)(nil),                   // 41: edri.v1.Appended
+	(*SessionOpened)(nil),              // 42: edri.v1.SessionOpened
+	(*ProducerOpened)(nil),             // 43: edri.v1.ProducerOpened
+	(*CommitFrame)(nil),                // 44: edri.v1.CommitFrame
+	(*CommitResultFrame)(nil),          // 45: edri.v1.CommitResultFrame
+	(*Error)(nil),                      // 46: edri.v1.Error
+	(*Violation)(nil),                  // 47: edri.v1.Violation
+	(*ReadRequest)(nil),                // 48: edri.v1.ReadRequest
+	(*ReadResponse)(nil),               // 49: edri.v1.ReadResponse
+	(*RecordedEvent)(nil),              // 50: edri.v1.RecordedEvent
+	(*GetRequest)(nil),                 // 51: edri.v1.GetRequest
+	(*ListStreamsRequest)(nil),         // 52: edri.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),        // 53: edri.v1.ListStreamsResponse
+	(*Stream)(nil),                     // 54: edri.v1.Stream
+	(*ListProducersRequest)(nil),       // 55: edri.v1.ListProducersRequest
+	(*ListProducersResponse)(nil),      // 56: edri.v1.ListProducersResponse
+	(*Producer)(nil),                   // 57: edri.v1.Producer
+	(*DeleteProducerResponse)(nil),     // 58: edri.v1.DeleteProducerResponse
+	(*GetRetentionRequest)(nil),        // 59: edri.v1.GetRetentionRequest
+	(*SetRetentionRequest)(nil),        // 60: edri.v1.SetRetentionRequest
+	(*SetRetentionRuleRequest)(nil),    // 61: edri.v1.SetRetentionRuleRequest
+	(*RetentionRule)(nil),              // 62: edri.v1.RetentionRule
+	(*RetentionResponse)(nil),          // 63: edri.v1.RetentionResponse
+	(*RetentionHolder)(nil),            // 64: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 65: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 66: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 67: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 68: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 69: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 70: edri.v1.StatusResponse
+	(*RoundTrip)(nil),                  // 71: edri.v1.RoundTrip
+	(*Member)(nil),                     // 72: edri.v1.Member
+	(*MemberChange)(nil),               // 73: edri.v1.MemberChange
+	(*Replacement)(nil),                // 74: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 75: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 76: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 77: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 78: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 79: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 80: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 81: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 82: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 83: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 84: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 85: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 86: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 87: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 88: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 89: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 90: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 91: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 92: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 93: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 94: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 95: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 96: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 97: edri.v1.Held
+	(*Settlement)(nil),                 // 98: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 99: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 100: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 101: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 102: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 103: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 104: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 105: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 106: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 107: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 108: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 109: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 110: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 111: edri.v1.RequestOutcome
+	(*RetryStep)(nil),                  // 112: edri.v1.RetryStep
+	(*CreateBucket)(nil),               // 113: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 114: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 115: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 116: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 117: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 118: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 119: edri.v1.KeyTransaction
+	(*SetQueue)(nil),                   // 120: edri.v1.SetQueue
+	(*PauseQueue)(nil),                 // 121: edri.v1.PauseQueue
+	(*DeleteQueue)(nil),                // 122: edri.v1.DeleteQueue
+	(*CreateSchedule)(nil),             // 123: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 124: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 125: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 126: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 127: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 128: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 129: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 130: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 131: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 132: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 133: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 134: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 135: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 136: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 137: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 138: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 139: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 140: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 141: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 142: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 143: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 144: edri.v1.CompleteStep
+	(*OpenTunnel)(nil),                 // 145: edri.v1.OpenTunnel
+	(*AttachTunnel)(nil),               // 146: edri.v1.AttachTunnel
+	(*WriteTunnel)(nil),                // 147: edri.v1.WriteTunnel
+	(*CloseTunnel)(nil),                // 148: edri.v1.CloseTunnel
+	(*DismissRun)(nil),                 // 149: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),            // 150: edri.v1.StartBulkRepair
+	(*StopBulkRepair)(nil),             // 151: edri.v1.StopBulkRepair
+	(*DismissForgottenFailures)(nil),   // 152: edri.v1.DismissForgottenFailures
+	(*DeclaredQueue)(nil),              // 153: edri.v1.DeclaredQueue
+	(*ResetQueue)(nil),                 // 154: edri.v1.ResetQueue
+	(*AnswerChanges)(nil),              // 155: edri.v1.AnswerChanges
+	(*CloudEvent)(nil),                 // 156: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 157: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 158: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 159: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 160: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 161: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 162: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 163: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 164: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 165: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 166: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 167: edri.v1.RunAdvanced
+	(*BulkRepairStarted)(nil),          // 168: edri.v1.BulkRepairStarted
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -10512,230 +10627,232 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	17,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
 	19,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
 	20,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
-	23,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
-	24,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
+	24,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
+	25,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
 	21,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
-	25,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
-	27,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
-	26,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	22,  // 17: edri.v1.Op.change_pending:type_name -> edri.v1.ChangePending
-	111, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
-	112, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	113, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	114, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	115, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	116, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	117, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	118, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	119, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
-	120, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
-	121, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
-	122, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	123, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	124, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	125, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	126, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	127, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	128, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	129, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	130, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	131, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	132, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	133, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	134, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	135, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	136, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	137, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	138, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	139, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	140, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	141, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	142, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	143, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	26,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
+	28,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
+	27,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
+	23,  // 17: edri.v1.Op.change_pending:type_name -> edri.v1.ChangePending
+	112, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
+	113, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	114, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	115, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	116, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	117, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	118, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	119, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	120, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
+	121, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
+	122, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
+	123, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	124, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	125, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	126, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	127, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	128, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	129, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	130, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	131, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	132, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	133, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	134, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	135, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	136, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	137, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	138, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	139, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	140, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	141, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	142, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	143, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	144, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
 	7,   // 51: edri.v1.Op.receive:type_name -> edri.v1.Receive
-	28,  // 52: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
-	30,  // 53: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	144, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
-	145, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
-	146, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
-	147, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
-	6,   // 58: edri.v1.Op.check_stream:type_name -> edri.v1.CheckStream
-	148, // 59: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
-	149, // 60: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
-	150, // 61: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
-	151, // 62: edri.v1.Op.dismiss_forgotten_failures:type_name -> edri.v1.DismissForgottenFailures
-	152, // 63: edri.v1.Op.declare_queue:type_name -> edri.v1.DeclaredQueue
-	153, // 64: edri.v1.Op.reset_queue:type_name -> edri.v1.ResetQueue
-	154, // 65: edri.v1.Op.answer_changes:type_name -> edri.v1.AnswerChanges
-	155, // 66: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	13,  // 67: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	12,  // 68: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	15,  // 69: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	12,  // 70: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	15,  // 71: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 72: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	155, // 73: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	26,  // 74: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	155, // 75: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	39,  // 76: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	45,  // 77: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	40,  // 78: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	41,  // 79: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	42,  // 80: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	32,  // 81: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	33,  // 82: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	35,  // 83: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	34,  // 84: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	36,  // 85: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	37,  // 86: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	156, // 87: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	157, // 88: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	158, // 89: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	45,  // 90: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	159, // 91: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	160, // 92: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	161, // 93: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	162, // 94: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	163, // 95: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	164, // 96: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	165, // 97: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	166, // 98: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	29,  // 99: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	31,  // 100: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	167, // 101: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
-	3,   // 102: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	38,  // 103: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	46,  // 104: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	45,  // 105: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 106: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	49,  // 107: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	155, // 108: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 109: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 110: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	53,  // 111: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 112: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	56,  // 113: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 114: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	61,  // 115: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	63,  // 116: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	71,  // 117: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	72,  // 118: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	73,  // 119: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	70,  // 120: edri.v1.StatusResponse.round_trips:type_name -> edri.v1.RoundTrip
-	79,  // 121: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	81,  // 122: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 123: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 124: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	86,  // 125: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	12,  // 126: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	87,  // 127: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	94,  // 128: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	88,  // 129: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	94,  // 130: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 131: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	93,  // 132: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	49,  // 133: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	94,  // 134: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	96,  // 135: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	97,  // 136: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	96,  // 137: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	96,  // 138: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	24,  // 139: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 140: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	99,  // 141: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	100, // 142: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	96,  // 143: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	49,  // 144: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	38,  // 145: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	45,  // 146: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	99,  // 147: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	96,  // 148: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	96,  // 149: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	96,  // 150: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	107, // 151: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	25,  // 152: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	109, // 153: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	110, // 154: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	45,  // 155: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 156: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	49,  // 157: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 158: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	43,  // 159: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	47,  // 160: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	47,  // 161: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	50,  // 162: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	51,  // 163: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	54,  // 164: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	11,  // 165: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	68,  // 166: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	74,  // 167: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	75,  // 168: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	76,  // 169: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	58,  // 170: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	59,  // 171: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	60,  // 172: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	64,  // 173: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	66,  // 174: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	14,  // 175: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	16,  // 176: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	17,  // 177: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	19,  // 178: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	20,  // 179: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	83,  // 180: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	84,  // 181: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	91,  // 182: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	23,  // 183: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	21,  // 184: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	89,  // 185: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	95,  // 186: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	101, // 187: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	103, // 188: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	25,  // 189: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	25,  // 190: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	106, // 191: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	105, // 192: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	80,  // 193: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	38,  // 194: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	44,  // 195: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	48,  // 196: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	48,  // 197: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	49,  // 198: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	52,  // 199: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	55,  // 200: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	57,  // 201: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	69,  // 202: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	78,  // 203: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	78,  // 204: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	77,  // 205: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	62,  // 206: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 207: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 208: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	65,  // 209: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	67,  // 210: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	86,  // 211: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	86,  // 212: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	18,  // 213: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	86,  // 214: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	86,  // 215: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	86,  // 216: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	85,  // 217: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	92,  // 218: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	33,  // 219: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	34,  // 220: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	90,  // 221: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	98,  // 222: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	102, // 223: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	104, // 224: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	36,  // 225: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	110, // 226: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	108, // 227: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	110, // 228: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	82,  // 229: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	194, // [194:230] is the sub-list for method output_type
-	158, // [158:194] is the sub-list for method input_type
-	158, // [158:158] is the sub-list for extension type_name
-	158, // [158:158] is the sub-list for extension extendee
-	0,   // [0:158] is the sub-list for field type_name
+	29,  // 52: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	31,  // 53: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	145, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
+	146, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
+	147, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
+	148, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
+	22,  // 58: edri.v1.Op.dismiss_subscription_losses:type_name -> edri.v1.DismissLosses
+	6,   // 59: edri.v1.Op.check_stream:type_name -> edri.v1.CheckStream
+	22,  // 60: edri.v1.Op.dismiss_link_losses:type_name -> edri.v1.DismissLosses
+	149, // 61: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
+	150, // 62: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
+	151, // 63: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
+	152, // 64: edri.v1.Op.dismiss_forgotten_failures:type_name -> edri.v1.DismissForgottenFailures
+	153, // 65: edri.v1.Op.declare_queue:type_name -> edri.v1.DeclaredQueue
+	154, // 66: edri.v1.Op.reset_queue:type_name -> edri.v1.ResetQueue
+	155, // 67: edri.v1.Op.answer_changes:type_name -> edri.v1.AnswerChanges
+	156, // 68: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	13,  // 69: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	12,  // 70: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 71: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	12,  // 72: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 73: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 74: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	156, // 75: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	27,  // 76: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	156, // 77: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	40,  // 78: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	46,  // 79: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	41,  // 80: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	42,  // 81: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	43,  // 82: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	33,  // 83: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	34,  // 84: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	36,  // 85: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	35,  // 86: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	37,  // 87: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	38,  // 88: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	157, // 89: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	158, // 90: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	159, // 91: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	46,  // 92: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	160, // 93: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	161, // 94: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	162, // 95: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	163, // 96: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	164, // 97: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	165, // 98: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	166, // 99: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	167, // 100: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	30,  // 101: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	32,  // 102: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	168, // 103: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
+	3,   // 104: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	39,  // 105: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	47,  // 106: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	46,  // 107: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 108: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	50,  // 109: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	156, // 110: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 111: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 112: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	54,  // 113: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 114: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	57,  // 115: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 116: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	62,  // 117: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	64,  // 118: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	72,  // 119: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	73,  // 120: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	74,  // 121: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	71,  // 122: edri.v1.StatusResponse.round_trips:type_name -> edri.v1.RoundTrip
+	80,  // 123: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	82,  // 124: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 125: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 126: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	87,  // 127: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	12,  // 128: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	88,  // 129: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	95,  // 130: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	89,  // 131: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	95,  // 132: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 133: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	94,  // 134: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	50,  // 135: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	95,  // 136: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	97,  // 137: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	98,  // 138: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	97,  // 139: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	97,  // 140: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	25,  // 141: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 142: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	100, // 143: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	101, // 144: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	97,  // 145: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	50,  // 146: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	39,  // 147: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	46,  // 148: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	100, // 149: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	97,  // 150: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	97,  // 151: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	97,  // 152: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	108, // 153: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	26,  // 154: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	110, // 155: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	111, // 156: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	46,  // 157: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 158: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	50,  // 159: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 160: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	44,  // 161: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	48,  // 162: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	48,  // 163: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	51,  // 164: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	52,  // 165: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	55,  // 166: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	11,  // 167: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	69,  // 168: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	75,  // 169: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	76,  // 170: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	77,  // 171: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	59,  // 172: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	60,  // 173: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	61,  // 174: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	65,  // 175: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	67,  // 176: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	14,  // 177: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	16,  // 178: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	17,  // 179: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	19,  // 180: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	20,  // 181: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	84,  // 182: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	85,  // 183: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	92,  // 184: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	24,  // 185: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	21,  // 186: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	90,  // 187: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	96,  // 188: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	102, // 189: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	104, // 190: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	26,  // 191: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	26,  // 192: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	107, // 193: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	106, // 194: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	81,  // 195: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	39,  // 196: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	45,  // 197: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	49,  // 198: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	49,  // 199: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	50,  // 200: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	53,  // 201: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	56,  // 202: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	58,  // 203: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	70,  // 204: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	79,  // 205: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	79,  // 206: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	78,  // 207: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	63,  // 208: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	63,  // 209: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	63,  // 210: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	66,  // 211: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	68,  // 212: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	87,  // 213: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	87,  // 214: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	18,  // 215: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	87,  // 216: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	87,  // 217: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	87,  // 218: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	86,  // 219: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	93,  // 220: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	34,  // 221: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	35,  // 222: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	91,  // 223: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	99,  // 224: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	103, // 225: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	105, // 226: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	37,  // 227: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	111, // 228: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	109, // 229: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	111, // 230: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	83,  // 231: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	196, // [196:232] is the sub-list for method output_type
+	160, // [160:196] is the sub-list for method input_type
+	160, // [160:160] is the sub-list for extension type_name
+	160, // [160:160] is the sub-list for extension extendee
+	0,   // [0:160] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10807,7 +10924,9 @@ func file_edriv1_edri_proto_init() {
 		(*Op_AttachTunnel)(nil),
 		(*Op_WriteTunnel)(nil),
 		(*Op_CloseTunnel)(nil),
+		(*Op_DismissSubscriptionLosses)(nil),
 		(*Op_CheckStream)(nil),
+		(*Op_DismissLinkLosses)(nil),
 		(*Op_DismissRun)(nil),
 		(*Op_StartBulkRepair)(nil),
 		(*Op_StopBulkRepair)(nil),
@@ -10830,8 +10949,8 @@ func file_edriv1_edri_proto_init() {
 		(*Start_Time)(nil),
 		(*Start_Now)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[21].OneofWrappers = []any{}
-	file_edriv1_edri_proto_msgTypes[36].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[22].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[37].OneofWrappers = []any{
 		(*OpResult_Appended)(nil),
 		(*OpResult_SessionOpened)(nil),
 		(*OpResult_ProducerOpened)(nil),
@@ -10857,14 +10976,14 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RequestWithdrawn)(nil),
 		(*OpResult_BulkRepairStarted)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[56].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[57].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   108,
+			NumMessages:   109,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

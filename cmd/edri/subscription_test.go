@@ -37,6 +37,8 @@ func sampleFields(t *testing.T, s *event.Subscription) map[string]string {
 			switch f.Name {
 			case "on_dead":
 				text = event.OnDeadHold
+			case "on_loss":
+				text = event.OnLossAllow
 			case "where":
 				text = "data.total = 100"
 			default:

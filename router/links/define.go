@@ -154,5 +154,8 @@ func remove(tx *core.Tx, l *Link) error {
 	}
 	tx.Delete(linkKey(l.Name))
 	tx.Note(struct{}{})
+	if err := tx.OrphanLosses(l.Name); err != nil {
+		return err
+	}
 	return forgetMarks(tx, l)
 }

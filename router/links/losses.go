@@ -7,12 +7,16 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 )
 
 // Retention or a purge may delete events that a link has not sent yet. When the link reaches these positions, the other
 // cluster gets the event edri.link.gap. Package connector reads from the state what retention has deleted. A purge is
 // recorded in Link.Purged.
+//
+// Both clusters record the loss for their operators. Only the sender knows its cause, and whether the link would have
+// copied any of the events. So only the sender raises an alarm.
 
 // losses implements core.StateMachine.Losses. It lists the links that may still need events that are about to be
 // deleted.
@@ -35,7 +39,7 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.By == core.ByPurge {
+		if s.By == core.ByPurge || s.View.Feature >= feature.RecordedLosses {
 			loss.Key = []byte(l.Name)
 		}
 		if loss.To != 0 {
@@ -69,15 +73,25 @@ func (l *Link) count(s *core.Search, after event.Position) (core.Loss, error) {
 	return loss, err
 }
 
-// lose implements core.StateMachine.Lose. It records that a purge deletes events that the link may send, so that the
-// other cluster is told of the gap.
-func lose(tx *core.Tx, _ core.Deletion, loss core.Loss) error {
+// lose implements core.StateMachine.Lose. It records the loss of the events that the other cluster has not confirmed.
+// For a purge, it also notes the position, so that the other cluster is told of the gap.
+func lose(tx *core.Tx, d core.Deletion, loss core.Loss) error {
 	l, err := getter(tx.Get).find(string(loss.Key))
-	if l != nil && err == nil {
+	if l == nil || err != nil {
+		return err
+	}
+	if d.By == core.ByPurge {
 		l.Purged = max(l.Purged, loss.To)
 		put(tx, l)
 	}
-	return err
+	if loss.Events == 0 {
+		return nil
+	}
+	age, bytes := l.Config.Hold()
+	return tx.RecordLoss(l.Name, core.RecordedLoss{
+		Lost: loss.Lost().Within(l.Held+1, loss.To), By: d.By,
+		Alarm: age == event.DefaultMaxHoldAge && bytes == event.DefaultMaxHoldBytes,
+	})
 }
 
 // unreached implements core.StateMachine.Unreached. It lists the links whose other cluster may still have the deleted

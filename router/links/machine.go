@@ -22,12 +22,13 @@ func New() *Machine { return &Machine{changed: make(chan struct{})} }
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
-		Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: lose, Unreached: unreached,
+		Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: lose, RecordsLosses: core.Links, Unreached: unreached,
 		Observe:  func(uint64, []any) { m.signal() },
 		Replaced: func(*core.View) error { m.signal(); return nil },
 		Ops: []core.Row{
 			core.Op(ops.Receive, "receive", decodeAs[Receive], checkReceive, receive).Since(feature.Links).Leads().
 				Needs(func(o *Receive) []core.Right { return []core.Right{Right(core.Connect, o.Link)} }),
+			core.DismissLossesOp(ops.DismissLinkLosses, "link", core.Links),
 			core.Op(ops.SetLink, "set_link", decodeAs[Set], nil, set).Since(feature.Links),
 			core.Op(ops.ControlLink, "control_link", decodeAs[Control], nil, control).Since(feature.Links).Spares().Audits((*Control).act),
 			core.Op(ops.JoinLink, "join_link", decodeAs[Join], nil, join).Since(feature.Links),

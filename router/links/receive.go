@@ -47,7 +47,7 @@ func (o *Receive) fields() []any {
 }
 
 func checkReceive(o *Receive) error {
-	if o.To < o.From || o.To >= event.FirstUnrecorded {
+	if o.To < o.From || o.To >= event.FirstUnrecorded || o.Gap >= event.FirstUnrecorded {
 		return event.Errorf(event.CodeInvalid, "receive: from %d to %d is no range of positions", o.From, o.To)
 	}
 	for _, from := range o.Origins {
@@ -127,6 +127,10 @@ func countConflict(tx *core.Tx, name string) error {
 func tellLosses(tx *core.Tx, l *Link, o *Receive) error {
 	if told := max(l.Gap, o.From); o.Gap > told {
 		l.Gap = o.Gap
+		gap := core.Lost{More: true, Positions: core.Ranges{{From: told + 1, To: o.Gap}}}
+		if err := tx.RecordLoss(l.Name, core.RecordedLoss{Lost: gap, By: core.ByGap}); err != nil {
+			return err
+		}
 		if err := tell(tx, l, typeGap, about(l).String("from", (told+1).String()).String("to", o.Gap.String())); err != nil {
 			return err
 		}

@@ -296,6 +296,9 @@ const (
 	TunnelRestarts = 7
 	// FailDuplicates lets an append fail if its event is a duplicate.
 	FailDuplicates = 7
+	// RecordedLosses makes subscriptions and links keep their losses. It adds the operations that dismiss them, and a
+	// subscription's on_loss.
+	RecordedLosses = 7
 	// AfterSuccess lets a commit depend on the success of its session's previous commit.
 	AfterSuccess = 7
 	// SameWorkflow lets a start refuse to use an open run of another workflow.

@@ -154,6 +154,10 @@ const (
 	TallySkipped = 129
 	SaveFindings = 130
 
+	// Packages router and router/links. Both have the code of core.DismissLossesOp.
+	DismissSubscriptionLosses = 131
+	DismissLinkLosses         = 168
+
 	// Package workflows/engine. AdvanceBulkRepair is the leader's own.
 	DismissRun        = 192
 	StartBulkRepair   = 193

@@ -1,0 +1,37 @@
+package server
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+)
+
+func TestLossesAreHiddenFromStrangersAndTheirDismissalIsAudited(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	g.bind("ann", access.OnCall)
+	g.bind("nobody")
+	must[client.SubscriptionInfo](t)(g.admin.CreateSubscription(g.ctx, event.Subscription{Name: "s", Stream: "orders"}, managers.Start{}))
+	_, err := g.admin.Append(g.ctx, "orders", event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "placed"})
+	g.fine(err)
+	_, err = g.admin.PurgeStreams(g.ctx, "orders")
+	g.fine(err)
+	for _, name := range []string{"ann", "nobody"} {
+		if _, answer := g.ask(name, "Losses/List", `{}`); strings.Contains(answer, "purge") != (name == "ann") {
+			t.Errorf("%s gets the list %s", name, answer)
+		}
+	}
+	var counts []int
+	for range 2 {
+		counts = append(counts, must[int](t)(g.as("ann").DismissAllLosses(g.ctx, "subscription", "s")))
+	}
+	if !slices.Equal(counts, []int{1, 0}) {
+		t.Errorf("dismissed %v", counts)
+	}
+	g.wantAudit("token/ann", `edri.control.losses_dismissed {"subscription":"s"}`)
+}
