@@ -10,7 +10,7 @@ func TestPythonFollowsItsDefaults(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	env := append(pythonEnv(t), "EDRI_URL="+start(t, 1).URLs()[0])
-	runFlowTests(t, "python3", env, "test_defaults_client", "test_defaults_worker", "test_defaults_level", "test_handles", "test_work_rules", "test_warnings", "test_conversions")
+	runFlowTests(t, "python3", env, "test_defaults_client", "test_defaults_worker", "test_defaults_level", "test_handles", "test_losses", "test_work_rules", "test_warnings", "test_conversions")
 }
 
 func TestAPythonConsumersTroubleStaysItsOwn(t *testing.T) {

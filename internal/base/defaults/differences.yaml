@@ -91,6 +91,16 @@
     - sdk/typescript/test/consumers.mjs row("writes before a watch's first iteration"
     - client/defaults_consumers_test.go TestDefaultsOfWatches
 
+- subject: Lost events
+  version: "0.7"
+  before: If retention deletes events that a subscription has not handled, that raises an alarm only if the subscription has the default `max_hold_age` and `max_hold_bytes`.
+  after: Such a [loss](../delivery-reference.md#losses) raises an alarm with any limits, and so fails `edri cluster status --check`.
+  check: If a subscription may lose events, set its `on_loss` to `allow`.
+  tests:
+    - sdk/python/tests/flow/test_losses.py test_a_declared_subscription_asks_for_an_alarm
+    - sdk/typescript/test/defaults.mjs row("lost events"
+    - client/losses_test.go TestDefaultsOfLostEvents
+
 - subject: Queues
   version: "0.7"
   before: The code's limits apply only when the queue is created. If an operator sets a concurrency limit or rate limit before the first use, edri ignores all limits in the code.

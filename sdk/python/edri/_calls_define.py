@@ -54,6 +54,7 @@ class DefiningCalls(Base):
         max_hold_bytes: int | None = None,
         description: str | None = None,
         version: int | None = None,
+        on_loss: Literal["alarm", "allow"] | None = None,
     ) -> None:
         """Creates a subscription, or sets these settings of it. start applies only to a new one.
 
@@ -85,6 +86,8 @@ class DefiningCalls(Base):
         description: A description of the subscription for operators.
         version: The version of this definition. If programs define the subscription differently, the highest version
             wins.
+        on_loss: If retention deletes unhandled events, `"alarm"` raises an alarm, and `"allow"` only lists the loss.
+            With the defaults of 0.7, the default is `"alarm"`.
         """
         optional = {
             "where": where,
@@ -93,6 +96,7 @@ class DefiningCalls(Base):
             "maxPending": max_pending,
             "priority": priority,
             "onDead": on_dead,
+            "onLoss": on_loss,
             "deadLetterStream": dead_letter_stream,
             "maxHoldAge": nanoseconds(max_hold_age),
             "maxHoldBytes": None if max_hold_bytes is None else str(max_hold_bytes),
@@ -132,7 +136,7 @@ class DefiningCalls(Base):
     async def wait_handled(self, subscription: str, position: int = 0, *, timeout: Seconds = 30) -> list[int]:
         """Waits until a subscription has handled its events up to a position, by default all so far.
 
-        Returns the positions of dead letters among them, and of events that these hold back; at most 100 of each.
+        Returns the positions of lost events, of dead letters, and of events that these hold back; at most 100 of each.
 
         timeout: How long the client waits before it raises `TimeoutError`. The default is 30 seconds.
         """
@@ -146,7 +150,7 @@ class DefiningCalls(Base):
                 raise Error("epoch_changed", "the cluster was restored, so the position may belong to another event")
             position = int(answer.get("position", 0))
             if answer.get("handled"):
-                return sorted(map(int, answer.get("dead", []) + answer.get("held", [])))
+                return sorted({int(each) for kind in ("dead", "held", "lost") for each in answer.get(kind, [])})
             if tries.left() <= 0:
                 raise TimeoutError(
                     f"subscription {subscription} has not handled position {position} within {timeout} s"

@@ -45,6 +45,7 @@ class Settings(TypedDict, total=False):
     max_pending: int
     priority: int
     on_dead: Literal["continue", "hold"]
+    on_loss: Literal["alarm", "allow"]
     dead_letter_stream: str
     max_hold_age: Seconds
     max_hold_bytes: int

@@ -86,6 +86,7 @@ async def subscribe(
     async def get() -> Message:
         return await transport.call("Subscriptions/Get", {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"})
 
+    unless_stored: Message = {"onLoss": "alarm"} if transport.declaration.has("0.7") else {}
     tries = Tries(transport.timeout)
     while True:
         found: Message = {}
@@ -101,8 +102,9 @@ async def subscribe(
             raise Error("exists", f"subscription {name} has the newer version {was['version']}")
         was.get("target", {}).pop("maker", None)
         kept = {k: v for k, v in was.items() if k != "target"}  # the cluster keeps the target, and its maker
-        config = {**kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
-        if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
+        config = {**unless_stored, **kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
+        compared = *unless_stored, *named, "filter"
+        if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in compared):
             break
         if config.get("where") == "":
             del config["where"]  # an older node refuses even an empty field

@@ -256,13 +256,13 @@ export class Client {
 
   /**
    * Waits until a subscription has handled all events up to a position, by default the last.
-   * Returns the positions of the dead letters among them, and of the events that these hold back.
+   * Returns the positions of the dead letters among them, of the events that these hold back, and of any lost events.
    */
   waitHandled(
     name: string,
     position = 0,
     { signal }: { signal?: AbortSignal } = {},
-  ): Promise<{ dead: number[]; held: number[] }> {
+  ): Promise<{ dead: number[]; held: number[]; lost?: number[] }> {
     return waitHandled(this.#transport, name, position, signal);
   }
 

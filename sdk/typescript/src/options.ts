@@ -218,6 +218,7 @@ const settings: Fields<Omit<types.SubscribeOptions, "types" | "target">> = {
   maxPending: nullable(is.integer),
   priority: nullable(is.integer),
   onDead: nullable(is.choice("continue", "hold")),
+  onLoss: nullable(is.choice("alarm", "allow")),
   deadLetterStream: nullable(is.text),
   description: nullable(is.text),
   version: nullable(is.integer),

@@ -78,6 +78,7 @@ export async function subscribe(
         ? wholeFilter(options.filter, withTypes("", types.map(nameOf), typePrefix))
         : withTypes(was?.filter ?? "", types.map(nameOf), typePrefix),
       where: (options.where ?? was?.where) || undefined, // an older node refuses even an empty field
+      onLoss: options.onLoss ?? was?.onLoss ?? (hasDefaults(transport.judge, "0.7") ? "alarm" : undefined),
       streamPrefix: options.streamPrefix,
       orderingKey: options.orderingKey || (target?.signal ? target.runId : undefined),
       ackWait: nanoseconds(options.ackWaitMs),
@@ -134,7 +135,10 @@ export async function waitHandled(transport: Transport, name: string, position: 
     );
     if (position && moves !== transport.epochs.moves)
       throw new EdriError("epoch_changed", "the cluster was restored, so the position may belong to another event");
-    if (answer.handled) return { dead: (answer.dead ?? []).map(Number), held: (answer.held ?? []).map(Number) };
+    if (answer.handled) {
+      const lost = answer.lost?.length ? { lost: answer.lost.map(Number) } : {};
+      return { dead: (answer.dead ?? []).map(Number), held: (answer.held ?? []).map(Number), ...lost };
+    }
     position = answer.position;
   }
 }

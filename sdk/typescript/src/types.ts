@@ -1,4 +1,5 @@
 import type { Named, Schema } from "./definitions.js";
+import type { Filter } from "./filter.js";
 
 export type { Certificates, ClientOptions } from "./client-options.js";
 
@@ -272,6 +273,8 @@ export interface SubscribeOptions {
   maxPending?: number;
   priority?: number;
   onDead?: "continue" | "hold";
+  /** Whether it raises an alarm if retention deletes unhandled events. With the defaults 0.7, the default is "alarm". */
+  onLoss?: "alarm" | "allow";
   deadLetterStream?: string;
   description?: string;
   version?: number;
@@ -279,15 +282,7 @@ export interface SubscribeOptions {
   maxHoldBytes?: number;
 }
 
-/** Compares the attributes of events, as in the CloudEvents Subscriptions API. */
-export interface Filter {
-  exact?: Record<string, string>;
-  prefix?: Record<string, string>;
-  suffix?: Record<string, string>;
-  all?: Filter[];
-  any?: Filter[];
-  not?: Filter;
-}
+export type { Filter };
 
 /** Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md. */
 export interface Target {

@@ -212,6 +212,22 @@ row("duplicates", async ({ defaults, client, refused, name }) => {
   ok(duplicate);
 });
 
+row("lost events", async ({ defaults, client, name }) => {
+  const call = async (procedure, request) => {
+    const post = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(request) };
+    return (await fetch(`${cluster.url}/edri.v1.${procedure}`, post)).json();
+  };
+  const onLoss = async () => (await call("Subscriptions/Get", { name })).config.onLoss;
+  await client.subscribe(name, { stream: name });
+  equal(await onLoss(), defaults && "alarm");
+  await client.subscribe(name, { stream: name, onLoss: "allow" });
+  await client.subscribe(name, { stream: name });
+  equal(await onLoss(), "allow");
+  const { position } = await client.append(name, { type: "placed" });
+  deepEqual(await call("Cluster/PurgeStream", { stream: name, before: 2 }), {});
+  deepEqual(await client.waitHandled(name, position), { dead: [], held: [], lost: [position] });
+});
+
 row("subscriptions", async ({ t, defaults, client, name }) => {
   await client.append(name, { type: name, data: "early" });
   const seen = [];
