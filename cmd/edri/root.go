@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/commands/gateway"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/kv"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/links"
+	"github.com/edri-io/edri/cmd/edri/internal/commands/losses"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/producers"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/queues"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/request"
@@ -100,6 +101,7 @@ func rootCommand(a *app.App) *cobra.Command {
 		backup.InspectCommand(a),
 		kv.Command(a),
 		links.Command(a),
+		losses.Command(a),
 		access.PeopleCommand(a),
 		producers.Command(a),
 		queues.Command(a),

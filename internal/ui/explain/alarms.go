@@ -29,6 +29,7 @@ type Alarm struct {
 
 const (
 	adviceToGrant  = "Add the permission to the role. Start the program again if it has exited."
+	adviceOnLoss   = "Check whether these events still need work, then dismiss the loss."
 	adviceToRetry  = "Fix the cause, then retry the runs."
 	adviceToRepair = "Fix the cause, then retry the runs. Dismiss failed runs that need no retry."
 )
@@ -50,6 +51,9 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^subscription (".*?") has been stuck `), "subscription", "Look at its oldest pending event. Fix the handler, or skip the event.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has no free slot `), "subscription", "", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") skips `), "subscription", "Check whether another handler has taken these events.", "edri subscriptions show"},
+	{regexp.MustCompile(`^subscription (".*?") has lost `), "subscription", adviceOnLoss, "edri losses show subscription"},
+	{regexp.MustCompile(`^link (\S+) has lost `), "link", adviceOnLoss, "edri losses show link"},
+	{regexp.MustCompile(`^further subscriptions or links have lost `), "subscription", adviceOnLoss, "edri losses show"},
 	{regexp.MustCompile(`^subscription (".*?") holds back `), "subscription", "", "edri subscriptions dead"},
 	{regexp.MustCompile(`^subscription (".*?"): `), "subscription", "Check its target.", "edri subscriptions show"},
 	{regexp.MustCompile(`^\S+ more subscriptions? `), "subscription", "", "edri subscriptions ls"},

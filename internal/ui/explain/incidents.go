@@ -16,6 +16,7 @@ var incidents = []struct {
 }{
 	{"restore", regexp.MustCompile(`^(the cluster is paused|these nodes are|link \S+ is paused: this cluster was restored|subscription ".*?": its push is paused)`)},
 	{"archive", regexp.MustCompile(`^the archive\b`)},
+	{"lost-events", regexp.MustCompile(`^((subscription ".*"|link \S+) has lost |further subscriptions or links have lost )`)},
 	{"dead-letters", regexp.MustCompile(`^subscription "[^"]*" (holds back|has \S+ dead letter)`)},
 	{"stuck-subscription", regexp.MustCompile(`^(\S+ more )?subscription`)},
 	{"failing-runs", regexp.MustCompile(`^((\S+ more )?workflow|queue |([\d,]+ )?schedule|an abandoned step)`)},

@@ -24,6 +24,11 @@ var alarmsByIncident = map[string][]string{
 		`the archive gets no new writes, since the leader n1.ab [lacks the setting] 'archive'`,
 		`[the archive fails]: upload a base: permission denied`,
 	},
+	"lost-events": {
+		`subscription "a" has lost 3 events [to retention, from position] 1 to 3`,
+		`link hq has lost at least 3 events to retention, from position 1 to 3`,
+		`further subscriptions or links have lost events to retention`,
+	},
 	"dead-letters": {
 		`subscription "a" [holds back] 3 events`,
 		`subscription "a" has 2 [dead letter]s`,

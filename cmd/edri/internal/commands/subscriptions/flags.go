@@ -37,6 +37,8 @@ func (f *subscriptionFlags) register(cmd *cobra.Command) {
 	}
 	_ = cmd.RegisterFlagCompletionFunc("on-dead", cobra.FixedCompletions(
 		[]string{event.OnDeadContinue, event.OnDeadHold}, cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("on-loss", cobra.FixedCompletions(
+		[]string{event.OnLossAlarm, event.OnLossAllow}, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("ordering-key", cobra.FixedCompletions(
 		[]string{event.OrderByPartitionKey, event.OrderByStream, event.OrderBySubject}, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 }

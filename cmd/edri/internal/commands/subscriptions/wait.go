@@ -23,8 +23,8 @@ func waitCommand(a *app.App) *cobra.Command {
 end of the history. Use this before you read a projection that the subscription updates.
 --timeout limits the wait.
 
-The command does not wait for dead letters, or for events that a dead letter blocks. It
-lists these events, because the projection does not include them.`,
+The command does not wait for lost events, for dead letters, or for events that a dead
+letter blocks. It lists these events, because the projection does not include them.`,
 		Example: `  edri subscriptions wait orders 4711
   edri subscriptions wait orders --timeout 1m`,
 		Args: cobra.RangeArgs(1, 2),
@@ -56,14 +56,15 @@ func waitHandled(ctx context.Context, a *app.App, name string, to event.Position
 }
 
 func writeHandled(a *app.App, name string, h client.Handled) error {
-	dead, held := decimals(h.Dead), decimals(h.Held)
+	dead, held, lost := decimals(h.Dead), decimals(h.Held), decimals(h.Lost)
 	if a.Output != output.Text {
 		return a.WriteJSON(struct {
 			Subscription string         `json:"subscription"`
 			Position     event.Position `json:"position,string"`
 			Dead         []string       `json:"dead"`
 			Held         []string       `json:"held"`
-		}{name, h.Position, dead, held})
+			Lost         []string       `json:"lost,omitempty"`
+		}{name, h.Position, dead, held, lost})
 	}
 	text := fmt.Sprintf("handled up to position %d", h.Position)
 	if len(dead) > 0 {
@@ -71,6 +72,9 @@ func writeHandled(a *app.App, name string, h client.Handled) error {
 	}
 	if len(held) > 0 {
 		text += "; held back: " + strings.Join(held, ", ")
+	}
+	if len(lost) > 0 {
+		text += "; lost: " + strings.Join(lost, ", ")
 	}
 	_, err := fmt.Fprintln(a.Stdout, text)
 	return output.WrapWrite(err)

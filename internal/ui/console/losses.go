@@ -1,0 +1,26 @@
+package console
+
+import (
+	"strconv"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+// lossCard is a recorded loss on the page of a subscription or link.
+type lossCard struct {
+	client.RecordedLoss
+	Text, Dismiss string
+}
+
+// Losses returns the losses of a subscription or link. It ignores errors, because older nodes have no such list.
+func (v *visit) Losses(kind, name string) (cards []lossCard) {
+	for l, err := range v.client.Losses(v.ctx, client.LossQuery{Kind: kind, Name: name}) {
+		if err == nil {
+			dismiss := shell.Edri("losses dismiss", kind, name, strconv.FormatUint(l.Number, 10))
+			cards = append(cards, lossCard{l, explain.RecordedLoss(l), dismiss.String()})
+		}
+	}
+	return cards
+}
