@@ -144,6 +144,20 @@ func checkLocked(path string, readOnly bool) (err error) {
 	return checkSkeleton(path, readOnly)
 }
 
+// BeginBolt begins a writable transaction, unless a meta page of the file is damaged. Call it
+// within Guarded.
+func BeginBolt(db *bbolt.DB) (*bbolt.Tx, error) {
+	tx, err := db.Begin(true)
+	if err != nil {
+		return nil, ioError("begin", db.Path(), err)
+	}
+	pages := newMapped(tx)
+	if err := pages.checkMetas(); err != nil {
+		return nil, errors.Join(err, tx.Rollback())
+	}
+	return tx, nil
+}
+
 // CommitBolt commits a writable transaction, synced. After an error, that the
 // changes are not in the file must not be assumed: bbolt writes the meta page
 // before the last sync, so that a failed commit can be visible, now and after

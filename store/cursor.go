@@ -1,11 +1,15 @@
 package store
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // treeRoot is where the tree of one bucket begins.
 type treeRoot struct {
 	id     pageID // 0: inline
 	inline page
+	depth  int // how many pages lie on the way to each row; 0: not checked
 }
 
 // cursor goes through the rows of one bucket in a file's memory map. The zero
@@ -23,8 +27,9 @@ const usualDepth = 5
 // frame is a page on the way to the current row and the element in use. In the
 // leaf it may be the count, beyond the last row.
 type frame struct {
-	page page
-	i    int
+	page  page
+	i     int
+	count int // as it was checked: the page's own may be damaged while a cursor stands here
 }
 
 func (c *cursor) leaf() *frame { return &c.stack[len(c.stack)-1] }
@@ -32,16 +37,17 @@ func (c *cursor) leaf() *frame { return &c.stack[len(c.stack)-1] }
 // valid tells whether the cursor is at a row.
 func (c *cursor) valid() bool {
 	f := c.leaf()
-	return f.i >= 0 && f.i < f.page.count()
+	return f.i >= 0 && f.i < f.count
 }
 
 // row returns the current row. The cursor must be valid.
 func (c *cursor) row() (key, raw []byte, err error) {
 	f := c.leaf()
-	key, raw, flags, _, ok := f.page.leafElem(f.i)
-	if !ok || (flags != 0 && flags != flagBucket) {
-		return nil, nil, c.pages.corrupt("page %d: element %d of %d is outside or has flags %#x",
-			f.page.id, f.i, f.page.count(), flags)
+	key, raw, flags, start, ok := f.page.leafElem(f.i)
+	// An element with a damaged offset may point to another row, whose checksum matches.
+	if !ok || start != f.page.startOf(f.i) || (flags != 0 && flags != flagBucket) {
+		return nil, nil, c.pages.corrupt("page %d: element %d of %d is outside its place or has flags %#x",
+			f.page.id, f.i, f.count, flags)
 	}
 	return key, raw, nil
 }
@@ -57,7 +63,7 @@ func (c *cursor) begin() (err error) {
 	if err != nil {
 		return err
 	}
-	c.stack = append(c.stack[:0], frame{page: p})
+	c.stack = append(c.stack[:0], frame{page: p, count: p.count()})
 	return nil
 }
 
@@ -71,13 +77,25 @@ func (c *cursor) push() error {
 	if err != nil {
 		return err
 	}
-	c.stack = append(c.stack, frame{page: p})
+	// The first page below the right one begins with the same key.
+	if isLeaf := p.flags() == flagLeaf; c.root.depth != 0 && isLeaf != (len(c.stack)+1 == c.root.depth) {
+		return c.pages.corrupt("page %d does not lie at its depth below page %d", p.id, f.page.id)
+	}
+	c.stack = append(c.stack, frame{page: p, count: p.count()})
 	return nil
 }
 
 // seek moves to the first row whose key is key or greater. It is exact if that
 // is key. The cursor is not valid if there is no such row.
 func (c *cursor) seek(key []byte) (exact bool, err error) {
+	if exact, err = c.descend(key); err != nil {
+		return false, err
+	}
+	return exact, c.skip()
+}
+
+// descend is seek, but it stays in the leaf where key belongs, even beyond the last row.
+func (c *cursor) descend(key []byte) (exact bool, err error) {
 	if err := c.begin(); err != nil {
 		return false, err
 	}
@@ -87,14 +105,8 @@ func (c *cursor) seek(key []byte) (exact bool, err error) {
 			return false, err
 		}
 		at, err := c.at(f, key)
-		if err != nil {
-			return false, err
-		}
-		if f.page.flags() == flagLeaf {
-			if f.i < f.page.count() {
-				return at, nil
-			}
-			return false, c.skip()
+		if err != nil || f.page.flags() == flagLeaf {
+			return at, err
 		}
 		if !at && f.i > 0 {
 			f.i-- // the child whose keys begin before key
@@ -105,27 +117,14 @@ func (c *cursor) seek(key []byte) (exact bool, err error) {
 	}
 }
 
-// ascend is seek for keys that come in ascending order, of which only the checks
-// of the pages are wanted: it stays where it is while the key is in the leaf.
-func (c *cursor) ascend(key []byte) error {
-	if len(c.stack) > 0 {
-		if !c.valid() {
-			return nil // the last key was beyond the table's end, so this one is too
-		}
-		p := c.leaf().page
-		if n := p.count(); n > 0 {
-			if last, err := c.pages.key(p, n-1); err != nil || bytes.Compare(key, last) <= 0 {
-				return err
-			}
-		}
-	}
-	_, err := c.seek(key)
-	return err
+// upTo returns another cursor, which has only the first pages of this one's way.
+func (c *cursor) upTo(depth int) *cursor {
+	return &cursor{pages: c.pages, root: c.root, stack: slices.Clone(c.stack[:depth])}
 }
 
 // at tells whether a frame's element has this key.
 func (c *cursor) at(f *frame, key []byte) (bool, error) {
-	if f.i == f.page.count() {
+	if f.i == f.count {
 		return false, nil
 	}
 	k, err := c.pages.key(f.page, f.i)
@@ -161,7 +160,7 @@ func (c *cursor) skip() error {
 		return nil
 	}
 	for n := len(c.stack) - 2; n >= 0; n-- {
-		if f := &c.stack[n]; f.i+1 < f.page.count() {
+		if f := &c.stack[n]; f.i+1 < f.count {
 			f.i++
 			c.stack = c.stack[:n+1]
 			return c.leftmost()
@@ -210,4 +209,4 @@ func (c *cursor) rightmost() error {
 }
 
 // toEnd moves to the last element of the page on top.
-func (c *cursor) toEnd() { c.leaf().i = c.leaf().page.count() - 1 }
+func (c *cursor) toEnd() { c.leaf().i = c.leaf().count - 1 }

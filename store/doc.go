@@ -63,9 +63,10 @@
 // the skeleton of the file is checked (CheckBolt). So damage is ErrCorrupt, and
 // neither a wrong value nor a wrong "there is none".
 //
-// Two kinds of damage remain. A flush checks the direct neighbours of a page that it may
-// merge (merge.go), but a chain of merges can reach a damaged branch beyond them. And
-// a write that the disk reported and never made leaves a
+// A flush checks every page that bbolt is about to write anew (rewrite.go, merge.go), so that it
+// does not make damage look sound. BoltPages gives the same cursors to the journal.
+//
+// One kind of damage remains: a write that the disk reported and never made leaves a
 // page that is old but whole. Check, which reads everything, finds some of these, and
 // so does Scrub, at a pace. Only comparing digests between nodes shows the rest.
 //

@@ -19,26 +19,50 @@ type fileView struct {
 	pages mapped
 	roots []treeRoot   // by Table
 	refs  atomic.Int32 // raised only while above 0
+
+	freelistBytes int      // the size of the freelist's pages; 0 if they are damaged
+	largeKeys     sync.Map // the keys of the large rows that were checked, by the address of their value
 }
 
-// openFileView begins a read transaction on the last commit, with one reference.
+// openFileView begins a read transaction on the last commit, with one reference. No commit may be under way.
 func (db *DB) openFileView() (f *fileView, err error) {
 	defer recoverCorrupt(&err, db.path, debug.SetPanicOnFault(true))
 	tx, err := db.bolt.Begin(false)
 	if err != nil {
 		return nil, ioError("begin reading", db.path, err)
 	}
-	f = &fileView{db: db, tx: tx, pages: newMapped(db.path, tx), roots: make([]treeRoot, len(db.tables))}
+	f = &fileView{db: db, tx: tx, pages: newMapped(tx), roots: make([]treeRoot, len(db.tables))}
 	f.refs.Store(1)
-	buckets := cursor{pages: &f.pages, root: treeRoot{id: uint64(tx.Cursor().Bucket().Root())}}
-	for i, t := range db.tables {
-		if f.roots[i], err = findBucket(&buckets, t.name); err != nil {
-			_ = tx.Rollback()
-			return nil, err
-		}
+	if err := f.load(); err != nil {
+		_ = tx.Rollback()
+		return nil, err
 	}
 	db.views.add(f)
 	return f, nil
+}
+
+// load finds the free pages and the tables.
+func (f *fileView) load() (err error) {
+	if err := f.pages.checkMetas(); err != nil {
+		return err
+	}
+	f.pages.findFreelist(uint64(f.tx.ID()))
+	if free, err := f.pages.freelist(); err == nil { // a flush, Check and Scrub report a damaged freelist
+		f.pages.unused = free.set(f.pages.highWater)
+	}
+	if p, err := f.pages.anyPage(f.pages.free); err == nil {
+		f.freelistBytes = len(p.buf)
+	}
+	buckets := cursor{pages: &f.pages, root: directoryOf(f.tx)}
+	for i, t := range f.db.tables {
+		if f.roots[i], _, err = findBucket(&buckets, []byte(t.name)); err != nil {
+			return err
+		}
+		if f.roots[i].depth, err = f.pages.depth(f.roots[i]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // openViews are the states of the file that somebody reads.
@@ -75,30 +99,28 @@ func (s *openViews) before(f *fileView) (ends []<-chan struct{}) {
 	return ends
 }
 
-// findBucket returns where the tree of a bucket begins.
-func findBucket(buckets *cursor, name string) (root treeRoot, err error) {
-	exact, err := buckets.seek([]byte(name))
+// findBucket returns where the tree of a bucket begins, and the bucket's sequence number.
+func findBucket(buckets *cursor, name []byte) (root treeRoot, sequence uint64, err error) {
+	exact, err := buckets.seek(name)
 	if err != nil {
-		return treeRoot{}, err
+		return treeRoot{}, 0, err
 	}
 	if !exact {
-		return treeRoot{}, buckets.pages.corrupt("table %q is missing", name)
+		return treeRoot{}, 0, buckets.pages.corrupt("table %q is missing", string(name))
 	}
 	_, raw, err := buckets.row()
-	if err != nil {
-		return treeRoot{}, err
+	switch {
+	case err != nil:
+		return treeRoot{}, 0, err
+	case len(raw) == bucketHeader && native.Uint64(raw) != 0:
+		root.id = native.Uint64(raw)
+	case len(raw) >= bucketHeader+pageHeader && native.Uint64(raw) == 0 && native.Uint64(raw[bucketHeader:]) == 0:
+		root.inline = page{buf: raw[bucketHeader:]}
+		err = buckets.pages.layout(root.inline)
+	default:
+		return treeRoot{}, 0, buckets.pages.corrupt("table %q: bad header of %d bytes", string(name), len(raw))
 	}
-	if len(raw) < bucketHeader {
-		return treeRoot{}, buckets.pages.corrupt("table %q: header of %d bytes", name, len(raw))
-	}
-	if root.id = native.Uint64(raw); root.id != 0 {
-		return root, nil
-	}
-	root.inline = page{buf: raw[bucketHeader:]}
-	if len(root.inline.buf) < pageHeader {
-		return treeRoot{}, buckets.pages.corrupt("table %q: inline page of %d bytes", name, len(raw))
-	}
-	return root, buckets.pages.layout(root.inline)
+	return root, native.Uint64(raw[8:]), err
 }
 
 func (f *fileView) retain() {
@@ -158,10 +180,6 @@ func (f *fileView) seek(t Table, key []byte, c *cursor) error {
 	return err
 }
 
-// maxNeighbour is up to which size a row beside one that was not found is read
-// whole. Beyond, only its key's order is looked at.
-const maxNeighbour = 64 << 10
-
 // absent confirms that a row is not there after a seek that was not exact: that
 // key lies between its neighbours, and that those are sound. A damaged key
 // would hide a row otherwise, and apply would decide on that. It moves the
@@ -187,10 +205,24 @@ func (f *fileView) neighbour(t Table, key []byte, c *cursor, side int) error {
 	if bytes.Compare(k, key) != side {
 		return f.damaged(t, key, "its place in the table is out of order")
 	}
-	if len(raw) > maxNeighbour {
-		return nil
+	return f.checkKey(t, k, raw)
+}
+
+// largeRow is the size above which a row is read only once to confirm its key.
+const largeRow = 64 << 10
+
+// checkKey checks a row of which only the key is needed.
+func (f *fileView) checkKey(t Table, key, raw []byte) error {
+	large := len(raw) > largeRow
+	if large {
+		if known, ok := f.largeKeys.Load(&raw[0]); ok && known.(string) == string(key) {
+			return nil
+		}
 	}
-	_, err = f.open(t, k, raw)
+	_, err := f.open(t, key, raw)
+	if err == nil && large {
+		f.largeKeys.Store(&raw[0], string(key))
+	}
 	return err
 }
 

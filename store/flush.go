@@ -140,9 +140,9 @@ func (db *DB) write(rows layer) (file *fileView, err error) {
 }
 
 func (db *DB) commit(rows layer) (*fileView, error) {
-	tx, err := db.bolt.Begin(true)
+	tx, err := BeginBolt(db.bolt)
 	if err != nil {
-		return nil, ioError("begin", db.path, err)
+		return nil, err
 	}
 	if err := db.fill(tx, rows); err != nil {
 		return nil, errors.Join(ioError("write", db.path, err), tx.Rollback())
@@ -153,10 +153,13 @@ func (db *DB) commit(rows layer) (*fileView, error) {
 	return db.openFileView()
 }
 
-// fill puts the rows into the transaction, in order. It checks the page that a row goes
-// to first: bbolt would copy the readable rows of a damaged page to a new page, and so
-// make the loss look sound.
+// fill puts the rows into the transaction, in order. It first checks each page that bbolt will
+// write anew (rewrite.go).
 func (db *DB) fill(tx *bbolt.Tx, rows layer) error {
+	file := db.current.file // only Flush replaces the file: no lock needed
+	if err := file.checkDirectory(); err != nil {
+		return err
+	}
 	for t, tr := range rows {
 		if tr == nil || tr.Len() == 0 {
 			continue
@@ -168,15 +171,14 @@ func (db *DB) fill(tx *bbolt.Tx, rows layer) error {
 		}
 		b.FillPercent = table.fill
 		var err error
-		sound := db.current.file.cursor(Table(t), nil) // only Flush replaces the file: no lock needed
-		merges := mergeCheck{changes: rows, table: Table(t), fill: table.fill}
+		check := newRewriteCheck(file, Table(t), rows)
 		tr.Scan(func(key string, value []byte) bool {
 			k := viewBytes(key)
-			if err = sound.ascend(k); err != nil {
+			if err = check.reach(k); err != nil {
 				return false
 			}
 			if value == nil {
-				if err = merges.beforeDelete(&sound); err == nil {
+				if err = check.beforeDelete(); err == nil {
 					err = b.Delete(k)
 				}
 			} else {

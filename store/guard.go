@@ -17,10 +17,7 @@ import (
 // which turns all of these into ErrCorrupt. Two things cannot be recovered: the
 // exhaustion of the stack and a panic on one of bbolt's own goroutines. The
 // check of the skeleton at open (CheckBolt) rules out the damage that leads to
-// either, and our own reads (cursor.go) cannot do either. One case is left: a branch
-// page comes to point at itself while its file is open, and bbolt's own code meets it
-// in package log. Then Go's stack limit ends the process, without exit code 11; the
-// next start ends with that code.
+// either, and our own reads (cursor.go) cannot do either.
 
 // Guarded runs fn, which touches the pages of the bbolt file at path, and returns
 // damage as ErrCorrupt. Slices from fn may be read outside once fn has read them whole,

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"unsafe"
 
@@ -20,34 +21,48 @@ type mapped struct {
 	data      []byte // all pages of this state
 	pageSize  uint64
 	highWater pageID
-	free      pageID  // of the freelist; 0: its meta page is damaged
-	unused    pageSet // the pages on the freelist; empty if the freelist is missing or damaged
+	free      pageID // of the freelist; 0: there is none, or its meta page is damaged
+	// unused has the pages on the freelist. It is nil if the freelist is missing, damaged or not read.
+	unused interface{ has(pageID) bool }
 }
 
-// newMapped returns the pages that tx sees. They are valid while tx is open:
-// the map never moves (DB.options), and bbolt does not reuse the pages. No commit may have
-// followed the one that tx sees: it would overwrite the meta pages.
-func newMapped(path string, tx *bbolt.Tx) mapped {
+// newMapped returns the pages that tx sees, without its own changes. They are valid while tx is
+// open: the map does not move, and bbolt does not reuse the pages.
+func newMapped(tx *bbolt.Tx) mapped {
 	info := tx.DB().Info()
 	// Info returns, as a number, the address of a map that the garbage collector does
 	// not own.
 	base := *(**byte)(unsafe.Pointer(&info.Data))
 	pageSize := uint64(info.PageSize)
-	m := mapped{
-		path:      path,
+	return mapped{
+		path:      tx.DB().Path(),
 		data:      unsafe.Slice(base, tx.Size()),
 		pageSize:  pageSize,
 		highWater: uint64(tx.Size()) / pageSize,
 	}
+}
+
+// directoryOf returns the root of the bucket whose rows are the other buckets.
+func directoryOf(tx *bbolt.Tx) treeRoot { return treeRoot{id: uint64(tx.Cursor().Bucket().Root())} }
+
+// checkMetas checks both meta pages, while no commit is under way. If the newer one is damaged,
+// bbolt begins a transaction from the older one, and so undoes the last commit without a word.
+func (m *mapped) checkMetas() error {
 	for i := range uint64(2) {
-		if meta, _, err := parseMeta(m.data[i*pageSize:]); err == nil && meta.txid == uint64(tx.ID()) {
+		if _, _, err := parseMeta(m.data[i*m.pageSize:]); err != nil {
+			return m.corrupt("meta page %d: %v", i, err)
+		}
+	}
+	return nil
+}
+
+// findFreelist sets m.free to the freelist of a commit, if a meta page still describes that commit.
+func (m *mapped) findFreelist(txid uint64) {
+	for i := range uint64(2) {
+		if meta, _, err := parseMeta(m.data[i*m.pageSize:]); err == nil && meta.txid == txid && meta.freelist != noFreelist {
 			m.free = meta.freelist
 		}
 	}
-	if free, err := m.freelist(); err == nil { // Check and Scrub report a damaged freelist
-		m.unused = free.set(m.highWater)
-	}
-	return m
 }
 
 // freelist returns the free pages. It aliases the map.
@@ -66,7 +81,7 @@ func (m *mapped) freelist() (freelist, error) {
 // page returns page id of a tree with its overflow, if its header is sound.
 func (m *mapped) page(id pageID) (page, error) {
 	// A free page may be an outdated copy of the right page, with the same first key and valid checksums.
-	if m.unused.has(id) {
+	if m.unused != nil && m.unused.has(id) {
 		return page{}, m.corrupt("page %d is referred to but is free", id)
 	}
 	p, err := m.anyPage(id)
@@ -141,6 +156,31 @@ func (m *mapped) child(parent page, i int) (page, error) {
 		return page{}, m.corrupt("page %d does not begin with the key that page %d gives it", id, parent.id)
 	}
 	return p, nil
+}
+
+// depth returns how many pages lie on the way to each row of a tree. One damaged page number cannot
+// shorten both the way to the first row and the way to the last.
+func (m *mapped) depth(root treeRoot) (int, error) {
+	if root.id == 0 {
+		return 1, nil
+	}
+	left, right := root.id, root.id
+	for depth := 1; depth <= maxDepth; depth++ {
+		l, leftErr := m.anyPage(left)
+		r, rightErr := m.anyPage(right)
+		if err := cmp.Or(leftErr, rightErr); err != nil {
+			return 0, err
+		}
+		if l.flags() == flagLeaf && r.flags() == flagLeaf {
+			return depth, nil
+		}
+		if l.flags() != flagBranch || r.flags() != flagBranch || r.count() == 0 {
+			break
+		}
+		_, left, _, _ = l.branchElem(0)
+		_, right, _, _ = r.branchElem(r.count() - 1)
+	}
+	return 0, m.corrupt("page %d: the first and the last leaf of its tree do not lie equally deep", root.id)
 }
 
 // search returns the index of the first key of a page that is not less than

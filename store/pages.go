@@ -68,6 +68,20 @@ func (p page) overflow() uint32 { return native.Uint32(p.buf[12:]) }
 // changed, is damage.
 func (p page) rowStart() uint64 { return uint64(pageHeader + p.count()*elemSize) }
 
+// startOf returns where the key of element i must start: at the end of the row before. With the
+// page's count, it returns where all rows end.
+func (p page) startOf(i int) uint64 {
+	if i == 0 {
+		return p.rowStart()
+	}
+	if p.flags() == flagBranch {
+		key, _, start, _ := p.branchElem(i - 1)
+		return start + uint64(len(key))
+	}
+	key, value, _, start, _ := p.leafElem(i - 1)
+	return start + uint64(len(key)+len(value))
+}
+
 // branchElem returns key and child of element i, and where its key starts. It
 // is false if any of it is outside the page.
 func (p page) branchElem(i int) (key []byte, child pageID, start uint64, ok bool) {

@@ -87,14 +87,24 @@ type fileSource struct {
 	cursor cursor // without pages: not started
 	key    []byte
 	raw    []byte
+	opened []byte // the value in raw; nil: it is large, and not checked yet
 }
 
+// next checks the row at once. A damaged key could end the scan early, or let it pass the row.
 func (s *fileSource) next() (_ []byte, err error) {
 	defer recoverCorrupt(&err, s.f.db.path, debug.SetPanicOnFault(true))
 	if err := s.move(); err != nil || !s.cursor.valid() {
 		return nil, err
 	}
-	if s.key, s.raw, err = s.cursor.row(); err != nil || !s.it.inside(s.key) {
+	if s.key, s.raw, err = s.cursor.row(); err != nil {
+		return nil, err
+	}
+	if len(s.raw) > largeRow {
+		s.opened, err = nil, s.f.checkKey(s.it.table, s.key, s.raw)
+	} else {
+		s.opened, err = s.f.open(s.it.table, s.key, s.raw)
+	}
+	if err != nil || !s.it.inside(s.key) {
 		return nil, err
 	}
 	return s.key, nil
@@ -125,6 +135,9 @@ func (s *fileSource) move() error {
 }
 
 func (s *fileSource) value() (value []byte, err error) {
+	if s.opened != nil {
+		return s.opened, nil
+	}
 	defer recoverCorrupt(&err, s.f.db.path, debug.SetPanicOnFault(true))
 	return s.f.open(s.it.table, s.key, s.raw)
 }
