@@ -151,11 +151,23 @@ type tables struct {
 	machines map[string]store.Table
 }
 
-// Open opens or creates the state in a directory, which must exist. It removes any events that the journal has beyond
-// the last position in the state file. The caller must apply the Raft entries after AppliedIndex again.
+// Open is Prepare and then Recover.
+func Open(dir string, cfg Config) (*State, error) {
+	c, err := Prepare(dir, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Recover(); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+// Prepare opens or creates the state in a directory, which must exist, and checks the journal without changing it.
+// Until Recover has succeeded, views have the state's rows but no events, and nothing may be applied.
 //
 // Errors wrap store.ErrCorrupt if the state or the journal are damaged or do not fit together.
-func Open(dir string, cfg Config) (*State, error) {
+func Prepare(dir string, cfg Config) (*State, error) {
 	if cfg.SegmentBytes == 0 {
 		cfg.SegmentBytes = DefaultSegmentBytes
 	}
@@ -191,15 +203,27 @@ func Open(dir string, cfg Config) (*State, error) {
 		c.window.close()
 		return nil, errors.Join(fmt.Errorf("load state: %w", err), db.Close())
 	}
-	c.journal, err = log.Open(filepath.Join(dir, JournalDir), c.meta.Mark, log.Config{
+	c.journal, err = log.Prepare(filepath.Join(dir, JournalDir), c.meta.Mark, log.Config{
 		SegmentBytes: c.segmentBytes, MaxOpen: cfg.MaxOpen, InMemory: cfg.InMemory, Seam: cfg.Seam, Logger: cfg.Logger,
 	})
 	if err != nil {
 		c.window.close()
 		return nil, errors.Join(fmt.Errorf("open journal: %w", err), db.Close())
 	}
-	c.journal.Retain(c.meta.Mark.First, c.purges.Copy())
 	return c, nil
+}
+
+// JournalAhead reports whether Recover would remove events. Call it between Prepare and Recover.
+func (c *State) JournalAhead() bool { return c.journal.Ahead() }
+
+// Recover removes any events that the journal has beyond the last position in the state file. The caller must apply
+// the Raft entries after AppliedIndex again.
+func (c *State) Recover() error {
+	if err := c.journal.Recover(); err != nil {
+		return err
+	}
+	c.journal.Retain(c.meta.Mark.First, c.purges.Copy())
+	return nil
 }
 
 // checkOrphans returns an error if dir has a journal but no state file. Opening it with a new, empty state would

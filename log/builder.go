@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 // runBuilder collects the posting lists of the records that no run covers yet, as
@@ -116,7 +117,7 @@ func (b *runBuilder) write(tx *bbolt.Tx, buf *buffer) (run, error) {
 		}
 		positions = positions[n:]
 	}
-	return r, nil
+	return r, store.RecordEnds(bucket)
 }
 
 // sort puts the lists into the order of their keys and returns the positions of

@@ -1,97 +1,55 @@
 package log
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 // cut removes the records after last from a segment and from its posting lists, in one
 // synced transaction. A segment that was sealed is active again: the merged run becomes
-// its first. At most one flush is cut, so cut visits only the lists of the removed
+// its first. At most one flush is cut, so cut decodes only the lists of the removed
 // records, not all.
 func cut(s *segment, h *header, last event.Position) error {
 	return s.update(func(tx *bbolt.Tx) error {
-		c := cutter{segment: s, tx: tx, last: last}
+		before, err := s.writerFile(tx)
+		if err != nil {
+			return err
+		}
+		c := cutter{segment: s, tx: tx, before: before, last: last}
 		return c.cut(h)
 	})
 }
 
 type cutter struct {
 	*segment
-	tx   *bbolt.Tx
-	last event.Position
+	tx     *bbolt.Tx
+	before *file // the segment without the changes of tx
+	last   event.Position
 }
 
 func (c *cutter) cut(h *header) error {
-	if h.sealed {
-		if err := c.unseal(h); err != nil {
-			return err
-		}
-	} else if err := deleteBuckets(c.tx, kindMerged); err != nil {
-		return err
-	}
-	if h.last != c.last {
-		if err := c.shortenTo(h); err != nil {
-			return err
-		}
-	}
-	return c.finish(h)
-}
-
-// shortenTo removes the records after last from lists, rows and the header's counts.
-func (c *cutter) shortenTo(h *header) error {
-	names, err := c.measure(h)
+	lists, err := c.measure(h)
 	if err != nil {
 		return err
 	}
-	if err := c.cutRuns(h, names); err != nil {
+	if err := c.cutRuns(h, lists); err != nil {
 		return err
 	}
-	return c.cutRecords()
-}
-
-// finish writes the header. The digest of the rows that are left cannot be had
-// from that of more of them, so they are read once.
-func (c *cutter) finish(h *header) (err error) {
-	if _, h.digest, err = c.writerFile(c.tx).digests(h.first, h.last); err != nil {
+	if err := c.cutRecords(h); err != nil {
 		return err
 	}
 	return writeHeader(c.tx, h)
-}
-
-// unseal makes the merged run one like others. bbolt cannot rename a bucket, so
-// the rows are copied.
-func (c *cutter) unseal(h *header) error {
-	r := run{h.first, h.last}
-	from := c.tx.Bucket(r.name(kindMerged))
-	if from == nil {
-		return corrupt(c.path, "", r.name(kindMerged), "the merged run is missing")
-	}
-	to, err := c.tx.CreateBucket(r.name(kindRun))
-	if err != nil {
-		return fmt.Errorf("create run: %w", err)
-	}
-	to.FillPercent = 1
-	cursor := from.Cursor()
-	for key, value := cursor.First(); key != nil; key, value = cursor.Next() {
-		if err := to.Put(key, value); err != nil {
-			return fmt.Errorf("copy run: %w", err)
-		}
-	}
-	h.sealed, h.digest = false, digest{} // cut makes it anew
-	return deleteBuckets(c.tx, kindMerged)
 }
 
 // measure subtracts the removed records from the header, and returns the lists of those
 // that runs cover.
 func (c *cutter) measure(h *header) (map[string]struct{}, error) {
 	lists := make(map[string]struct{})
-	f := c.writerFile(c.tx)
+	f := c.before
 	var gone, goneIndexed int64
 	err := f.scanRecords(c.last+1, h.last, func(r *Record, frame []byte) error {
 		gone += int64(len(frame))
@@ -118,61 +76,60 @@ func (c *cutter) measure(h *header) (map[string]struct{}, error) {
 	return lists, nil
 }
 
-// cutRuns removes the positions after last from the runs.
+// cutRuns removes the positions after last from the runs, and makes a merged run one like others.
 func (c *cutter) cutRuns(h *header, lists map[string]struct{}) error {
-	runs, err := runsOf(c.tx, kindRun, h.first, h.indexed)
+	kind := kindRun
+	if h.sealed {
+		kind = kindMerged
+	}
+	runs, err := c.before.runs(kind, h.indexed)
 	if err != nil {
-		return corrupt(c.path, "", nil, err.Error())
+		return err
 	}
 	for _, r := range runs {
-		if r.hi <= c.last {
+		if r.hi <= c.last && !h.sealed {
 			continue
 		}
 		if r.lo <= c.last {
-			if err := c.shorten(r, lists); err != nil {
+			if err := c.copyRun(kind, r, lists); err != nil {
 				return err
 			}
 		}
-		if err := c.tx.DeleteBucket(r.name(kindRun)); err != nil {
+		if err := c.tx.DeleteBucket(r.name(kind)); err != nil {
 			return fmt.Errorf("delete run: %w", err)
 		}
 	}
-	h.indexed = min(h.indexed, c.last)
-	return nil
+	h.indexed, h.sealed = min(h.indexed, c.last), false
+	return deleteBuckets(c.tx, kindMerged) // of a merge that was interrupted
 }
 
-// shorten copies a run up to last.
-func (c *cutter) shorten(r run, lists map[string]struct{}) error {
-	from := c.tx.Bucket(r.name(kindRun))
+// copyRun copies a run up to last. bbolt cannot rename a bucket.
+func (c *cutter) copyRun(kind byte, r run, lists map[string]struct{}) error {
+	from, err := c.before.pages.WholeBucket(r.name(kind))
+	if err != nil {
+		return err
+	}
 	to, err := c.tx.CreateBucket(run{r.lo, c.last}.name(kindRun))
 	if err != nil {
 		return fmt.Errorf("create run: %w", err)
 	}
 	to.FillPercent = 1
-	cursor := from.Cursor()
-	for key, value := cursor.First(); key != nil; key, value = cursor.Next() {
-		list, first, err := splitPostingKey(key)
-		if err != nil {
-			return corrupt(c.path, "run", key, err.Error())
-		}
+	err = eachPosting(c.path, from.Cursor(), nil, func(key, value []byte) (bool, error) {
+		list := key[:len(key)-8]
 		if _, affected := lists[string(list)]; !affected {
-			if err := to.Put(key, value); err != nil {
-				return fmt.Errorf("copy run: %w", err)
-			}
-			continue
-		}
-		if first > c.last {
-			continue
+			return true, to.Put(key, value)
 		}
 		positions, err := decodePostings(nil, key, value)
 		if err != nil {
-			return corrupt(c.path, "run", key, err.Error())
+			return false, corrupt(c.path, "run", key, err.Error())
 		}
-		if _, err := putPostings(to.Put, nil, list, upTo(positions, c.last)); err != nil {
-			return fmt.Errorf("cut run: %w", err)
-		}
+		_, err = putPostings(to.Put, nil, list, upTo(positions, c.last))
+		return true, err
+	})
+	if err != nil {
+		return fmt.Errorf("copy run: %w", err)
 	}
-	return nil
+	return store.RecordEnds(to)
 }
 
 func upTo(positions []event.Position, last event.Position) []event.Position {
@@ -182,33 +139,30 @@ func upTo(positions []event.Position, last event.Position) []event.Position {
 	return positions
 }
 
-// cutRecords removes the rows after last and shortens the one that it stands in.
-func (c *cutter) cutRecords() error {
-	bucket := c.tx.Bucket(bucketRecords)
+// cutRecords removes the rows after last and shortens the one that it stands in. The digest of the
+// rows that are left cannot be had from that of more of them, so they are read once.
+func (c *cutter) cutRecords(h *header) (err error) {
+	f, bucket := c.before, c.tx.Bucket(bucketRecords)
 	bucket.FillPercent = 1
-	f := c.writerFile(c.tx)
 	if err := f.load(c.last); err != nil {
 		return err
 	}
-	var drop [][]byte
-	for key, _ := f.cursor.Next(); key != nil; key, _ = f.cursor.Next() {
-		drop = append(drop, bytes.Clone(key))
-	}
+	lastRow := f.chunk.first
 	if f.chunk.last() > c.last {
-		key := positionKey(f.chunk.first)
-		value := append(make([]byte, hashBytes), f.chunk.body[:f.chunk.ends[c.last-f.chunk.first]]...)
-		sealChunk(f.chunk.first, value)
-		if err := bucket.Put(key, value); err != nil {
+		value := append(make([]byte, hashBytes), f.chunk.body[:f.chunk.ends[c.last-lastRow]]...)
+		sealChunk(lastRow, value)
+		if err := bucket.Put(positionKey(lastRow), value); err != nil {
 			return fmt.Errorf("shorten row: %w", err)
 		}
 	}
-	for _, key := range drop {
-		if binary.BigEndian.Uint64(key) <= uint64(c.last) {
-			return corrupt(c.path, string(bucketRecords), key, "rows are out of order")
+	for f.chunk.last() < f.header.last {
+		if err := f.load(f.chunk.last() + 1); err != nil {
+			return err
 		}
-		if err := bucket.Delete(key); err != nil {
+		if err := bucket.Delete(positionKey(f.chunk.first)); err != nil {
 			return fmt.Errorf("delete row: %w", err)
 		}
 	}
-	return nil
+	h.digest, err = f.digest(h.first, lastRow-1)
+	return err
 }

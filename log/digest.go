@@ -30,18 +30,18 @@ func (d digest) next(first event.Position, hash uint64) digest {
 	return sha256.Sum256(b[:])
 }
 
-// digests reads and checks the rows of [first, last], which begins with a row and
-// ends with one, and returns the digest of all rows and of all but the last.
-func (f *file) digests(first, last event.Position) (all, complete digest, err error) {
+// digest reads and checks the rows of [first, last], which begins with a row and
+// ends with one, and returns their digest.
+func (f *file) digest(first, last event.Position) (d digest, err error) {
 	for p := first; p <= last; p = f.chunk.last() + 1 {
 		if err := f.load(p); err != nil {
-			return all, complete, err
+			return d, err
 		}
 		if f.chunk.first != p || f.chunk.last() > last {
-			return all, complete, corrupt(f.segment.path, string(bucketRecords), positionKey(f.chunk.first),
+			return d, corrupt(f.segment.path, string(bucketRecords), positionKey(f.chunk.first),
 				fmt.Sprintf("a row of %d-%d where one should begin at %d, the last at %d", f.chunk.first, f.chunk.last(), p, last))
 		}
-		complete, all = all, all.next(p, f.chunk.hash)
+		d = d.next(p, f.chunk.hash)
 	}
-	return all, complete, nil
+	return d, nil
 }

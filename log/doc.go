@@ -81,12 +81,13 @@
 //
 // The journal is flushed before the state, and the state holds the Mark up to which it
 // knows the journal. Opening brings the journal back to the mark, since all beyond it
-// comes again from the replicated log:
+// comes again from the replicated log. Prepare only checks, so that the caller can make
+// sure of that before Recover cuts anything:
 //
 //	crash                              at open
 //	before the segment's commit        replay
 //	segment committed, state not       cut the journal to the mark, replay
-//	after a roll or a seal             delete newer files, unseal, cut, replay
+//	after a roll or a seal             unseal, cut, delete newer files, replay
 //	while sealing, roll in the state   begin to seal anew
 //	while packing                      delete the copy; the plain file counts
 //	packed, the state ends within      write it plain again, unseal, cut, replay
@@ -123,10 +124,11 @@
 // Damage comes out as store.ErrCorrupt with the file's name, never as a gap or a
 // wrong record: rows by their CRC, missing chunks by position, damaged keys of
 // posting lists by looking at both neighbours of where a search ended (probe),
-// damaged pages by turning bbolt's panics and memory faults into errors (guarded).
-// Readers do not notice a posting row that vanished whole with an intact page around
-// it. Scrub does: it reads a sealed segment whole and compares its digest and its
-// posting lists, before somebody needs the damaged part.
+// damaged pages by the cursors of store.BoltPages, and memory faults by guarded. Each bucket of
+// posting lists has a checksum of its first and last key (store.RecordEnds), so that a damaged
+// page number cannot pass a part of the bucket off as the whole. Seals, cuts and packing read in
+// the same way, and so never copy a loss into sound pages. Scrub reads a sealed segment whole and
+// compares its digest and its posting lists, before somebody needs the damaged part.
 //
 // # Concurrency
 //

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 // file reads records of one segment within one transaction. The zero file is
@@ -15,9 +16,10 @@ import (
 type file struct {
 	segment *segment
 	tx      *bbolt.Tx
+	pages   *store.BoltPages
 	header  header
-	cursor  *bbolt.Cursor
-	chunk   chunk // verified; empty before the first load
+	cursor  *store.BoltCursor // of the records
+	chunk   chunk             // verified; empty before the first load
 }
 
 func (f *file) open(s *segment) error {
@@ -25,18 +27,26 @@ func (f *file) open(s *segment) error {
 	if err != nil {
 		return err
 	}
-	err = guarded(s.path, func() (err error) {
-		if f.header, err = s.readHeader(tx); err != nil {
-			return err
-		}
-		f.cursor = tx.Bucket(bucketRecords).Cursor()
-		return nil
-	})
-	if err != nil {
+	if err := guarded(s.path, func() error { return f.read(s, tx) }); err != nil {
 		s.end(tx)
 		return err
 	}
-	f.segment, f.tx = s, tx
+	f.tx = tx
+	return nil
+}
+
+// read finds the header and the records that a transaction has begun with.
+func (f *file) read(s *segment, tx *bbolt.Tx) error {
+	pages := store.NewBoltPages(tx)
+	h, err := s.readHeader(pages)
+	if err != nil {
+		return err
+	}
+	records, err := pages.Bucket(bucketRecords)
+	if err != nil {
+		return err
+	}
+	f.segment, f.pages, f.header, f.cursor = s, pages, h, records.Cursor()
 	f.chunk.ends = f.chunk.ends[:0]
 	return nil
 }
@@ -44,7 +54,7 @@ func (f *file) open(s *segment) error {
 func (f *file) close() {
 	if f.tx != nil {
 		f.segment.end(f.tx)
-		f.segment, f.tx, f.cursor = nil, nil, nil
+		f.segment, f.tx, f.pages, f.cursor = nil, nil, nil, nil
 		f.chunk.body, f.chunk.ends = nil, f.chunk.ends[:0]
 	}
 }
@@ -67,19 +77,11 @@ func (f *file) record(p event.Position) (Record, error) {
 // load makes the chunk with p the current one. There is no gap between chunks:
 // the one beside the last must go on where that ended.
 func (f *file) load(p event.Position) error {
-	var key, value []byte
-	switch {
-	case len(f.chunk.ends) > 0 && p == f.chunk.last()+1:
-		key, value = f.cursor.Next()
-	case len(f.chunk.ends) > 0 && p == f.chunk.first-1:
-		key, value = f.cursor.Prev()
-	default:
-		want := positionKey(p)
-		if key, value = f.cursor.Seek(want); len(key) != 8 || binary.BigEndian.Uint64(key) != uint64(p) {
-			key, value = f.cursor.Prev()
-		}
-	}
+	key, value, err := f.move(p)
 	f.chunk.ends = f.chunk.ends[:0]
+	if err != nil {
+		return err
+	}
 	if key == nil {
 		return f.hole(p)
 	}
@@ -92,6 +94,21 @@ func (f *file) load(p event.Position) error {
 		return f.hole(p)
 	}
 	return nil
+}
+
+// move returns the row that must have p.
+func (f *file) move(p event.Position) (key, value []byte, err error) {
+	switch {
+	case len(f.chunk.ends) > 0 && p == f.chunk.last()+1:
+		return f.cursor.Next()
+	case len(f.chunk.ends) > 0 && p == f.chunk.first-1:
+		return f.cursor.Prev()
+	}
+	key, value, err = f.cursor.Seek(positionKey(p))
+	if err != nil || len(key) == 8 && binary.BigEndian.Uint64(key) == uint64(p) {
+		return key, value, err
+	}
+	return f.cursor.Prev()
 }
 
 func (f *file) hole(p event.Position) error {
@@ -129,7 +146,9 @@ func (f *file) scanRecords(lo, hi event.Position, fn func(r *Record, frame []byt
 	return nil
 }
 
-// writerFile returns a file over a transaction that writes.
-func (s *segment) writerFile(tx *bbolt.Tx) *file {
-	return &file{segment: s, tx: tx, cursor: tx.Bucket(bucketRecords).Cursor()}
+// writerFile returns the file as it was when a transaction that writes began. It needs no close. A
+// writer calls it first, because it checks the pages that a new header and new records replace.
+func (s *segment) writerFile(tx *bbolt.Tx) (*file, error) {
+	f := &file{}
+	return f, f.read(s, tx)
 }

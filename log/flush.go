@@ -156,6 +156,10 @@ func (h *header) add(records []Record) {
 // page is written anew anyway, and so rows do not depend on the flushes.
 func (j *Journal) putRecords(tx *bbolt.Tx, h *header, records []Record) error {
 	s, before := j.active.segment, &j.active.header
+	f, err := s.writerFile(tx)
+	if err != nil {
+		return err
+	}
 	bucket := tx.Bucket(bucketRecords)
 	if bucket == nil {
 		return corrupt(s.path, string(bucketRecords), nil, "bucket is missing")
@@ -163,7 +167,6 @@ func (j *Journal) putRecords(tx *bbolt.Tx, h *header, records []Record) error {
 	bucket.FillPercent = 1 // rows come in order
 	w := chunkWriter{put: bucket.Put, buffer: &j.buffer, digest: before.digest}
 	if !before.empty() {
-		f := s.writerFile(tx)
 		if err := f.load(before.last); err != nil {
 			return err
 		}

@@ -82,6 +82,7 @@ type Journal struct {
 	pool *pool
 	// sealRows is how many posting rows a piece of sealing writes.
 	sealRows int
+	recovery *recovery // from Prepare until Recover has succeeded
 
 	current atomic.Pointer[snapshot] // replaced while mu is held
 
@@ -231,6 +232,9 @@ func (j *Journal) Close() error {
 		return nil
 	}
 	j.closed = true
+	if j.recovery != nil {
+		return j.abandon()
+	}
 	var errs []error
 	segments := j.current.Load().segments
 	if n := len(segments); j.active.segment != nil && (n == 0 || segments[n-1].segment != j.active.segment) {

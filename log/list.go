@@ -5,9 +5,8 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"go.etcd.io/bbolt"
-
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 // finder yields ascending positions, descending if it was made for reading in
@@ -23,7 +22,7 @@ type finder interface {
 // listReader reads one posting list.
 type listReader struct {
 	path    string
-	cursor  *bbolt.Cursor
+	cursor  *store.BoltCursor
 	prefix  []byte // the rows' keys without the position
 	reverse bool
 
@@ -111,36 +110,4 @@ func (l *listReader) size() (uint64, error) {
 // afterList returns a key after all rows of a list.
 func afterList(prefix []byte) []byte {
 	return append(bytes.Clone(prefix), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
-}
-
-// place is where a key stands, or would stand, among the rows of a bucket.
-type place struct {
-	key, value          []byte // the first row at or after it, nil at the end
-	before, valueBefore []byte // the row before; not read where key is there
-}
-
-// probe seeks target. A damaged key would hide its row, or send the search
-// astray, without any error; but then the search ends beside that key, or between
-// rows that are out of order. So both neighbours are checked.
-func probe(path string, cursor *bbolt.Cursor, target []byte) (p place, err error) {
-	if p.key, p.value = cursor.Seek(target); p.key != nil {
-		if _, err := openRow(p.key, p.value); err != nil {
-			return p, corrupt(path, "postings", p.key, err.Error())
-		}
-		switch bytes.Compare(p.key, target) {
-		case -1:
-			return p, corrupt(path, "postings", p.key, "rows are out of order")
-		case 0:
-			return p, nil
-		}
-	}
-	if p.before, p.valueBefore = cursor.Prev(); p.before != nil {
-		if _, err := openRow(p.before, p.valueBefore); err != nil {
-			return p, corrupt(path, "postings", p.before, err.Error())
-		}
-		if bytes.Compare(p.before, target) >= 0 {
-			return p, corrupt(path, "postings", p.before, "rows are out of order")
-		}
-	}
-	return p, nil
 }

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 // mergePositions is how many positions of a list stand in memory before they are written. A list
@@ -26,24 +27,19 @@ type merger struct {
 }
 
 // step merges about maxRows more rows and reports whether that was all.
-func (m *merger) step(tx *bbolt.Tx, maxRows int) (all bool, err error) {
-	runs, err := runsOf(tx, kindRun, m.first, m.last)
-	if err != nil {
-		return false, corrupt(m.path, "", nil, err.Error())
-	}
-	target, err := m.target(tx)
+func (m *merger) step(tx *bbolt.Tx, f *file, maxRows int) (all bool, err error) {
+	sources, err := m.sources(f)
 	if err != nil {
 		return false, err
 	}
-	sources := make([]*source, len(runs))
-	for i, r := range runs {
-		sources[i] = &source{cursor: tx.Bucket(r.name(kindRun)).Cursor()}
-		sources[i].start(m.done)
+	target, err := m.target(tx, f)
+	if err != nil {
+		return false, err
 	}
 	for rows := 0; rows < maxRows; {
 		list := smallest(sources)
 		if list == nil {
-			return true, nil
+			return true, store.RecordEnds(target)
 		}
 		m.done = append(m.done[:0], list...)
 		n, err := m.mergeList(target, sources, m.done)
@@ -52,11 +48,35 @@ func (m *merger) step(tx *bbolt.Tx, maxRows int) (all bool, err error) {
 		}
 		rows += n
 	}
-	return false, nil
+	return false, store.RecordEnds(target)
+}
+
+// sources returns the runs, each at its first row that is not merged yet.
+func (m *merger) sources(f *file) ([]*postingRows, error) {
+	runs, err := f.runs(kindRun, m.last)
+	if err != nil {
+		return nil, err
+	}
+	var start []byte
+	if m.done != nil {
+		start = afterList(m.done)
+	}
+	sources := make([]*postingRows, len(runs))
+	for i, r := range runs {
+		bucket, err := f.pages.WholeBucket(r.name(kindRun))
+		if err != nil {
+			return nil, err
+		}
+		sources[i] = &postingRows{path: m.path, cursor: bucket.Cursor()}
+		if err := sources[i].seek(start); err != nil {
+			return nil, err
+		}
+	}
+	return sources, nil
 }
 
 // mergeList writes a list's positions out of all sources, which are in order, and moves them past it.
-func (m *merger) mergeList(target *bbolt.Bucket, sources []*source, list []byte) (rows int, err error) {
+func (m *merger) mergeList(target *bbolt.Bucket, sources []*postingRows, list []byte) (rows int, err error) {
 	write := func() error {
 		n, err := putPostings(target.Put, m.buffer, list, m.scratch)
 		if err != nil {
@@ -67,7 +87,7 @@ func (m *merger) mergeList(target *bbolt.Bucket, sources []*source, list []byte)
 	}
 	var last event.Position
 	for _, s := range sources {
-		for ; bytes.Equal(s.list(), list); s.key, s.value = s.cursor.Next() {
+		for bytes.Equal(s.list(), list) {
 			before := len(m.scratch)
 			if m.scratch, err = decodePostings(m.scratch, s.key, s.value); err == nil && m.scratch[before] <= last {
 				err = errPostings
@@ -81,6 +101,9 @@ func (m *merger) mergeList(target *bbolt.Bucket, sources []*source, list []byte)
 					return 0, err
 				}
 			}
+			if err := s.next(); err != nil {
+				return 0, err
+			}
 		}
 	}
 	err = write()
@@ -89,13 +112,15 @@ func (m *merger) mergeList(target *bbolt.Bucket, sources []*source, list []byte)
 
 // target returns the bucket to merge into. The first step makes it anew and deletes the
 // rest of an interrupted merge.
-func (m *merger) target(tx *bbolt.Tx) (*bbolt.Bucket, error) {
+func (m *merger) target(tx *bbolt.Tx, f *file) (*bbolt.Bucket, error) {
+	name := run{m.first, m.last}.name(kindMerged)
 	if m.done == nil {
 		if err := deleteBuckets(tx, kindMerged); err != nil {
 			return nil, err
 		}
+	} else if _, err := f.pages.WholeBucket(name); err != nil { // new rows must not cover up damage
+		return nil, err
 	}
-	name := run{m.first, m.last}.name(kindMerged)
 	bucket, err := tx.CreateBucketIfNotExists(name)
 	if err != nil {
 		return nil, fmt.Errorf("create merged run of %s: %w", m.path, err)
@@ -119,30 +144,7 @@ func deleteBuckets(tx *bbolt.Tx, kind byte) error {
 	return nil
 }
 
-// source is a run on its way into the merge.
-type source struct {
-	cursor     *bbolt.Cursor
-	key, value []byte // nil: at the end
-}
-
-// start moves to the first row after list, nil to the first of all.
-func (s *source) start(list []byte) {
-	if list == nil {
-		s.key, s.value = s.cursor.First()
-		return
-	}
-	s.key, s.value = s.cursor.Seek(afterList(list))
-}
-
-// list returns the list that the source is at, nil at the end.
-func (s *source) list() []byte {
-	if len(s.key) < 8 {
-		return nil
-	}
-	return s.key[:len(s.key)-8]
-}
-
-func smallest(sources []*source) []byte {
+func smallest(sources []*postingRows) []byte {
 	var least []byte
 	for _, s := range sources {
 		if list := s.list(); list != nil && (least == nil || bytes.Compare(list, least) < 0) {

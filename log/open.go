@@ -4,27 +4,35 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
 
-// Open opens the journal in dir, which it creates if missing, and brings it to mark,
-// which the state holds: records above it, left by a crash, are cut off in a synced
-// transaction (cut.go), segments that begin above it are deleted, and so are those that
-// end below mark.First. Then the journal and the state agree, and the log is replayed
-// onto both.
+// Open is Prepare and then Recover.
+func Open(dir string, mark Mark, cfg Config) (*Journal, error) {
+	j, err := Prepare(dir, mark, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if err := j.Recover(); err != nil {
+		return nil, errors.Join(err, j.Close())
+	}
+	return j, nil
+}
+
+// Prepare checks that the journal in dir can be brought to mark, which the state holds. It changes
+// no file. The journal reads as empty, and must not be written to, until Recover has succeeded.
 //
 // A journal that ends below the mark is ErrBehind. Damage, a missing segment and
 // a disagreement with the mark are store.ErrCorrupt, a segment of a newer version
-// is store.ErrFormat; they are met before anything is deleted or cut.
-func Open(dir string, mark Mark, cfg Config) (*Journal, error) {
+// is store.ErrFormat.
+func Prepare(dir string, mark Mark, cfg Config) (*Journal, error) {
 	cfg, err := cfg.normalised()
 	if err != nil {
 		return nil, err
@@ -33,179 +41,79 @@ func Open(dir string, mark Mark, cfg Config) (*Journal, error) {
 		return nil, err
 	}
 	j := &Journal{dir: dir, cfg: cfg, pool: newPool(cfg.MaxOpen), sealRows: defaultSealRows, packing: make(turn, 1)}
-	if err := j.open(mark); err != nil {
-		err = fmt.Errorf("open journal: %w", err)
-		if j.active.segment != nil {
-			err = errors.Join(err, j.active.close())
-		}
-		if j.sealing != nil {
-			err = errors.Join(err, j.sealing.close())
-		}
-		j.pool.close()
-		return nil, err
+	j.recovery = &recovery{mark: mark}
+	j.current.Store(&snapshot{})
+	if err := j.prepare(j.recovery); err != nil {
+		return nil, errors.Join(fmt.Errorf("open journal: %w", err), j.Close())
 	}
 	return j, nil
 }
 
-func (j *Journal) open(mark Mark) error {
+func (j *Journal) prepare(r *recovery) error {
 	if j.cfg.InMemory {
-		return errors.Join(new(openPlan).missing(mark), j.start(mark, nil))
+		return r.missing(r.mark)
 	}
-	if err := j.makeDir(j.dir); err != nil {
-		return err
-	}
-	firsts, err := j.list()
+	firsts, unfinished, err := j.list()
 	if err != nil {
 		return err
 	}
-	plan := planOpen(firsts, mark)
-	if err := plan.missing(mark); err != nil {
+	r.openPlan, r.unfinished = planOpen(firsts, r.mark), unfinished
+	if err := r.missing(r.mark); err != nil {
 		return fmt.Errorf("%s: %w", j.dir, err)
 	}
-	// Check the segments that stay before deleting any.
-	segments, err := j.checkSealed(plan.keep)
-	if err != nil {
+	if r.sealed, err = j.checkSealed(r.keep); err != nil || r.mark.Segment == 0 {
 		return err
 	}
-	if mark.Segment != 0 {
-		if err := j.openActive(mark); err != nil {
-			return err
-		}
+	if err := j.openActive(r.mark.Segment); err != nil {
+		return err
 	}
-	// A crash in between does no harm: the rest goes at the next open.
-	for _, first := range slices.Concat(plan.above, plan.below) {
-		j.cfg.Logger.Info("deleting a segment outside of the mark", "first", uint64(first), "mark", mark)
-		if err := store.Remove(j.cfg.Seam, filepath.Join(j.dir, segmentName(first))); err != nil {
-			return fmt.Errorf("delete segment: %w", err)
-		}
-	}
-	return j.start(mark, segments)
+	return j.checkActive(r.mark)
 }
 
-// start cuts the active segment and makes the first snapshot.
-func (j *Journal) start(mark Mark, segments []segmentState) error {
-	s := &snapshot{mark: mark, segments: segments, durable: mark.Last}
-	j.signer = newSigner(mark.Last)
-	if mark.Segment != 0 {
-		if err := j.cutActive(mark); err != nil {
-			return err
-		}
-		s.segments = append(s.segments, j.active)
-		j.signer = newSigner(j.active.header.indexed)
-		j.lists.begin(j.signer.base + 1)
-		if err := j.sign(j.signer.base+1, mark.Last); err != nil {
-			return err
-		}
+// openActive opens the segment that the mark ends in. A packed one is opened only to be read.
+func (j *Journal) openActive(first event.Position) (err error) {
+	j.active.segment = newSegment(j.dir, first, j.pool, j.cfg.Seam)
+	if j.active.header, err = j.active.peekHeader(); err != nil || j.active.header.packed {
+		return err
 	}
-	s.signatures = j.signer.signatures
-	j.current.Store(s)
-	return nil
+	return j.active.openWritable(j.cfg.SegmentBytes)
 }
 
-// unpack makes the segment that begins at first plain, if it is packed. The mark ends in it, so
-// it is going to be written to. Only a file that came from elsewhere can be packed: an earlier
-// backup, or a node that was further, may have given it.
-func (j *Journal) unpack(first event.Position) error {
-	s := newSegment(j.dir, first, j.pool, j.cfg.Seam)
-	h, err := s.peekHeader()
-	if err != nil || !h.packed {
-		return err
-	}
-	if h.erased > 0 {
-		return corrupt(s.path, string(bucketHeader), keyHeader, "the state ends within a segment whose events were erased")
-	}
-	h.packed = false
-	_, err = s.rewrite(h, nil, func(int) error { return nil })
-	if err := errors.Join(err, s.close()); err != nil {
-		return fmt.Errorf("unpack segment: %w", err)
-	}
-	return store.Rename(j.cfg.Seam, store.TempPath(s.path), s.path)
-}
-
-// openActive opens the segment that the mark ends in.
-func (j *Journal) openActive(mark Mark) error {
-	if err := j.unpack(mark.Segment); err != nil {
-		return err
-	}
-	segment := newSegment(j.dir, mark.Segment, j.pool, j.cfg.Seam)
-	if err := segment.openWritable(j.cfg.SegmentBytes); err != nil {
-		return err
-	}
-	j.active = segmentState{segment: segment}
-	tx, err := segment.begin()
-	if err != nil {
-		return err
-	}
-	defer segment.end(tx)
-	err = guarded(segment.path, func() (err error) {
-		j.active.header, err = segment.readHeader(tx)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if last := j.active.header.last; last < mark.Last {
-		return fmt.Errorf("%s ends at %d, the state at %d: %w", segment.path, last, mark.Last, ErrBehind)
-	}
-	return nil
-}
-
-// cutActive cuts the active segment to the mark.
-func (j *Journal) cutActive(mark Mark) error {
-	h := &j.active.header
-	if h.last > mark.Last || h.sealed {
-		j.cfg.Logger.Info("cutting the journal to the state", "from", uint64(h.last), "to", uint64(mark.Last), "sealed", h.sealed)
-		if err := cut(j.active.segment, h, mark.Last); err != nil {
-			return fmt.Errorf("cut %s to %d: %w", j.active.path, mark.Last, err)
-		}
-	}
-	if h.bytes != mark.SegmentBytes {
-		return corrupt(j.active.path, string(bucketHeader), keyHeader,
-			fmt.Sprintf("%d bytes of records up to %d, the state counts %d", h.bytes, h.last, mark.SegmentBytes))
-	}
-	return nil
-}
-
-// sign makes the signatures of the records that no run covers, and begins the
-// lists of the next.
-func (j *Journal) sign(lo, hi event.Position) error {
-	if hi < lo {
-		return nil
-	}
+// checkActive checks that the active segment agrees with the mark, once its later records are cut.
+func (j *Journal) checkActive(mark Mark) error {
 	var f file
 	if err := f.open(j.active.segment); err != nil {
 		return err
 	}
 	defer f.close()
-	return guarded(j.active.path, func() error {
-		return f.scanRecords(lo, hi, func(r *Record, _ []byte) error {
-			j.signer.add(r)
-			j.lists.add(r)
+	h, path := &f.header, j.active.path
+	switch {
+	case h.last < mark.Last:
+		return fmt.Errorf("%s ends at %d, the state at %d: %w", path, h.last, mark.Last, ErrBehind)
+	case h.packed && h.erased > 0:
+		return corrupt(path, string(bucketHeader), keyHeader, "the state ends within a segment whose events were erased")
+	}
+	kept := h.bytes
+	err := guarded(path, func() error {
+		return f.scanRecords(mark.Last+1, h.last, func(_ *Record, frame []byte) error {
+			kept -= int64(len(frame))
 			return nil
 		})
 	})
+	if err == nil && kept != mark.SegmentBytes {
+		err = corrupt(path, string(bucketHeader), keyHeader,
+			fmt.Sprintf("%d bytes of records up to %d, the state counts %d", kept, mark.Last, mark.SegmentBytes))
+	}
+	return err
 }
 
-// makeDir makes a directory, durably, if it is missing.
-func (j *Journal) makeDir(dir string) error {
-	if _, err := os.Stat(dir); err == nil {
-		return nil
-	}
-	err := j.cfg.Seam.Do(fault.OpCreate, dir, func() error { return os.MkdirAll(dir, 0o700) })
-	if err != nil {
-		return fmt.Errorf("create directory: %w: %w", store.ErrIO, err)
-	}
-	return store.SyncDir(j.cfg.Seam, filepath.Dir(dir))
-}
-
-// list returns the first positions of the segment files, ascending, and deletes
-// the files of creations that a crash interrupted.
-func (j *Journal) list() ([]event.Position, error) {
+// list returns the first positions of the segment files, ascending, and the names of
+// the files whose creation a crash has interrupted.
+func (j *Journal) list() (firsts []event.Position, unfinished []string, err error) {
 	entries, err := os.ReadDir(j.dir)
-	if err != nil {
-		return nil, fmt.Errorf("list segments: %w: %w", store.ErrIO, err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, fmt.Errorf("list segments: %w: %w", store.ErrIO, err)
 	}
-	var firsts []event.Position
 	for _, e := range entries {
 		name := e.Name()
 		if first, ok := parseSegmentName(name); ok {
@@ -214,13 +122,11 @@ func (j *Journal) list() ([]event.Position, error) {
 		}
 		final, interrupted := strings.CutSuffix(name, store.TempPath(""))
 		if _, ok := parseSegmentName(final); !interrupted || !ok {
-			return nil, corrupt(filepath.Join(j.dir, name), "", nil, "is not a segment")
+			return nil, nil, corrupt(filepath.Join(j.dir, name), "", nil, "is not a segment")
 		}
-		if err := store.Remove(j.cfg.Seam, filepath.Join(j.dir, name)); err != nil {
-			return nil, err
-		}
+		unfinished = append(unfinished, name)
 	}
-	return firsts, nil // ReadDir sorts, and the names sort as the numbers do
+	return firsts, unfinished, nil // ReadDir sorts, and the names sort as the numbers do
 }
 
 // startChecks is how long a start checks segments. In the rest of a long history only headers are

@@ -3,13 +3,30 @@ package log
 import (
 	"bytes"
 
-	"go.etcd.io/bbolt"
+	"github.com/edri-io/edri/store"
 )
 
-// planRun returns a finder of the positions that q selects in one run's bucket, from
+// planRun returns a finder of the positions that q selects in one run, from
 // the posting lists alone; nil if there are none.
-func planRun(s *segment, r run, bucket *bbolt.Bucket, q *Query) (finder, error) {
-	p := planner{path: s.path, run: r, sets: &s.pool.sets, bucket: bucket, cursor: bucket.Cursor(), reverse: q.Reverse}
+func (f *file) planRun(kind byte, r run, q *Query) (finder, error) {
+	bucket, err := f.pages.WholeBucket(r.name(kind))
+	if err != nil {
+		return nil, err
+	}
+	p := planner{path: f.segment.path, run: r, sets: &f.segment.pool.sets, bucket: bucket, cursor: bucket.Cursor(), reverse: q.Reverse}
+	return p.plan(q)
+}
+
+type planner struct {
+	path    string
+	run     run
+	sets    *streamSets
+	bucket  store.BoltBucket
+	cursor  *store.BoltCursor
+	reverse bool
+}
+
+func (p *planner) plan(q *Query) (finder, error) {
 	var finders []finder
 	for i, name := range q.names() {
 		if name == "" {
@@ -36,15 +53,6 @@ func planRun(s *segment, r run, bucket *bbolt.Bucket, q *Query) (finder, error) 
 		finders = append(finders, f)
 	}
 	return intersect(finders)
-}
-
-type planner struct {
-	path    string
-	run     run
-	sets    *streamSets
-	bucket  *bbolt.Bucket
-	cursor  *bbolt.Cursor
-	reverse bool
 }
 
 func (p *planner) list(prefix []byte) *listReader {

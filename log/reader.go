@@ -201,16 +201,16 @@ func (r *Reader) searchRun(p event.Position) error {
 	if f.header.sealed {
 		kind = kindMerged
 	}
-	runs, err := runsOf(f.tx, kind, f.header.first, f.header.indexed)
+	runs, err := f.runs(kind, f.header.indexed)
 	if err != nil {
-		return corrupt(f.segment.path, "", nil, err.Error())
+		return err
 	}
 	for _, run := range runs {
 		if p < run.lo || p > run.hi {
 			continue
 		}
 		r.part.lo, r.part.hi = max(r.part.lo, run.lo), min(r.part.hi, run.hi)
-		r.part.find, err = planRun(f.segment, run, f.tx.Bucket(run.name(kind)), &r.query)
+		r.part.find, err = f.planRun(kind, run, &r.query)
 		if r.part.find == nil {
 			r.part.find = nothing{}
 		}

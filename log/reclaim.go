@@ -77,7 +77,7 @@ func (s *segment) countOf(rules []Rule) (count uint64, err error) {
 	err = guarded(s.path, func() error {
 		r := run{f.header.first, f.header.last}
 		for _, rule := range rules {
-			found, err := planRun(s, r, f.tx.Bucket(r.name(kindMerged)), &Query{StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix})
+			found, err := f.planRun(kindMerged, r, &Query{StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix})
 			if err != nil {
 				return err
 			}

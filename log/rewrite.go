@@ -31,7 +31,7 @@ type rewriter struct {
 	buffer buffer // for the rows of a piece
 	next   event.Position
 	digest digest // of the rows before next
-	after  []byte // key of the posting row that was copied last
+	resume []byte // key of the posting row that is copied next
 }
 
 // rewrite makes a draft of the segment's file with the header to, which says whether it is packed,
@@ -142,33 +142,30 @@ func (w *rewriter) row(c *chunk) ([]byte, error) {
 // postings copies rows of the merged posting lists.
 func (w *rewriter) postings(tx *bbolt.Tx) (more bool, err error) {
 	name := run{w.to.first, w.to.last}.name(kindMerged)
-	from := w.file.tx.Bucket(name)
-	if from == nil {
-		return false, corrupt(w.from.path, "", name, "the merged run is missing")
+	from, err := w.file.pages.WholeBucket(name)
+	if err != nil {
+		return false, err
 	}
 	put, err := filler(tx, name)
 	if err != nil {
 		return false, err
 	}
-	cursor := from.Cursor()
-	key, value := cursor.Seek(w.after)
-	if w.after != nil && bytes.Equal(key, w.after) {
-		key, value = cursor.Next()
-	}
-	for size := 0; key != nil; key, value = cursor.Next() {
+	size := 0
+	err = eachPosting(w.from.path, from.Cursor(), w.resume, func(key, value []byte) (bool, error) {
+		if size >= rewriteBytes {
+			w.resume, more = bytes.Clone(key), true
+			return false, nil
+		}
 		if err := w.postingRow(put, key, value); err != nil {
 			return false, err
 		}
-		if err := w.pace(len(key) + len(value)); err != nil {
-			return false, err
-		}
 		size += len(key) + len(value)
-		if size >= rewriteBytes {
-			w.after = bytes.Clone(key)
-			return true, nil
-		}
+		return true, w.pace(len(key) + len(value))
+	})
+	if err != nil {
+		return false, err
 	}
-	return false, nil
+	return more, store.RecordEnds(tx.Bucket(name))
 }
 
 // postingRow writes a row of a posting list into the draft.
@@ -182,9 +179,6 @@ func (w *rewriter) postingRow(put func(key, value []byte) error, key, value []by
 			return fmt.Errorf("write posting list: %w", err)
 		}
 		return nil
-	}
-	if _, err := openRow(key, value); err != nil {
-		return corrupt(w.from.path, "postings", key, err.Error())
 	}
 	if err := put(key, append(w.buffer.take(len(value)), value...)); err != nil {
 		return fmt.Errorf("copy posting list: %w", err)

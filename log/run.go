@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"go.etcd.io/bbolt"
-
 	"github.com/edri-io/edri/event"
 )
 
@@ -38,25 +36,26 @@ func parseRunName(name string) run {
 	return run{event.Position(binary.BigEndian.Uint64(b[1:])), event.Position(binary.BigEndian.Uint64(b[9:]))}
 }
 
-// runsOf lists the runs of a kind in order and checks that they cover from first
-// to indexed without a gap.
-func runsOf(tx *bbolt.Tx, kind byte, first, indexed event.Position) ([]run, error) {
+// runs lists the file's runs of a kind in order, and checks that they cover the positions
+// up to indexed without a gap.
+func (f *file) runs(kind byte, indexed event.Position) ([]run, error) {
 	var runs []run
-	next := first
-	cursor := tx.Cursor()
-	for name, _ := cursor.Seek([]byte{kind}); len(name) > 0 && name[0] == kind; name, _ = cursor.Next() {
+	next := f.segment.first
+	cursor := f.pages.Directory().Cursor()
+	name, _, err := cursor.Seek([]byte{kind})
+	for ; err == nil && len(name) > 0 && name[0] == kind; name, _, err = cursor.Next() {
 		if len(name) != runNameBytes {
-			return nil, fmt.Errorf("bucket %q is no run", name)
+			return nil, corrupt(f.segment.path, "", nil, fmt.Sprintf("bucket %q is no run", name))
 		}
 		r := parseRunName(string(name))
 		if r.lo != next || r.hi < r.lo {
-			return nil, fmt.Errorf("run %d-%d where %d should begin", r.lo, r.hi, next)
+			return nil, corrupt(f.segment.path, "", nil, fmt.Sprintf("run %d-%d where %d should begin", r.lo, r.hi, next))
 		}
 		next = r.hi + 1
 		runs = append(runs, r)
 	}
-	if next != indexed+1 {
-		return nil, fmt.Errorf("runs end at %d, header says %d", next-1, indexed)
+	if err == nil && next != indexed+1 {
+		err = corrupt(f.segment.path, "", nil, fmt.Sprintf("runs end at %d, header says %d", next-1, indexed))
 	}
-	return runs, nil
+	return runs, err
 }

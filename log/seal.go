@@ -80,6 +80,9 @@ func (j *Journal) sealRest() error {
 func (j *Journal) complete() error {
 	if h := j.active.header; h.indexed != h.last {
 		err := j.active.update(func(tx *bbolt.Tx) error {
+			if _, err := j.active.writerFile(tx); err != nil {
+				return err
+			}
 			if err := j.putRun(tx, &h); err != nil {
 				return err
 			}
@@ -108,11 +111,15 @@ func (j *Journal) sealPiece() error {
 	}
 	start, h := time.Now(), w.header
 	err := w.update(func(tx *bbolt.Tx) error {
-		all, err := w.merge.step(tx, j.sealRows)
+		f, err := w.writerFile(tx)
+		if err != nil {
+			return err
+		}
+		all, err := w.merge.step(tx, f, j.sealRows)
 		if err != nil || !all {
 			return err
 		}
-		if err := w.finish(tx, &h); err != nil {
+		if err := w.finish(tx, f, &h); err != nil {
 			return err
 		}
 		return writeHeader(tx, &h)
@@ -145,8 +152,7 @@ func (j *Journal) endSealing(h header) error {
 
 // finish makes the transaction that seals the segment. The file gets its
 // freelist back, so that opening it later needs not read all of it.
-func (s *segment) finish(tx *bbolt.Tx, h *header) (err error) {
-	f := s.writerFile(tx)
+func (s *segment) finish(tx *bbolt.Tx, f *file, h *header) (err error) {
 	if err := f.load(h.last); err != nil {
 		return err
 	}

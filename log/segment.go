@@ -1,6 +1,7 @@
 package log
 
 import (
+	"bytes"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -248,9 +249,9 @@ func (s *segment) closeLocked() error {
 // After an error the file must not be written to again.
 func (s *segment) update(fn func(tx *bbolt.Tx) error) error {
 	return guarded(s.path, func() error {
-		tx, err := s.db.Begin(true)
+		tx, err := store.BeginBolt(s.db)
 		if err != nil {
-			return fmt.Errorf("begin writing %s: %w", s.path, err)
+			return err
 		}
 		committed := false
 		defer func() {
@@ -276,12 +277,19 @@ func (s *segment) setStuck(stuck bool) {
 }
 
 // readHeader reads the header row within guarded.
-func (s *segment) readHeader(tx *bbolt.Tx) (header, error) {
-	bucket := tx.Bucket(bucketHeader)
-	if bucket == nil || tx.Bucket(bucketRecords) == nil {
-		return header{}, corrupt(s.path, "", nil, "a bucket is missing")
+func (s *segment) readHeader(pages *store.BoltPages) (header, error) {
+	bucket, err := pages.Bucket(bucketHeader)
+	if err != nil {
+		return header{}, err
 	}
-	return s.headerIn(bucket.Get(keyHeader))
+	key, row, err := bucket.Cursor().First()
+	if err != nil {
+		return header{}, err
+	}
+	if !bytes.Equal(key, keyHeader) {
+		return header{}, corrupt(s.path, string(bucketHeader), keyHeader, "is missing")
+	}
+	return s.headerIn(row)
 }
 
 // peekHeader reads the header row of a sealed file without checking the file.
@@ -305,7 +313,11 @@ func (s *segment) headerIn(row []byte) (header, error) {
 }
 
 func writeHeader(tx *bbolt.Tx, h *header) error {
-	if err := tx.Bucket(bucketHeader).Put(keyHeader, h.append(nil)); err != nil {
+	bucket := tx.Bucket(bucketHeader)
+	if bucket == nil {
+		return corrupt(tx.DB().Path(), string(bucketHeader), nil, "bucket is missing")
+	}
+	if err := bucket.Put(keyHeader, h.append(nil)); err != nil {
 		return fmt.Errorf("write header: %w", err)
 	}
 	return nil

@@ -50,8 +50,8 @@ func (p *planner) readStreams(prefix string) (*positionSet, error) {
 	}
 	var last []byte
 	var positions []event.Position
-	var err error
-	for key, value := p.cursor.Seek(start); key != nil; key, value = p.cursor.Next() {
+	key, value, err := p.cursor.Seek(start)
+	for ; err == nil && key != nil; key, value, err = p.cursor.Next() {
 		if bytes.Compare(key, last) <= 0 {
 			return nil, corrupt(p.path, "postings", key, "rows are out of order")
 		}
@@ -71,6 +71,9 @@ func (p *planner) readStreams(prefix string) (*positionSet, error) {
 		if err := set.add(positions); err != nil {
 			return nil, corrupt(p.path, "postings", key, err.Error())
 		}
+	}
+	if err != nil {
+		return nil, err
 	}
 	return set, nil
 }

@@ -5,13 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"iter"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
@@ -109,23 +106,17 @@ func (s *segment) readBlocks() (b blocks, err error) {
 	}
 	defer f.close()
 	err = guarded(s.path, func() error {
-		lists := f.tx.Bucket(run{f.header.first, f.header.last}.name(kindMerged))
-		if lists == nil {
-			return corrupt(s.path, "", nil, "the merged posting lists are missing")
+		lists, err := f.pages.WholeBucket(run{f.header.first, f.header.last}.name(kindMerged))
+		if err != nil {
+			return err
 		}
 		count := 0
-		for _, err := range listedNames(s.path, lists) {
-			if err != nil {
-				return err
-			}
-			count++
+		if err := eachName(s.path, lists, func([]byte) { count++ }); err != nil {
+			return err
 		}
 		b = newBlocks(count)
-		for name, err := range listedNames(s.path, lists) {
-			if err != nil {
-				return err
-			}
-			b.add(keyOf(name[0], name[1:]))
+		if err := eachName(s.path, lists, func(name []byte) { b.add(keyOf(name[0], name[1:])) }); err != nil {
+			return err
 		}
 		b.seal(&f.header)
 		return nil
@@ -133,26 +124,14 @@ func (s *segment) readBlocks() (b blocks, err error) {
 	return b, err
 }
 
-// listedNames yields each name of a bucket of posting lists once, after the byte of its class.
-func listedNames(path string, lists *bbolt.Bucket) iter.Seq2[[]byte, error] {
-	return func(yield func([]byte, error) bool) {
-		var last []byte
-		cursor := lists.Cursor()
-		for key, value := cursor.First(); key != nil; key, value = cursor.Next() {
-			list, _, err := splitPostingKey(key)
-			if err == nil {
-				_, err = openRow(key, value)
-			}
-			if err != nil {
-				yield(nil, corrupt(path, "postings", key, err.Error()))
-				return
-			}
-			if name := list[:len(list)-2]; !bytes.Equal(name, last) {
-				last = name
-				if !yield(name, nil) {
-					return
-				}
-			}
+// eachName visits each name of a bucket of posting lists once, after the byte of its class.
+func eachName(path string, lists store.BoltBucket, visit func(name []byte)) error {
+	var last []byte
+	return eachPosting(path, lists.Cursor(), nil, func(key, _ []byte) (bool, error) {
+		if name := key[:len(key)-listTailBytes]; !bytes.Equal(name, last) {
+			last = name
+			visit(name)
 		}
-	}
+		return true, nil
+	})
 }
