@@ -42,6 +42,8 @@ type ArchiveConfig struct {
 	Lag   time.Duration // how long a write waits for its upload; default 5 s
 	// HoldBytes limits how many bytes of the Raft log a node keeps only because they await upload; default 1 GiB.
 	HoldBytes int64
+	// MustFinish makes Node.Close return ErrUnarchived if the archive may lack writes that no leader will upload.
+	MustFinish bool
 	// Keys encrypt new objects and decrypt existing objects; nil: new objects are not encrypted.
 	Keys *encryption.Keys
 	// CheckBudget limits the repeated checks of archived files for corruption. It is the number of bytes that the
@@ -131,46 +133,6 @@ func (a *archiving) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, drainPatience)
 	defer cancel()
 	a.uploads.Drain(ctx)
-}
-
-// uploadRest uploads a stopping node's last writes to the archive. It does nothing if another node leads, because that
-// leader will upload them.
-func (a *archiving) uploadRest(ctx context.Context) {
-	r := a.raft.Load()
-	if a.uploads == nil || r == nil || a.hasFailed() {
-		return
-	}
-	for began := time.Now(); r.State() == raft.Follower && time.Since(began) < contactPatience; {
-		if a.knowsLeader() && r.LastContact().After(began) {
-			return
-		}
-		time.Sleep(contactPatience / 50)
-	}
-	// A leadership transfer may have used up the deadline of ctx, so start a new timeout.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishPatience)
-	defer cancel()
-	if err := a.uploads.UploadAlone(ctx); err != nil {
-		a.logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
-			"last_position", a.core.Load().Meta().Mark.Last, "error", err)
-	} else if r.State() != raft.Leader && a.hasWritesAfter(a.uploads.Uploaded(), r.LastIndex()) {
-		a.logger.Warn("the archive may lack this node's last writes, since the node cannot tell whether they were committed; " +
-			"keep the data directory, and start a majority of the nodes to upload them")
-	}
-}
-
-// hasWritesAfter reports whether the Raft log may have an acknowledged write in the index range (after, last].
-//
-// Entries that this node proposed as the leader do not count. The node acknowledged them only after applying them, and
-// the caller has already uploaded all applied entries.
-func (a *archiving) hasWritesAfter(after, last uint64) bool {
-	for index := last; index > after; index-- {
-		var entry raft.Log
-		err := a.files.log.GetLog(index, &entry)
-		if err != nil || entry.Type == raft.LogCommand && entry.Term != a.uploads.LedIn() {
-			return true
-		}
-	}
-	return false
 }
 
 func (a *archiving) knowsLeader() bool {

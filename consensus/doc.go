@@ -30,6 +30,8 @@
 // Node embeds the parts, so their exported methods are methods of Node. Calls that need several parts, such as Status
 // and PurgeStream, are defined on Node itself, in node*.go. So is the loop for periodic work.
 //
+// A start makes every check before it cuts or deletes anything (files_open.go).
+//
 // At startup the files part, not the repair part, detects a damaged state, because the files part opens the state. The
 // node then uses an empty placeholder until the repair part has fetched the state from another node.
 //

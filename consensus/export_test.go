@@ -145,3 +145,6 @@ func (n *Node) Term() uint64 { return n.raft.Load().CurrentTerm() }
 func (n *Node) SetSetting(ctx context.Context, name string, value uint64) error {
 	return n.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(name, value, waiter) })
 }
+
+// SetArchiveMustFinish sets ArchiveConfig.MustFinish for a node that is about to be closed.
+func (n *Node) SetArchiveMustFinish() { n.archiveConfig.MustFinish = true }

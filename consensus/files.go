@@ -96,29 +96,6 @@ type results interface {
 	skip()
 }
 
-// open opens the state and the journal, and returns the path of their directory (the generation). If they are damaged
-// and other nodes can supply a copy, it opens an empty placeholder state instead.
-func (f *files) open(hasPeers bool) (generation string, err error) {
-	f.staged = newStaging(f.gens.stagedSegments(), f.gens.seam)
-	generation, state, err := f.openState(hasPeers)
-	if err != nil {
-		return "", err
-	}
-	f.core.Store(state)
-	f.progress = newProgress(state.AppliedIndex())
-	return generation, nil
-}
-
-// openRaftLog opens the Raft log, and checks that it matches the state in the given directory.
-func (f *files) openRaftLog(generation string) (err error) {
-	index, _ := f.core.Load().AppliedIndex()
-	if f.log, err = f.openLog(generation, index); err != nil {
-		return err
-	}
-	f.compacted.Store(index)
-	return nil
-}
-
 // close closes the Raft log and the state, if they are open.
 func (f *files) close() error {
 	var errs []error

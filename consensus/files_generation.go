@@ -39,24 +39,18 @@ type generations struct {
 	seam fault.Seam
 }
 
-// current returns the path of the current generation, which is the directory with the state and the journal. It removes
-// the files that an interrupted snapshot installation left behind. In an empty data directory it creates the first
-// generation.
+// current returns the path of the current generation, which is the directory with the state and the journal, or "" in
+// an empty data directory. It changes nothing. If the generation is marked as damaged, it returns the path and an error.
 func (g generations) current() (string, error) {
 	path, err := g.named()
-	if err != nil {
+	if err != nil || path == "" {
 		return "", err
 	}
-	if path == "" {
-		return g.begin()
+	why, err := g.marked(path)
+	if err == nil && why != "" {
+		err = fmt.Errorf("%w: %s was found damaged: %s", store.ErrCorrupt, path, why)
 	}
-	if why, err := g.marked(path); err != nil || why != "" {
-		if err == nil {
-			err = fmt.Errorf("%w: %s was found damaged: %s", store.ErrCorrupt, path, why)
-		}
-		return path, err
-	}
-	return path, g.clean(path)
+	return path, err
 }
 
 // named returns the directory that the file CURRENT names, or "" in an empty data directory. CURRENT has no checksum,
@@ -204,10 +198,7 @@ func (g generations) begin() (string, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return "", fmt.Errorf("create %s: %w", path, err)
 	}
-	if err := g.switchTo(path); err != nil {
-		return "", err
-	}
-	return path, g.clean(path)
+	return path, g.switchTo(path)
 }
 
 // switchTo atomically rewrites the file CURRENT, so that the node uses the state and the journal in the given

@@ -22,7 +22,7 @@ func TestSwitchOfGenerationsIsOneStep(t *testing.T) {
 	t.Parallel()
 	for n, reached := 1, true; reached; n++ {
 		g := generations{dir: t.TempDir()}
-		old, err := g.current()
+		old, err := g.begin()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,6 +45,9 @@ func TestSwitchOfGenerationsIsOneStep(t *testing.T) {
 		if !reached && got != next {
 			t.Errorf("without a crash: in force is %q, want %q", got, next)
 		}
+		if err := g.clean(got); err != nil {
+			t.Fatal(err)
+		}
 		all, err := filepath.Glob(filepath.Join(g.dir, generationPrefix+"*"))
 		if err != nil || len(all) != 1 || all[0] != got {
 			t.Errorf("crash at step %d: left behind are %v, %v", n, all, err)
@@ -62,7 +65,7 @@ func TestDamagedCurrentIsNotAnEmptyDirectory(t *testing.T) {
 		},
 	} {
 		g := generations{dir: t.TempDir()}
-		dir, err := g.current()
+		dir, err := g.begin()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,8 +13,64 @@ import (
 
 const raftDir = "raft"
 
-// openLog opens the Raft log and checks that it matches the state.
-func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error) {
+// logNeed is what a state needs of the Raft log.
+type logNeed struct {
+	applied uint64         // the last entry that the state has applied
+	origin  snapshotOrigin // of the state
+	replays bool           // the journal has later events, which only this log can bring back once they are cut
+}
+
+// check returns an error unless a log with the given first and last entry belongs to the state:
+//
+//	log   first ───────────────────────── last
+//	state            applied ▲
+//
+// Entries are written before they are committed and applied. So the log ends at or after the applied index, and begins
+// at most one entry after it. The exception is a state that came from another node: the log may end before that state
+// until the leader sends more entries.
+func (n logNeed) check(first, last uint64) error {
+	const advice = "if you have replaced a file of the data directory, put the right one back"
+	switch {
+	case n.applied > max(last, n.origin.Index):
+		return fmt.Errorf("%w: the state has applied entry %d, the raft log ends at %d: %w", store.ErrCorrupt, n.applied, last, ErrReplace)
+	case last > 0 && first > n.applied+1:
+		return fmt.Errorf("%w: the state has applied entry %d, the raft log begins at %d; %s", store.ErrCorrupt, n.applied, first, advice)
+	case n.replays && last <= n.applied:
+		return fmt.Errorf("%w: the journal has events after entry %d, where both the state and the raft log end; %s", store.ErrCorrupt, n.applied, advice)
+	}
+	return nil
+}
+
+// checkLog returns an error if the Raft log does not belong to the state, or is damaged beyond repair. It changes nothing.
+func (f *files) checkLog(need logNeed) error {
+	report, err := raftlog.Inspect(f.logDir())
+	if err != nil {
+		return fmt.Errorf("open raft log: %w", err)
+	}
+	if len(report.Damage) == 0 {
+		return need.check(report.First, report.Last)
+	}
+	if err := f.checkSalvage(need, report.Damage[0]); err != nil {
+		return fmt.Errorf("open raft log: %w", err)
+	}
+	return nil
+}
+
+// intactLogStart returns the first entry of the Raft log, or 0 if the log is empty. It is for a node whose state is
+// damaged, so the log must not be damaged too. It changes nothing.
+func (f *files) intactLogStart() (uint64, error) {
+	report, err := raftlog.Inspect(f.logDir())
+	if err == nil && len(report.Damage) > 0 {
+		err = bothDamaged(report.Damage[0])
+	}
+	if err != nil {
+		return 0, fmt.Errorf("open raft log: %w", err)
+	}
+	return report.First, nil
+}
+
+// openLog opens the Raft log, and repairs it if the state has all damaged entries.
+func (f *files) openLog(need logNeed) (*raftlog.Log, error) {
 	dir := filepath.Join(f.gens.dir, raftDir)
 	cfg := raftlog.Config{
 		Fatal:        f.failWith,
@@ -28,67 +84,41 @@ func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error)
 	}
 	l, err := raftlog.Open(dir, cfg)
 	if errors.Is(err, raftlog.ErrCorrupt) {
-		if err = f.salvageLog(applied, err, cfg); err == nil {
+		if err = f.salvageLog(need, err, cfg); err == nil {
 			l, err = raftlog.Open(dir, cfg)
 		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open raft log: %w", err)
 	}
-	join := func() error { return f.reconcileLog(l, generation, applied) }
-	if f.resyncing() {
-		join = func() error { return f.setResyncFloor(l) }
-	}
-	if err := join(); err != nil {
-		_ = l.Close() // the earlier error is more useful
-		return nil, err
-	}
 	return l, nil
 }
 
-// reconcileLog checks that log and state belong together:
-//
-//	log   first ───────────────────────── last
-//	state            applied ▲
-//
-// Entries are written before they are committed and applied. So the log ends at or after the applied index, and begins
-// at most one entry after it.
-//
-// The exception is a state that came from another node: the log may end before that state until the leader sends more
-// entries. Raft would then append with a gap, so reconcileLog empties such a log.
-//
-// reconcileLog also empties a log that conflicts with an installed state, which happens if a crash kept Raft from
-// removing the log. The conflicting entries were never committed.
-func (f *files) reconcileLog(l *raftlog.Log, generation string, applied uint64) error {
-	first, err := l.FirstIndex()
+// reconcileLog empties a Raft log that does not lead to an installed state. If the log ends before that state, Raft
+// would append with a gap. If it conflicts with the state, a crash has kept Raft from removing it, and the conflicting
+// entries were never committed.
+func (f *files) reconcileLog(need logNeed) error {
+	first, err := f.log.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read raft log: %w", err)
 	}
-	last, err := l.LastIndex()
+	last, err := f.log.LastIndex()
 	if err != nil {
 		return fmt.Errorf("read raft log: %w", err)
 	}
-	origin, err := readOrigin(generation)
+	if err := need.check(first, last); err != nil {
+		return err
+	}
+	f.entries.setBase(need.origin)
+	conflicts, err := conflictsWith(f.log, need.origin, first, last)
 	if err != nil {
 		return err
 	}
-	f.entries.setBase(origin)
-	if applied > max(last, origin.Index) {
-		return fmt.Errorf("%w: the state has applied entry %d, the raft log ends at %d: %w", store.ErrCorrupt, applied, last, ErrReplace)
-	}
-	conflicts, err := conflictsWith(l, origin, first, last)
-	if err != nil {
-		return err
-	}
-	if last > 0 && last < applied || conflicts && applied == origin.Index {
-		f.logger.Info("emptying the raft log, which does not lead to the installed state", "first", first, "last", last, "applied", applied)
-		if err := l.DeleteRange(first, last); err != nil {
+	if last > 0 && last < need.applied || conflicts && need.applied == need.origin.Index {
+		f.logger.Info("emptying the raft log, which does not lead to the installed state", "first", first, "last", last, "applied", need.applied)
+		if err := f.log.DeleteRange(first, last); err != nil {
 			return fmt.Errorf("empty raft log: %w", err)
 		}
-		return nil
-	}
-	if last > 0 && first > applied+1 {
-		return fmt.Errorf("%w: the state has applied entry %d, the raft log begins at %d", store.ErrCorrupt, applied, first)
 	}
 	return nil
 }

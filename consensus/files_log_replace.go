@@ -23,6 +23,15 @@ const newLogDir = "raft-new"
 //
 // So raft-new is used only if it is complete.
 
+// logDir returns the directory that has the Raft log, also before finishLogSwap.
+func (f *files) logDir() string {
+	current, next := filepath.Join(f.gens.dir, raftDir), filepath.Join(f.gens.dir, newLogDir)
+	if !exists(current) && exists(next) {
+		return next
+	}
+	return current
+}
+
 // finishLogSwap completes or rolls back the replacement of a damaged Raft log, if a crash interrupted it.
 func (f *files) finishLogSwap() error {
 	current, next := filepath.Join(f.gens.dir, raftDir), filepath.Join(f.gens.dir, newLogDir)
@@ -42,21 +51,34 @@ func (f *files) finishLogSwap() error {
 	return fmt.Errorf("look for raft log: %w", err)
 }
 
-// salvageLog replaces a damaged Raft log with a new log that holds its intact later entries. If that is not possible,
-// the returned error says why this node must not start.
-func (f *files) salvageLog(applied uint64, damage error, cfg raftlog.Config) error {
+func bothDamaged(logDamage error) error {
+	return fmt.Errorf("%w, and so is the state: %w", logDamage, ErrReplace)
+}
+
+// checkSalvage returns why this node must not start with a damaged Raft log, or nil if salvageLog can repair it.
+func (f *files) checkSalvage(need logNeed, damage error) error {
 	if f.resyncing() {
-		return fmt.Errorf("%w, and so is the state: %w", damage, ErrReplace)
+		return bothDamaged(damage)
 	}
 	if err := f.gens.checkQuarantineRoom(); err != nil {
 		return fmt.Errorf("%w: %w", err, damage)
 	}
+	first, last, err := raftlog.Salvageable(f.logDir(), need.applied)
+	if err != nil {
+		return fmt.Errorf("%w; the state holds the entries up to %d: %w: %w", damage, need.applied, err, ErrReplace)
+	}
+	return need.check(first, last)
+}
+
+// salvageLog replaces a damaged Raft log with a new log that holds its intact later entries. If that is not possible,
+// the returned error says why this node must not start.
+func (f *files) salvageLog(need logNeed, damage error, cfg raftlog.Config) error {
+	if err := f.checkSalvage(need, damage); err != nil {
+		return err
+	}
 	current, next := filepath.Join(f.gens.dir, raftDir), filepath.Join(f.gens.dir, newLogDir)
-	first, last, err := raftlog.Salvage(current, next, applied, cfg)
-	switch {
-	case errors.Is(err, raftlog.ErrAbove):
-		return fmt.Errorf("%w; the state holds the entries up to %d: %w: %w", damage, applied, err, ErrReplace)
-	case err != nil:
+	first, last, err := raftlog.Salvage(current, next, need.applied, cfg)
+	if err != nil {
 		return errors.Join(damage, err)
 	}
 	if err := store.SyncDir(f.gens.seam, f.gens.dir); err != nil {
@@ -70,6 +92,6 @@ func (f *files) salvageLog(applied uint64, damage error, cfg raftlog.Config) err
 		return err
 	}
 	f.logger.Warn("the damaged head of the raft log was dropped, the state holds it", "damage", damage,
-		"first", first, "last", last, "applied", applied, "quarantine", kept)
+		"first", first, "last", last, "applied", need.applied, "quarantine", kept)
 	return nil
 }

@@ -39,17 +39,14 @@ func writeOrigin(seam fault.Seam, generation string, o snapshotOrigin) error {
 	return store.WriteChecked(seam, filepath.Join(generation, originFile), text)
 }
 
-// checkOrigin checks that the state in the given directory is not older than the snapshot that it came from. The given
-// index and term identify the state's last applied entry. The check detects damage in origin.json files from earlier
-// edri versions, which have no checksum.
-func checkOrigin(generation string, index, term uint64) error {
+// checkOrigin is readOrigin, and checks that the state in the given directory is not older than the snapshot that it
+// came from. The given index and term identify the state's last applied entry. The check detects damage in origin.json
+// files from earlier edri versions, which have no checksum.
+func checkOrigin(generation string, index, term uint64) (snapshotOrigin, error) {
 	o, err := readOrigin(generation)
-	if err != nil {
-		return err
-	}
-	if o.Index > index || o.Index == index && o.Term != term || o.Term > term {
-		return &store.CorruptError{Path: filepath.Join(generation, originFile),
+	if err == nil && (o.Index > index || o.Index == index && o.Term != term || o.Term > term) {
+		err = &store.CorruptError{Path: filepath.Join(generation, originFile),
 			Detail: fmt.Sprintf("it names entry %d of term %d, the state is at entry %d of term %d", o.Index, o.Term, index, term)}
 	}
-	return nil
+	return o, err
 }

@@ -9,11 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edri-io/edri/consensus/raftlog"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/store"
 )
 
 // A node whose state or journal is damaged fetches them from another node before it starts Raft. It keeps its id,
@@ -40,49 +37,6 @@ var errNoImage = errors.New("this node has no state to give")
 
 func (f *files) resyncing() bool { return f.resync.Load() != nil }
 
-// openState opens the state and the journal. If they are damaged and the node has peers, it opens an empty placeholder
-// state instead. It then records that the real state must be fetched from another node.
-func (f *files) openState(hasPeers bool) (generation string, state *core.State, err error) {
-	if generation, err = f.gens.current(); err == nil {
-		state, err = f.openGeneration(generation)
-	}
-	switch {
-	case err == nil:
-		return generation, state, nil
-	case !errors.Is(err, store.ErrCorrupt) || !hasPeers:
-		return "", nil, fmt.Errorf("open state: %w", err)
-	}
-	if full := f.gens.checkQuarantineRoom(); full != nil {
-		return "", nil, fmt.Errorf("open state: %w: %w", full, err)
-	}
-	if marking := f.markDamagedAtOpen(generation, err); marking != nil {
-		return "", nil, errors.Join(fmt.Errorf("open state: %w", err), marking)
-	}
-	f.logger.Error("state or journal is damaged, and is fetched from another node", "error", err)
-	f.resync.Store(&resyncState{damage: err})
-	standIn, err := f.gens.standIn()
-	if err != nil {
-		return "", nil, err
-	}
-	state, err = core.Open(standIn, f.cfg.core)
-	return "", state, err
-}
-
-func (f *files) openGeneration(generation string) (*core.State, error) {
-	state, err := core.Open(generation, f.cfg.core)
-	if err != nil {
-		return nil, err
-	}
-	err = checkOrigin(generation, state.Meta().Index, state.Meta().Term)
-	if err == nil {
-		err = state.Announce()
-	}
-	if err != nil {
-		return nil, errors.Join(err, state.Close())
-	}
-	return state, nil
-}
-
 // markDamagedAtOpen marks the directory of a state and its journal as damaged, so that the node never opens it again.
 // If the path is empty, the directory in use is unknown, so all data-NNNNNN directories are marked.
 func (f *files) markDamagedAtOpen(generation string, why error) error {
@@ -95,28 +49,18 @@ func (f *files) markDamagedAtOpen(generation string, why error) error {
 	return f.gens.mark(generation, why)
 }
 
-// setResyncFloor records how recent another node's state must be to replace this node's damaged state. The limit is a
+// resyncFloor returns how recent another node's state must be to replace this node's damaged state. The limit is a
 // Raft index. An older state would leave a gap before the first entry of this node's log.
-func (f *files) setResyncFloor(l *raftlog.Log) error {
-	first, err := l.FirstIndex()
-	if err != nil {
-		return fmt.Errorf("read raft log: %w", err)
-	}
-	wanted := f.resync.Load()
+func (f *files) resyncFloor(first uint64, damage error) (uint64, error) {
 	if first > 0 {
-		f.resync.Store(&resyncState{damage: wanted.damage, floor: first - 1})
-		return nil
+		return first - 1, nil
 	}
 	// The log is empty only right after a snapshot was installed. So the damaged state ended exactly at that snapshot.
 	origin, err := f.gens.newestOrigin()
-	if err != nil {
-		return err
+	if err == nil && origin.Index == 0 {
+		err = fmt.Errorf("%w: %w, and neither raft log nor state tell what it has acknowledged", damage, ErrReplace)
 	}
-	if origin.Index == 0 {
-		return fmt.Errorf("%w: %w, and neither raft log nor state tell what it has acknowledged", wanted.damage, ErrReplace)
-	}
-	f.resync.Store(&resyncState{damage: wanted.damage, floor: origin.Index})
-	return nil
+	return origin.Index, err
 }
 
 // replaceDamaged replaces the damaged state with a state received from another node.
@@ -125,7 +69,8 @@ func (f *files) replaceDamaged(received *installed, from string) error {
 	if err := f.switchToReceived(); err != nil {
 		return err
 	}
-	if err := errors.Join(f.reconcileLog(f.log, received.path, received.index), f.gens.quarantineMarked(received.path)); err != nil {
+	need := logNeed{applied: received.index, origin: snapshotOrigin{received.index, received.term}}
+	if err := errors.Join(f.reconcileLog(need), f.gens.quarantineMarked(received.path)); err != nil {
 		f.fail(err)
 		return err
 	}

@@ -48,7 +48,7 @@ func TestStagedSegmentsWaitForTheNextTransferButNotForEver(t *testing.T) {
 func TestStagedSegmentsSurviveARestartAndWhatIsHalfFetchedDoesNot(t *testing.T) {
 	t.Parallel()
 	g := generations{dir: t.TempDir()}
-	if _, err := g.current(); err != nil {
+	if err := g.makeStaging(); err != nil {
 		t.Fatal(err)
 	}
 	whole, half := filepath.Join(g.stagedSegments(), "a.seg"), filepath.Join(g.stagedSegments(), "b.seg.tmp")
@@ -58,7 +58,7 @@ func TestStagedSegmentsSurviveARestartAndWhatIsHalfFetchedDoesNot(t *testing.T) 
 			t.Fatal(err)
 		}
 	}
-	if _, err := g.current(); err != nil {
+	if err := g.clean(g.path(1)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(whole); err != nil {

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"sync"
@@ -34,6 +35,9 @@ type members struct {
 	introductions map[string]Introduction // the peers' answers during findCluster, by node name
 	strayOnce     sync.Once               // several members may call at once
 	startsAlone   atomic.Bool             // the node is waiting before it creates a cluster of one node
+
+	changing chan struct{} // a lock, held while the leader begins a membership change or takes one of its steps
+	driver   driver        // guarded by changing
 }
 
 func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes executor, succession *succession) *members {
@@ -41,22 +45,29 @@ func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes
 	if cfg.Security != nil {
 		principal = "node/" + cfg.Name
 	}
-	return &members{
+	ms := &members{
 		shared: s, peers: peers, writes: writes,
 		self: self{
 			name: cfg.Name, principal: principal, address: cfg.RaftAdvertise, peers: cfg.Peers, seeds: cfg.Seeds, replace: cfg.Replace,
-			level: cfg.FeatureLevel, election: cfg.ElectionTimeout, bootstrapDelay: cfg.BootstrapDelay,
+			process: rand.Text(), level: cfg.FeatureLevel, election: cfg.ElectionTimeout, bootstrapDelay: cfg.BootstrapDelay,
 		},
 		isEmpty:     files.isEmpty,
 		resyncing:   files.resyncing,
 		bootstrap:   files.bootstrap,
 		handOver:    succession.HandOver,
 		canHandOver: succession.canHandOver,
+		changing:    make(chan struct{}, 1),
 	}
+	ms.driver.members = ms
+	return ms
 }
 
-// open loads the cluster members' addresses that were saved before the restart.
+// open loads the cluster members' addresses that were saved before the restart. It refuses the data directory of a
+// cluster that was created by mistake.
 func (ms *members) open() error {
+	if err := ms.refuseStray(); err != nil {
+		return err
+	}
 	if _, err := ms.loadNote(rosterFile, &ms.roster); err != nil {
 		return err
 	}
@@ -67,6 +78,7 @@ func (ms *members) open() error {
 // self has this node's membership settings; see Config.
 type self struct {
 	name, address string
+	process       string // random; tells this process from another one with the same server id
 	principal     string // the identity in a request to join; empty without certificates
 	peers         []Peer
 	seeds         func(context.Context) []string

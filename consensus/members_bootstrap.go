@@ -23,9 +23,6 @@ var ErrForeignDisk = errors.New("the cluster knows this node with a different da
 var ErrNotMember = errors.New("the cluster does not know this node")
 
 func (ms *members) findCluster() error {
-	if err := ms.refuseStray(); err != nil {
-		return err
-	}
 	empty, err := ms.isEmpty()
 	if err != nil || !empty {
 		return err

@@ -12,7 +12,8 @@ import (
 // its server id.
 //
 // The error has the code "check_failed" if the cluster would lose its quorum, unless the removal is forced. It has the
-// code "unavailable" while another membership change is in progress. If ctx ends first, the removal continues.
+// code "unavailable" while another membership change is in progress, unless that change gives way (see
+// members_precedence.go). If ctx ends first, the removal continues.
 func (ms *members) RemoveMember(ctx context.Context, server string, force bool) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberRemove, Server: server, Force: force})
 	if err != nil || r.Number == 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 )
 
 const (
@@ -18,8 +19,7 @@ const (
 	// abandoned, so that another can begin.
 	changePatience = time.Minute
 	// anyConfiguration tells Raft to change its configuration without checking for a concurrent change. That is safe:
-	// only the leader's driveChanges loop changes the configuration, and that loop reads the configuration again before
-	// each change.
+	// the leader changes the configuration only while it holds members.changing, and reads it again before each change.
 	anyConfiguration = 0
 )
 
@@ -41,10 +41,9 @@ func (ms *members) driveChanges() {
 	defer ms.tasks.Done()
 	ticker := time.NewTicker(changeInterval)
 	defer ticker.Stop()
-	d := driver{members: ms}
 	for {
 		applied := ms.progress.watch()
-		busy, err := d.tick()
+		busy, err := ms.driveChange()
 		if err != nil && ms.lifetime.Err() == nil {
 			ms.logger.Info("change of the members is tried again", "error", err)
 		}
@@ -60,6 +59,26 @@ func (ms *members) driveChanges() {
 		case <-ms.closing:
 			return
 		}
+	}
+}
+
+// driveChange is driver.tick under the lock.
+func (ms *members) driveChange() (busy bool, err error) {
+	unlock, err := ms.lockChanges(ms.lifetime)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	return ms.driver.tick()
+}
+
+// lockChanges takes the lock ms.changing, unless ctx ends first.
+func (ms *members) lockChanges(ctx context.Context) (unlock func(), err error) {
+	select {
+	case ms.changing <- struct{}{}:
+		return func() { <-ms.changing }, nil
+	case <-ctx.Done():
+		return nil, event.Errorf(event.CodeUnavailable, "the leader is busy with a change of the members: %v", ctx.Err())
 	}
 }
 
@@ -165,12 +184,17 @@ func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 	if time.Since(d.stuck) < changePatience {
 		return nil
 	}
+	return d.abandon(c, known, s.why)
+}
+
+// abandon ends a membership change that is not complete. A new node that has no vote yet leaves Raft's configuration.
+func (d *driver) abandon(c core.Change, known knownMembers, reason string) error {
 	if id := raft.ServerID(c.New); known.suffrage(id) == raft.Nonvoter {
 		if err := d.configure(d.members.raft.Load().RemoveServer(id, anyConfiguration, enqueueTimeout)); err != nil {
 			return err
 		}
 	}
-	return d.end(c, known, s.why)
+	return d.end(c, known, reason)
 }
 
 func (d *driver) configure(future raft.IndexFuture) error {

@@ -109,7 +109,8 @@ func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 }
 
 // introduceAt sends this node's Introduction (its id, address and view of the cluster) to the node at an address. It
-// returns that node's Introduction, and remembers the addresses in it.
+// returns that node's Introduction, and remembers the addresses in it. It stops this node if the answer says that it is a
+// clone.
 func (ms *members) introduceAt(address string) (Introduction, error) {
 	own, err := ms.introduction()
 	if err != nil {
@@ -119,6 +120,11 @@ func (ms *members) introduceAt(address string) (Introduction, error) {
 	defer cancel()
 	in, err := ms.peers.Introduce(ctx, address, own)
 	if err != nil {
+		return Introduction{}, err
+	}
+	if in.Holder != "" {
+		err := ms.cloneError(in.Holder)
+		ms.failWith(ExitClone, err)
 		return Introduction{}, err
 	}
 	if in.ServerID != string(ms.serverID) {

@@ -10,9 +10,10 @@ import (
 // says what the sender knows about the cluster.
 type Introduction struct {
 	ServerID string   `json:"server_id"`
-	Address  string   `json:"address"`         // the sender's advertised Raft address
-	Empty    bool     `json:"empty,omitempty"` // the sender has no Raft log entries and no state
-	Peers    []string `json:"peers,omitempty"` // NAME=HOST:PORT, sorted by name
+	Address  string   `json:"address"`           // the sender's advertised Raft address
+	Process  string   `json:"process,omitempty"` // random, and new at each start of the sender
+	Empty    bool     `json:"empty,omitempty"`   // the sender has no Raft log entries and no state
+	Peers    []string `json:"peers,omitempty"`   // NAME=HOST:PORT, sorted by name
 
 	// Leader is the leader's server id, or empty if it is unknown. A new leader names itself only after it has applied
 	// all entries of earlier terms.
@@ -23,6 +24,8 @@ type Introduction struct {
 	// In a reply, these fields describe the node that asked.
 	Removed  bool `json:"removed,omitempty"`  // the node was permanently removed
 	Expected bool `json:"expected,omitempty"` // the node is expected as a replacement for a member
+	// Holder is the address of another process with the node's server id. The cluster keeps that process.
+	Holder string `json:"holder,omitempty"`
 }
 
 // IntroducedMember is a member of the Raft configuration, with its last known address.
@@ -37,14 +40,22 @@ func (in Introduction) knows(id raft.ServerID) bool {
 }
 
 // Introduce records the address of a calling node, and returns this node's own Introduction. The reply also says
-// whether the caller was removed from the cluster, or is expected as a replacement.
+// whether the caller was removed from the cluster, is expected as a replacement, or is a clone.
 func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 	in, err := ms.introduction()
 	if err != nil || caller.ServerID == "" {
 		return in, err
 	}
 	id := raft.ServerID(caller.ServerID)
-	ms.addresses.heard(id, caller.Address)
+	holder, err := ms.holderOf(caller)
+	switch {
+	case err != nil:
+		return Introduction{}, err
+	case holder == "":
+		ms.addresses.heard(id, caller.Address)
+	case ms.inTouch() == nil: // otherwise this node may not know the latest committed address
+		in.Holder = holder
+	}
 	view := ms.core.View()
 	defer view.Close()
 	row, err := view.Member(caller.ServerID)
@@ -68,8 +79,8 @@ func (ms *members) introduction() (Introduction, error) {
 	if err != nil {
 		return Introduction{}, err
 	}
-	in := Introduction{ServerID: string(ms.serverID), Address: ms.self.address, Empty: empty, Peers: peerList(ms.self.peers),
-		Feature: ms.core.Load().FeatureLevel()}
+	in := Introduction{ServerID: string(ms.serverID), Address: ms.self.address, Process: ms.self.process, Empty: empty,
+		Peers: peerList(ms.self.peers), Feature: ms.core.Load().FeatureLevel()}
 	r := ms.raft.Load()
 	if r == nil {
 		return in, nil

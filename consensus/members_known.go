@@ -66,6 +66,22 @@ func (k knownMembers) find(name string) (raft.ServerID, error) {
 	return "", event.Errorf(event.CodeInvalid, "%q is the name of several members; use one of these server ids: %s", name, strings.Join(named, ", "))
 }
 
+// joiner returns the id of the node that is joining or replacing a member and has no vote yet, or "".
+func (k knownMembers) joiner() raft.ServerID {
+	if k.pending == nil || k.suffrage(raft.ServerID(k.pending.New)) == raft.Voter {
+		return ""
+	}
+	return raft.ServerID(k.pending.New)
+}
+
+// withJoiner returns k as if the joining node were in Raft's configuration already.
+func (k knownMembers) withJoiner() knownMembers {
+	if id := k.joiner(); id != "" {
+		k.servers = append(k.without(id), raft.Server{ID: id, Suffrage: raft.Nonvoter})
+	}
+	return k
+}
+
 // gone returns the id of a removed server with the given name or server id, or "" if there is none.
 func (k knownMembers) gone(name string) string {
 	for id := range k.removed {

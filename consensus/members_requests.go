@@ -111,6 +111,11 @@ func (ms *members) serveMembers(payload []byte, reply func([]byte)) {
 
 // changeMembers begins a membership change on the leader. Repeating a request is safe.
 func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberReply, error) {
+	unlock, err := ms.lockChanges(ctx)
+	if err != nil {
+		return memberReply{}, err
+	}
+	defer unlock()
 	if !ms.leads() {
 		return memberReply{}, event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
@@ -157,16 +162,17 @@ func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRe
 		return memberReply{}, err
 	}
 	for _, s := range known.servers {
-		if s.ID != id && nodeName(s.ID) == nodeName(id) && string(s.ID) != change.Old {
+		rival := change.Kind == core.ChangeReplace && s.ID == known.joiner() // it may give way
+		if s.ID != id && nodeName(s.ID) == nodeName(id) && string(s.ID) != change.Old && !rival {
 			return memberReply{}, event.Errorf(event.CodeExists, "there is a node %s already; if its disk is gone for good, run 'edri cluster replace %s' and start this node again",
 				s.ID, nodeName(id))
 		}
 	}
-	return ms.begin(ctx, change, q.Server)
+	return ms.begin(ctx, known, change, q.Server)
 }
 
 func (ms *members) beginRemove(ctx context.Context, known knownMembers, q memberRequest) (memberReply, error) {
-	id, err := known.find(q.Server)
+	id, err := known.withJoiner().find(q.Server)
 	if err != nil {
 		if gone := known.gone(q.Server); gone != "" {
 			return memberReply{Server: gone}, nil // an earlier request has removed the member
@@ -183,10 +189,17 @@ func (ms *members) beginRemove(ctx context.Context, known knownMembers, q member
 	if why := ms.losesQuorum(rest); why != "" && !q.Force {
 		return memberReply{}, event.Errorf(event.CodeCheckFailed, "without %s the cluster has no quorum: %s", id, why)
 	}
-	return ms.begin(ctx, core.Change{Kind: core.ChangeRemove, Old: string(id), Force: q.Force}, string(id))
+	return ms.begin(ctx, known, core.Change{Kind: core.ChangeRemove, Old: string(id), Force: q.Force}, string(id))
 }
 
 func (ms *members) setExpectation(ctx context.Context, known knownMembers, q memberRequest) (memberReply, error) {
+	if known.pending != nil && known.pending.Kind == core.ChangeReplace {
+		// A replacement that has no vote yet does not hold its name, unless the request can only mean that node.
+		others := knownMembers{servers: known.without(known.joiner())}
+		if _, err := others.find(q.Server); err == nil {
+			known = others
+		}
+	}
 	id, err := known.find(q.Server)
 	if err != nil {
 		return memberReply{}, err
@@ -204,7 +217,10 @@ func (ms *members) setExpectation(ctx context.Context, known knownMembers, q mem
 	return memberReply{Server: string(id)}, err
 }
 
-func (ms *members) begin(ctx context.Context, c core.Change, server string) (memberReply, error) {
+func (ms *members) begin(ctx context.Context, known knownMembers, c core.Change, server string) (memberReply, error) {
+	if err := ms.driver.makeWay(known, c); err != nil {
+		return memberReply{}, event.Errorf(event.CodeUnavailable, "end the pending change of the members: %v", err)
+	}
 	if err := ms.writes.execute(ctx, func(waiter uint64) []byte { return core.BeginChangeCommit(c, waiter) }); err != nil {
 		return memberReply{}, err
 	}

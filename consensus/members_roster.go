@@ -58,7 +58,8 @@ func (ms *members) advertise() {
 	if leader, _ := ms.Leader(); leader == "" {
 		return
 	}
-	if m := members[string(ms.serverID)]; m.Removed || m.APIURL == ms.apiURL && m.RaftAddress == ms.self.address {
+	m := members[string(ms.serverID)]
+	if m.Removed || m.APIURL == ms.apiURL && m.RaftAddress == ms.self.address || ms.yieldAddress(m.RaftAddress) {
 		return
 	}
 	ms.writes.submitInternal(func(waiter uint64) []byte {

@@ -78,3 +78,12 @@ func (ms *members) strayError(s stray) error {
 		"To read those writes, or to keep this second cluster, delete %s from the old directory, and start it on other addresses",
 		ErrForeignDisk, s.Caller, s.Member, ms.serverID, ms.self.name, strayFile)
 }
+
+// peersWarnings returns a warning if this node would create a second cluster after losing its disk.
+func (ms *members) peersWarnings(servers []raft.Server) []string {
+	if ms.self.seeds != nil || len(ms.self.peers) != 1 || len(servers) < 2 {
+		return nil
+	}
+	return []string{"the setting 'peers' names only this node, so the node would create a second cluster if it lost its disk; " +
+		"replace 'peers' with 'join' and the API URLs of the other nodes, and restart the node"}
+}

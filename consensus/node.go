@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"sync"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
 )
@@ -19,9 +21,10 @@ import (
 // serves reads and writes.
 type Node struct {
 	shared
-	cfg   Config
-	lock  *store.DirLock
-	peers *links
+	cfg      Config
+	lock     *store.DirLock
+	peers    *links
+	listener net.Listener // the Raft port, which peers takes over
 
 	// These are the components (parts) of a node, in the order of their creation. Each part uses only the parts above
 	// it.
@@ -94,6 +97,7 @@ func newNode(cfg Config) *Node {
 	return n
 }
 
+// open makes every check that can refuse the start before it cuts or deletes any data; see files_open.go.
 func (n *Node) open() error {
 	if err := os.MkdirAll(n.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
@@ -120,14 +124,13 @@ func (n *Node) open() error {
 		return fmt.Errorf("make an epoch: %w", err)
 	}
 	n.leader.epoch = event.Epoch(epoch)
-	generation, err := n.files.open(n.members.hasPeers())
-	if err != nil {
-		return err
+	if n.cfg.Network == nil {
+		if n.listener, err = transport.Listen(n.cfg.RaftListen); err != nil {
+			return err
+		}
 	}
-	if err := n.confirmIdentity(id); err != nil {
-		return err
-	}
-	if err := n.files.openRaftLog(generation); err != nil {
+	confirm := func(servers []raft.ServerID) error { return n.confirmIdentity(id, servers) }
+	if err := n.files.open(n.members.hasPeers(), confirm); err != nil {
 		return err
 	}
 	n.peers.Network, err = n.connect()
@@ -144,13 +147,13 @@ func (n *Node) Close(ctx context.Context) error {
 
 func (n *Node) close(ctx context.Context) error {
 	n.HandOver(ctx)
-	n.archiving.uploadRest(ctx)
+	unarchived := n.archiving.finish(ctx)
 	n.halt()
 	var err error
 	if !n.hasFailed() {
 		err = n.files.flush()
 	}
-	return errors.Join(err, n.release())
+	return errors.Join(unarchived, err, n.release())
 }
 
 // HandOver transfers the leadership to another node, if this node is the leader. First it uploads the last writes to
@@ -201,6 +204,8 @@ func (n *Node) release() error {
 	var errs []error
 	if n.peers.Network != nil {
 		errs = append(errs, n.peers.Close())
+	} else if n.listener != nil {
+		errs = append(errs, n.listener.Close())
 	}
 	errs = append(errs, n.files.close())
 	if n.lock != nil {

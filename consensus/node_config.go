@@ -122,6 +122,7 @@ const (
 	ExitUndecodable = 12
 	ExitStall       = 13
 	ExitRemoved     = 14 // the node was taken out of the cluster
+	ExitClone       = 15 // another process runs as this node
 )
 
 func (c Config) normalise() (Config, error) {

@@ -60,6 +60,7 @@ func TestExitCodeOfWhatKeepsANodeFromStarting(t *testing.T) {
 		syscall.EROFS:        consensus.ExitStorage,
 		syscall.EACCES:       consensus.ExitError,
 		consensus.ErrRemoved: consensus.ExitRemoved,
+		consensus.ErrClone:   consensus.ExitClone,
 		errors.New("other"):  consensus.ExitError,
 	} {
 		if got := consensus.StartExitCode(&fs.PathError{Op: "mkdir", Path: filepath.Join("d", "staging"), Err: cause}); got != want {

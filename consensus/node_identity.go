@@ -78,7 +78,7 @@ func readIdentity(dir string) (identity, error) {
 	path := filepath.Join(dir, identityFile)
 	text, checked, err := store.ReadChecked(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(filepath.Join(dir, currentFile)); err == nil {
+		if exists(filepath.Join(dir, currentFile)) || exists(filepath.Join(dir, raftDir)) {
 			// Do not create a new id: with it, the node would wait forever to become a member again.
 			return identity{}, &store.CorruptError{Path: path, Detail: "it is missing, though the directory has a state"}
 		}
@@ -134,17 +134,11 @@ func areSimilarIDs(a, b string) bool {
 	return differing <= 2
 }
 
-// confirmIdentity verifies this node's id if the identity file has no checksum. It looks for the id in the state. If
-// the id is there, confirmIdentity rewrites the file with a checksum.
-func (n *Node) confirmIdentity(id identity) error {
+// confirmIdentity verifies this node's id if the identity file has no checksum. It gets the ids in the state. If
+// this node's id is there, confirmIdentity rewrites the file with a checksum.
+func (n *Node) confirmIdentity(id identity, servers []raft.ServerID) error {
 	if id.checked {
 		return nil
-	}
-	v := n.View()
-	servers, err := serversIn(v)
-	v.Close()
-	if err != nil {
-		return err
 	}
 	known, err := id.confirm(n.cfg.Dir, servers)
 	switch {

@@ -165,7 +165,8 @@ func (i *inspector) notes(context.Context) error {
 		}
 	}
 	generation := filepath.Join(i.dir, i.Generation)
-	return i.note(filepath.Join(generation, originFile), checkOrigin(generation, i.Meta.Index, i.Meta.Term))
+	_, err := checkOrigin(generation, i.Meta.Index, i.Meta.Term)
+	return i.note(filepath.Join(generation, originFile), err)
 }
 
 // state reads and checks every row of the state file.

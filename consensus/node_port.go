@@ -26,7 +26,7 @@ func (n *Node) connect() (Network, error) {
 		return n.cfg.Network(n)
 	}
 	p, err := transport.Open(transport.Config{
-		Listen:   n.cfg.RaftListen,
+		Listener: n.listener,
 		ID:       n.serverID,
 		Resolve:  n.members.PeerAddress,
 		Hello:    n.answerHello,

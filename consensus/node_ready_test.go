@@ -44,3 +44,27 @@ func TestARestartedFollowerIsReadyOnlyWithTheEntriesThatItMissed(t *testing.T) {
 		})
 	}
 }
+
+// Raft sends heartbeats again at once, but entries only after a pause that has grown during the partition.
+func TestAFollowerIsNotReadyWhileItLagsAfterAPartition(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, l := onlyFirst(t, "n1", "n2", "n3"), &simLedger{acked: map[string]event.Position{}}
+		defer c.endAll()
+		session, away := c.openSession(), c.others(c.leader())[0]
+		c.net.partition([]string{away}, c.others(away))
+		for i := range uint64(40) {
+			c.append(l, session, i+1)
+		}
+		time.Sleep(5 * time.Second)
+		healed := time.Now()
+		c.net.setDrop(func(_, to string, req *raft.AppendEntriesRequest) bool {
+			return to == away && !isHeartbeat(req) && time.Since(healed) < 3*time.Second
+		})
+		c.net.heal()
+		c.eventually("the follower is ready", c.allReady)
+		if got := len(c.history(away)); got != len(l.acked) {
+			t.Errorf("the follower is ready with %d of %d events", got, len(l.acked))
+		}
+	})
+}

@@ -27,8 +27,12 @@ func (n *Node) start() {
 	}
 }
 
-// prepare runs before Raft starts. It replaces a damaged state with another node's copy, and finds the cluster.
+// prepare runs before Raft starts. It refuses a clone, replaces a damaged state with another node's copy, and finds the
+// cluster.
 func (n *Node) prepare() error {
+	if err := n.members.refuseClone(); err != nil {
+		return err
+	}
 	if n.files.resyncing() {
 		if err := n.repair.fetchState(); err != nil {
 			return err
@@ -46,13 +50,14 @@ func (n *Node) startRaft() error {
 	}
 	n.writes.begin(r)
 	n.reads.begin(r)
-	n.tasks.Add(7)
+	n.tasks.Add(8)
 	n.raft.Store(r)
 	go n.leader.watchLeadership(r)
 	go n.succession.watchLeader(r)
 	go n.succession.paceElections(r)
 	go n.succession.watchLosses(r)
 	go n.succession.promptElections(r)
+	go n.reads.makeUpAbsences(r)
 	go n.members.discoverPeers()
 	go n.members.driveChanges()
 	return nil

@@ -127,7 +127,7 @@ func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	leading := s.Role == "leader"
 	servers := r.GetConfiguration().Configuration().Servers
 	s.RoundTrips = n.health.roundTrips(servers, reports)
-	s.Warnings = n.cfg.timeoutWarnings(s.RoundTrips)
+	s.Warnings = append(n.cfg.timeoutWarnings(s.RoundTrips), n.members.peersWarnings(servers)...)
 	for _, server := range servers {
 		m := MemberStatus{
 			ServerID:    string(server.ID),
@@ -182,8 +182,12 @@ func (n *Node) Ready() error {
 	if err := n.inTouch(); err != nil {
 		return err
 	}
-	if term := n.leadsIn(); term != 0 && !n.writes.proposer.openIn(term) {
+	term := n.leadsIn()
+	if term != 0 && !n.writes.proposer.openIn(term) {
 		return errNotReadyToLead()
+	}
+	if term == 0 && n.reads.absences.lags() {
+		return errLagsAfterAbsence
 	}
 	votes, err := n.members.hasVote()
 	if err == nil && !votes {

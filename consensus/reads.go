@@ -21,6 +21,7 @@ type reads struct {
 	joins     bool         // this node joins an existing cluster
 	indexes   *readIndexes // set before other goroutines can see the Raft instance
 	untilLost func(raft.ServerID) context.Context
+	absences  absences
 
 	tails    atomic.Int64              // the number of WaitBeyond calls in progress
 	lastTail atomic.Pointer[time.Time] // when the last WaitBeyond call returned

@@ -65,6 +65,8 @@ func StartExitCode(err error) int {
 		return ExitCorruption
 	case errors.Is(err, ErrRemoved):
 		return ExitRemoved
+	case errors.Is(err, ErrClone):
+		return ExitClone
 	case errors.Is(err, raftlog.ErrStalled):
 		return ExitStall
 	case store.IsStorageFailure(err) && !store.IsLimit(err):

@@ -2,6 +2,7 @@ package consensus_test
 
 import (
 	"bytes"
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
@@ -155,4 +156,38 @@ func TestANodeThatCrashedSaysThatItCannotArchiveItsLogAlone(t *testing.T) {
 		c.begin()
 		c.expectRestore(0, c.want)
 	})
+}
+
+func TestANodeWhoseArchiveMustFinishFailsUnlessItsWritesAreSafe(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before func(c *stoppingCluster)
+		fails  bool
+	}{
+		"the upload succeeds": {(*stoppingCluster).stopFollowers, false},
+		"another node leads":  {func(c *stoppingCluster) { c.bucket.Set(objectstest.Hangs) }, false},
+		"the upload fails": {func(c *stoppingCluster) {
+			c.stopFollowers()
+			c.bucket.Set(objectstest.Hangs)
+		}, true},
+		"the node cannot tell what was committed": {func(c *stoppingCluster) {
+			for _, name := range append([]string{c.first}, c.others(c.first)...) {
+				c.end(name, true)
+			}
+			c.start(c.first)
+			time.Sleep(3 * time.Second) // of the simulated clock; Raft starts
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withUnarchivedWrites(t, func(c *stoppingCluster) {
+				tt.before(c)
+				node := c.node(c.first)
+				node.SetArchiveMustFinish()
+				c.forget(c.first)
+				if err := node.Close(c.Context()); errors.Is(err, consensus.ErrUnarchived) != tt.fails || err != nil && !tt.fails {
+					c.Errorf("the node stopped with %v", err)
+				}
+				c.bucket.heal()
+			})
+		})
+	}
 }

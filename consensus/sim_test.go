@@ -101,7 +101,7 @@ func (c *simCluster) seeds() func(context.Context) []string {
 	}
 }
 
-// startToFail starts a node that stops by itself, and returns why.
+// startToFail starts a node that is refused or stops by itself, and returns why.
 func (c *simCluster) startToFail(name string) (code int, err error) {
 	c.Helper()
 	type stop struct {
@@ -117,7 +117,9 @@ func (c *simCluster) startToFail(name string) (code int, err error) {
 		}
 	}
 	defer func() { c.tune = tune }()
-	c.start(name)
+	if err := c.tryStart(name); err != nil {
+		return consensus.StartExitCode(err), err
+	}
 	select {
 	case s := <-stopped:
 		code, err = s.code, s.err

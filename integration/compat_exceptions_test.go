@@ -5,6 +5,9 @@ const warningHasCode = "a warning on standard error ends with its code"
 // exceptions has all failures of the last release's tests that are no break, by suite. A change that fits no
 // exceptionKind belongs to the newest defaults. Empty the table after a release.
 var exceptions = map[string][]exception{
+	"edri-server": {
+		{"print_config", "txtar:4: stdout and want.yaml differ", textForPeople, "the list of all settings has archive-must-finish"},
+	},
 	"edri": {
 		{"import", "txtar:25: no match", wrongResult, "a repeated import reports an id conflict again"},
 		{"input", "txtar:87: no match", textForPeople, warningHasCode},

@@ -18,7 +18,8 @@ func (c *Config) openArchive() (consensus.ArchiveConfig, error) {
 		return consensus.ArchiveConfig{}, nil
 	}
 	store, err := objects.OpenExisting(c.Archive, objects.WithSecret(c.secretsDir(), c.ArchiveSecret))
-	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag, CheckBudget: c.ArchiveCheckBudget}, err
+	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag, CheckBudget: c.ArchiveCheckBudget,
+		MustFinish: c.ArchiveMustFinish}, err
 }
 
 func (c *Config) logArchiveEndpoint(logger *slog.Logger) {
@@ -46,6 +47,8 @@ func (c *Config) checkArchive() *problem {
 		return &problem{"archive", err}
 	case c.ArchiveSecret != "" && !bucket:
 		return wrong("archive-secret", "is only for a bucket; set archive to s3://BUCKET/PREFIX")
+	case c.ArchiveMustFinish && c.Archive == "":
+		return wrong("archive-must-finish", "needs archive; set archive to a folder or a bucket")
 	case c.Archive != "" && !bucket && isInside(c.Archive, c.DataDir):
 		return wrong("archive", "is inside data-dir, and would be lost with it; name a folder on another disk")
 	}

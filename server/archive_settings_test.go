@@ -67,3 +67,21 @@ func TestANodeLogsItsEndpointAndWarnsOfAnotherInTheEnvironment(t *testing.T) {
 		t.Errorf("the log is %s", &log)
 	}
 }
+
+func TestANodeWhoseArchiveMustFinishExitsWithAnErrorIfItsLastUploadFails(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	cfg := single(t)
+	cfg.ArchiveMustFinish = true
+	if p := cfg.checkArchive(); p == nil || p.setting != "archive-must-finish" {
+		t.Errorf("without an archive: got %v", p)
+	}
+	cfg.Archive = filepath.Join(t.TempDir(), "mount")
+	s := start(t, cfg)
+	s.get(t, "/metrics", func(_ int, metrics string) bool {
+		return regexp.MustCompile(`(?m)^edri_archive_failures_total [1-9]`).MatchString(metrics)
+	})
+	if err := s.stop(); ExitCode(err) != 1 {
+		t.Errorf("got exit code %d and %v, want 1", ExitCode(err), err)
+	}
+}

@@ -63,6 +63,7 @@ type Config struct {
 	BackupKey     string        // name of the secret with the keys that encrypt the archive and backups; empty: no encryption
 
 	ArchiveCheckBudget int64 // bytes of old objects that are read again in a day
+	ArchiveMustFinish  bool  // Run fails if the node stops with writes that the archive may lack
 
 	CatchupRate int64 // bytes a second
 

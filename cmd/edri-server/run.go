@@ -38,7 +38,8 @@ Exit codes:
   11  data is corrupt
   12  this version cannot execute a committed command
   13  a write to the log hung
-  14  the node was removed from the cluster`,
+  14  the node was removed from the cluster
+  15  another process runs as this node`,
 		Example: `  edri-server run --node-id n1 --data-dir ./n1 \
       --listen 127.0.0.1:7420 --raft-listen 127.0.0.1:7421 \
       --peers n1=127.0.0.1:7421,n2=127.0.0.1:7431,n3=127.0.0.1:7441

@@ -29,25 +29,39 @@ intact too, and so must the stable store, whose values are copied. Otherwise the
 must not be used. Salvage does not change dir. It syncs the new log, but not the new log's parent directory.
 */
 func Salvage(dir, into string, applied uint64, cfg Config) (first, last uint64, err error) {
-	meta, found, err := openMeta(dir, nil)
-	if err == nil && !found {
-		err = errors.New("the list of segments is missing")
-	}
+	s, values, err := planSalvage(dir, applied)
 	if err != nil {
-		return 0, 0, fmt.Errorf("salvage raft log: %w: %w", ErrAbove, err)
-	}
-	values, err := readStable(filepath.Join(dir, stableName))
-	if err != nil {
-		return 0, 0, fmt.Errorf("salvage raft log: %w: %w", ErrAbove, err)
-	}
-	s := salvage{dir: dir, applied: applied, clean: meta.state.Clean}
-	if err := s.find(meta.state.State.Segments); err != nil {
 		return 0, 0, fmt.Errorf("salvage raft log: %w: %w", ErrAbove, err)
 	}
 	if err := s.write(into, values, cfg); err != nil {
 		return 0, 0, fmt.Errorf("salvage raft log: %w", err)
 	}
 	return s.first, s.last, nil
+}
+
+// Salvageable returns the entries that Salvage would keep, or ErrAbove. It writes nothing.
+func Salvageable(dir string, applied uint64) (first, last uint64, err error) {
+	s, _, err := planSalvage(dir, applied)
+	if err != nil {
+		return 0, 0, fmt.Errorf("salvage raft log: %w: %w", ErrAbove, err)
+	}
+	return s.first, s.last, nil
+}
+
+// planSalvage finds the intact entries of a damaged log, and reads the values of its stable store.
+func planSalvage(dir string, applied uint64) (s *salvage, values map[string][]byte, err error) {
+	meta, found, err := openMeta(dir, nil)
+	if err == nil && !found {
+		err = errors.New("the list of segments is missing")
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if values, err = readStable(filepath.Join(dir, stableName)); err != nil {
+		return nil, nil, err
+	}
+	s = &salvage{dir: dir, applied: applied, clean: meta.state.Clean}
+	return s, values, s.find(meta.state.State.Segments)
 }
 
 type salvage struct {

@@ -16,6 +16,8 @@ import (
 // Config configures a Port.
 type Config struct {
 	Listen string // host:port
+	// Listener is the result of Listen, if the caller has reserved the port already. Closing the Port closes it.
+	Listener net.Listener
 
 	// ID is this node's server id. Raft also uses it as the node's address, because Raft identifies nodes by address,
 	// and a real host and port may change or move to another node.

@@ -63,12 +63,23 @@ type Port struct {
 	warned   time.Time // when a warning was last logged, see refuse
 }
 
-// Open listens on the raft port.
-func Open(cfg Config) (*Port, error) {
-	cfg.normalise()
-	listener, err := freeport.Listen(cfg.Listen)
+// Listen reserves the raft port, for Config.Listener. Callers wait until Open serves them.
+func Listen(address string) (net.Listener, error) {
+	listener, err := freeport.Listen(address)
 	if err != nil {
 		return nil, fmt.Errorf("listen on the raft port: %w", err)
+	}
+	return listener, nil
+}
+
+// Open serves the raft port.
+func Open(cfg Config) (_ *Port, err error) {
+	cfg.normalise()
+	listener := cfg.Listener
+	if listener == nil {
+		if listener, err = Listen(cfg.Listen); err != nil {
+			return nil, err
+		}
 	}
 	p := &Port{
 		cfg:      cfg,

@@ -21,7 +21,8 @@ leader, it first transfers leadership to another node.
 
 You cannot remove the last voting node. If too few of the remaining nodes are reachable to
 form a quorum, the command fails unless you give --force. If another membership change is
-in progress, the command waits for up to --timeout.`,
+in progress, the command waits for up to --timeout. You can remove a node that is still
+joining at any time.`,
 		Example: `  edri cluster remove n3`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.Action(func(ctx context.Context, args []string) error {

@@ -1,0 +1,89 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// ErrUnarchived means that a node has stopped with writes that may be missing from the archive; see
+// ArchiveConfig.MustFinish.
+var ErrUnarchived = errors.New("the archive may lack this node's last writes")
+
+// finish uploads a stopping node's last writes to the archive. It returns an error only if the archive must finish.
+func (a *archiving) finish(ctx context.Context) error {
+	if a.uploads == nil || a.hasFailed() {
+		return nil
+	}
+	if why := a.uploadRest(ctx); why != "" && a.archiveConfig.MustFinish {
+		return fmt.Errorf("%w, so keep the data directory: %s", ErrUnarchived, why)
+	}
+	return nil
+}
+
+// uploadRest uploads the writes that the archive lacks, and returns why some may still be missing, or "". It does
+// nothing if another node leads, because that leader will upload them.
+func (a *archiving) uploadRest(ctx context.Context) (why string) {
+	r := a.raft.Load()
+	if r == nil {
+		if empty, err := a.files.isEmpty(); err == nil && empty {
+			return ""
+		}
+		return a.doubt("the node stopped before it had started", "start the node again")
+	}
+	if a.hearsLeader(r) {
+		return ""
+	}
+	// A leadership transfer may have used up the deadline of ctx, so start a new timeout.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishPatience)
+	defer cancel()
+	if err := a.uploads.UploadAlone(ctx); err != nil {
+		a.logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
+			"last_position", a.core.Load().Meta().Mark.Last, "error", err)
+		return err.Error()
+	}
+	uploaded := a.uploads.Uploaded()
+	if uploaded == math.MaxUint64 { // nothing waits for an upload, and the status says why
+		return "this cluster does not write to the archive"
+	}
+	if r.State() != raft.Leader && a.hasWritesAfter(uploaded, r.LastIndex()) {
+		return a.doubt("the node cannot tell whether they were committed", "start a majority of the nodes")
+	}
+	return ""
+}
+
+// doubt logs why the node cannot tell whether the archive has all of its writes, and returns that reason.
+func (a *archiving) doubt(why, remedy string) string {
+	a.logger.Warn(fmt.Sprintf("%v, since %s; keep the data directory, and %s to upload them", ErrUnarchived, why, remedy))
+	return why
+}
+
+// hearsLeader waits up to contactPatience for a call from another node that leads.
+func (a *archiving) hearsLeader(r *raft.Raft) bool {
+	for began := time.Now(); r.State() == raft.Follower && time.Since(began) < contactPatience; {
+		if a.knowsLeader() && r.LastContact().After(began) {
+			return true
+		}
+		time.Sleep(contactPatience / 50)
+	}
+	return false
+}
+
+// hasWritesAfter reports whether the Raft log may have an acknowledged write in the index range (after, last].
+//
+// Entries that this node proposed as the leader do not count. The node acknowledged them only after applying them, and
+// the caller has already uploaded all applied entries.
+func (a *archiving) hasWritesAfter(after, last uint64) bool {
+	for index := last; index > after; index-- {
+		var entry raft.Log
+		err := a.files.log.GetLog(index, &entry)
+		if err != nil || entry.Type == raft.LogCommand && entry.Term != a.uploads.LedIn() {
+			return true
+		}
+	}
+	return false
+}
