@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/store"
 )
 
 func TestClusterIsMadeOnlyWhenEveryPeerAnswers(t *testing.T) {
@@ -82,6 +83,10 @@ func TestInterruptedBootstrapIsBegunAnew(t *testing.T) {
 		defer c.endAll()
 		dir := filepath.Join(c.dir, "n1", "raft")
 		if err := os.MkdirAll(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		identity := []byte(`{"name":"n1","random":"0123456789abcdef"}`)
+		if err := store.WriteChecked(nil, filepath.Join(c.dir, "n1", "node.json"), identity); err != nil {
 			t.Fatal(err)
 		}
 		log, err := raftlog.Open(dir, raftlog.Config{SegmentBytes: 64 << 10})
