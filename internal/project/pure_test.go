@@ -40,7 +40,7 @@ var mixed = []string{
 var harmless = map[string]string{
 	"context.Canceled":                           "a constant error",
 	"context.DeadlineExceeded":                   "a constant error",
-	"log.Open":                                   "runs before apply",
+	"log.Prepare":                                "runs before apply",
 	"store.openBolt":                             "waits for a file's lock",
 	"(*log.Journal).Flush":                       "writes what apply has decided",
 	"(*log.Journal).SealSome":                    "writes what apply has decided",
