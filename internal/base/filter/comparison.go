@@ -27,6 +27,7 @@ const (
 	someElementsEqual       // != has met an array with equal and unequal elements
 	separateElements        // the parts of an And may have matched different elements
 	noWildcard              // the value would match if * were a wildcard
+	otherDay                // the result depends on whether a time's day is that of its own offset, or that of UTC
 	doubtKinds
 )
 

@@ -70,6 +70,12 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data > "2020-01-05"`, `"31/12/2019"|"2021-02-30"`, 2, 2, `as a string in 2 events`},
 		{`data > "yesterday"`, `"2020-01-05"`, 0, 0, `only one side is a time`},
 		{`data = "2020-01-05 12:00"`, `"2020-01-05T12:00:00Z"`, 0, 0, `the same time`},
+		{`data >= "2026-03-01"`, `"2026-03-01T00:30:00+01:00"|"2026-03-01T01:30:00+01:00"`, 1, 2, `on another day in UTC than at its own offset in 1 event, such as "2026-03-01T00:30:00+01:00"`},
+		{`data < "2026-03-01 00:00"`, `"2026-02-28 23:30-05"`, 0, 1, `on another day`},
+		{`data = "2026-03-01"`, `"2026-03-01T00:30:00+01:00"`, 0, 0, `on another day`},
+		{`data >= "2026-03-01 00:00Z"`, `"2026-03-01T00:30:00+01:00"`, 0, 1, ``},
+		{`data >= "2026-03-01 00:00+01:00"`, `"2026-03-01T00:30:00+01:00"`, 1, 1, ``},
+		{`data >= "2026-03-01"`, `"2026-03-02T00:30:00+01:00"|"2026-02-28T00:30:00+01:00"`, 1, 1, ``},
 		{`data > "2026-3-1"`, `"2026-04-01"`, 0, 0, `only one side is a time`},
 		{`data > "2026-25-03"`, `"2026-04-01"`, 0, 0, `only one side is a time`},
 		{`data > "2026-03-01 10:00 CET"`, `"2026-03-01T01:00Z"`, 1, 1, `only one side is a time`},
@@ -190,6 +196,19 @@ func FuzzFindings(f *testing.F) {
 		findings.Note(w, h, 1, new(Cache))
 		w.Warnings(&findings, true, func(event.Position) ([]byte, string, int64) { return nil, "", 0 })
 	})
+}
+
+func TestANodeOfTheReleaseAcceptsTheFindingOfAnotherDay(t *testing.T) {
+	t.Parallel()
+	w := mustParse(t, `data > "2026-03-01"`)
+	f := Findings{events: 3, counts: [maxCounts]doubtCount{{0, withinPeriod, 1, 1}, {0, otherDay, 2, 3}}}
+	encoded := f.Append(nil)
+	if got, ok := w.ParseFindings(encoded); !ok || got != f {
+		t.Errorf("got %+v, want %+v", got, f)
+	}
+	if got := doubt(encoded[len(encoded)-3]); got > noWildcard {
+		t.Errorf("got the doubt %d, which a node of 0.6 refuses", got)
+	}
 }
 
 func TestADateThatMissesTheRestOfItsDayWarns(t *testing.T) {

@@ -16,6 +16,9 @@ const StrictHeader = "Edri-Strict-Where"
 const (
 	flagRough = 1 << iota
 	flagToldUnseen
+	// flagOtherDay is shifted by the index of a count, and turns its doubt withinPeriod into otherDay. A node of 0.6
+	// refuses a cursor with a doubt that it does not know, but it ignores unknown flags.
+	flagOtherDay
 )
 
 // cursorSeparator is not in the alphabet of a journal's cursor.
@@ -32,11 +35,15 @@ func (f *Findings) Append(dst []byte) []byte {
 	if f.toldUnseen {
 		flags |= flagToldUnseen
 	}
-	numbers := []uint64{f.events, f.unseen, flags, f.told}
-	for _, c := range f.usedCounts() {
-		numbers = append(numbers, uint64(c.field), uint64(c.doubt), c.events, uint64(c.example))
+	var counts []uint64
+	for i, c := range f.usedCounts() {
+		if c.doubt == otherDay {
+			c.doubt = withinPeriod
+			flags |= flagOtherDay << i
+		}
+		counts = append(counts, uint64(c.field), uint64(c.doubt), c.events, uint64(c.example))
 	}
-	for _, n := range numbers {
+	for _, n := range append([]uint64{f.events, f.unseen, flags, f.told}, counts...) {
 		dst = binary.AppendUvarint(dst, n)
 	}
 	return dst
@@ -59,10 +66,13 @@ func (w *Where) ParseFindings(b []byte) (Findings, bool) {
 	}
 	f := Findings{events: n[0], unseen: n[1], rough: n[2]&flagRough != 0, toldUnseen: n[2]&flagToldUnseen != 0, told: n[3]}
 	for i, c := range slices.Collect(slices.Chunk(n[group:], group)) {
-		if c[0] >= uint64(len(w.fields)) || c[1] == 0 || c[1] >= uint64(doubtKinds) {
+		if c[0] >= uint64(len(w.fields)) || c[1] == 0 || c[1] >= uint64(otherDay) {
 			return Findings{}, false
 		}
 		f.counts[i] = doubtCount{int(c[0]), doubt(c[1]), c[2], event.Position(c[3])}
+		if n[2]&(flagOtherDay<<i) != 0 {
+			f.counts[i].doubt = otherDay
+		}
 	}
 	return f, true
 }

@@ -117,15 +117,20 @@ func (c *condition) spellingDoubt(have *operand, want []byte) doubt {
 }
 
 func (c *condition) timeDoubt(have *operand, want []byte) doubt {
-	at, isTime := readTime(want)
+	bound, isTime := readWrittenTime(want)
 	switch {
 	case c.op == Prefix:
 		if !hasSameLayout(have.text, want) {
 			return otherLayout
 		}
 	case isTime:
-		if len(want) == len(time.DateOnly) && c.missesRestOfDay(time.Unix(have.meant.exponent, int64(have.meant.nanos)), at) {
+		at := time.Unix(have.meant.exponent, int64(have.meant.nanos)).UTC()
+		isDate := len(want) == len(time.DateOnly)
+		if isDate && c.missesRestOfDay(at, bound.clock) {
 			return withinPeriod
+		}
+		if !bound.hasOffset && c.dependsOnOwnDay(have.text, at, bound.clock, isDate) {
+			return otherDay
 		}
 	case c.op == Equal && !sortsAmongTimes(want):
 		return otherLayout
@@ -138,6 +143,22 @@ func (c *condition) timeDoubt(have *operand, want []byte) doubt {
 // missesRestOfDay reports whether = or <= with a date fails only because the date means midnight.
 func (c *condition) missesRestOfDay(have, date time.Time) bool {
 	return (c.op == Equal || c.op == LessEqual) && have.After(date) && have.Sub(date) < 24*time.Hour
+}
+
+// dependsOnOwnDay reports whether a time is on another day in UTC than its text shows, and the comparison would have
+// another result for the day and the clock of the text.
+func (c *condition) dependsOnOwnDay(text []byte, at, bound time.Time, boundIsDate bool) bool {
+	if at.Sub(bound).Abs() > 48*time.Hour { // most times are spared a second reading
+		return false
+	}
+	own, _ := readWrittenTime(text)
+	switch {
+	case own.clock.Day() == at.Day():
+		return false
+	case c.op == Equal: // it compares strings, and has failed
+		return own.clock.Equal(bound) || boundIsDate && c.missesRestOfDay(own.clock, bound)
+	}
+	return c.op.Accepts(own.clock.Compare(bound)) != c.op.Accepts(at.Compare(bound))
 }
 
 // hasSameLayout reports whether a prefix differs from the start of a text only in the values of digits.

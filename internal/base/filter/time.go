@@ -7,8 +7,20 @@ import "time"
 //
 //	2026-12-18 [ (T | space) 10:00 [:00 [.123]] [ [space] (Z | +01 | +0100 | +01:00) ] ]
 func readTime(b []byte) (time.Time, bool) {
+	w, ok := readWrittenTime(b)
+	return w.clock.Add(-w.offset), ok
+}
+
+// writtenTime has the parts of a time's text.
+type writtenTime struct {
+	clock     time.Time // the date and the time of day, as if they were UTC
+	offset    time.Duration
+	hasOffset bool // Z counts as an offset
+}
+
+func readWrittenTime(b []byte) (w writtenTime, ok bool) {
 	if len(b) < len(time.DateOnly) || b[4] != '-' || b[7] != '-' {
-		return time.Time{}, false
+		return w, false
 	}
 	r := timeReader{text: b}
 	year := r.pair(99)*100 + r.pair(99)
@@ -16,14 +28,16 @@ func readTime(b []byte) (time.Time, bool) {
 	month := r.pair(12)
 	r.skip('-')
 	day := r.pair(31)
-	at := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
-	if month == 0 || day == 0 || day > 28 && at.Day() != day {
-		return time.Time{}, false
+	w.clock = time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
+	if month == 0 || day == 0 || day > 28 && w.clock.Day() != day {
+		return writtenTime{}, false
 	}
 	if r.skip('T') || r.skip(' ') || r.skip('t') {
-		at = at.Add(r.clock() - r.zone())
+		w.clock = w.clock.Add(r.clock())
+		w.hasOffset = r.at < len(b)
+		w.offset = r.zone()
 	}
-	return at, !r.failed && r.at == len(b)
+	return w, !r.failed && r.at == len(b)
 }
 
 type timeReader struct {

@@ -36,6 +36,7 @@ var doubtTexts = [doubtKinds]struct{ what, advice string }{
 	someElementsEqual: {"has both equal and unequal elements", "!= means that no element is equal; if you mean that, write not FIELD = VALUE; to find any unequal element, write FIELD < VALUE or FIELD > VALUE"},
 	separateElements:  {"has several elements", "each comparison with [*] may match a different element; to test one element for several conditions, use json_each in 'edri sql'"},
 	noWildcard:        {"starts with the text before the *", "* is not a wildcard; use the operator prefix, without the *"},
+	otherDay:          {"is on another day in UTC than at its own offset", `a time without an offset is in UTC; write your offset, as in "2026-03-01 00:00+01:00", or Z for UTC`},
 }
 
 // Warnings returns one line for each finding. withPaths includes the paths that no event had, which says
