@@ -62,6 +62,7 @@ var (
 	SQLSlowJoin             = Warning{Code: "sql-slow-join"}
 	SQLStaleIndex           = Warning{Code: "sql-stale-index"}
 	SQLTimeForm             = Warning{Code: "sql-time-form"}
+	SQLTimeZone             = Warning{Code: "sql-time-zone"}
 	SQLUnknownName          = Warning{Code: "sql-unknown-name"}
 	StepDoesNotStop         = Warning{Code: "step-does-not-stop"}
 	StepResultAfterShutdown = Warning{Code: "step-result-after-shutdown"}

@@ -2,8 +2,12 @@ package warnings
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 )
+
+// ErrWarned ends a command that has the flag --fail-on-warning.
+var ErrWarned = errors.New("a warning fails this command (--fail-on-warning); fix its cause, or accept it with --silence and its code")
 
 // Lines returns a logger for a Reporter of the command line. It passes each warning to write, as its message and its
 // code in brackets. It leaves other attributes out. If write is nil, it discards the warnings.

@@ -9,6 +9,17 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
+// RunState is the status of a run, or "paused" or "queued" in place of "running".
+func RunState(r client.Run) string {
+	if r.Paused {
+		return "paused"
+	}
+	if r.Queued {
+		return "queued"
+	}
+	return string(r.Status)
+}
+
 // LacksWorker reports whether a run waits for a worker that nobody has started.
 func LacksWorker(r client.Run) bool {
 	return r.Status == workflows.Running && !r.Paused && r.Workers != nil && *r.Workers == 0

@@ -52,6 +52,9 @@ type Config struct {
 	Warn  func(string)
 	// Silence lists the codes of the warnings that Warn does not get, separated by commas.
 	Silence string
+	// FailOnWarning ends the export with warnings.ErrWarned at a warning with a code. No file is written after that warning,
+	// so the next run meets the same events again.
+	FailOnWarning bool
 }
 
 // File is a Parquet file of the destination.
@@ -78,6 +81,7 @@ type run struct {
 
 	identity client.Identity // the result of the last check of permissions
 	reporter warnings.Reporter
+	failure  error // warnings.ErrWarned, after a warning under FailOnWarning
 
 	flushed, checked time.Time
 }
@@ -88,7 +92,7 @@ func Run(ctx context.Context, c *client.Client, store objects.Store, cfg Config)
 	cfg.Every = cmp.Or(cfg.Every, DefaultEvery)
 	cfg.FileBytes = cmp.Or(cfg.FileBytes, defaultFileBytes)
 	r := &run{Config: cfg, client: c, store: store, checkpoints: checkpoints{store: store}}
-	r.reporter = warnings.Reporter{Logger: warnings.Lines(cfg.Warn), Silence: cfg.Silence}
+	r.reporter = warnings.Reporter{Logger: warnings.Lines(r.warn), Silence: cfg.Silence}
 	if err := r.claim(ctx); err != nil {
 		return 0, err
 	}
@@ -104,7 +108,14 @@ func Run(ctx context.Context, c *client.Client, store objects.Store, cfg Config)
 	if err == nil && r.Filter != "" && r.state.Files == 0 {
 		r.reporter.Warn(warnings.ExportMatchesNothing, fmt.Sprintf("no event has matched the filter %s; if the filter is wrong, correct it and export to an empty destination", r.Filter))
 	}
-	return r.state.Through, err
+	return r.state.Through, cmp.Or(err, r.failure)
+}
+
+func (r *run) warn(warning string) {
+	r.Warn(warning)
+	if r.FailOnWarning {
+		r.failure = warnings.ErrWarned
+	}
 }
 
 func isTransient(err error) bool {
@@ -142,6 +153,9 @@ func (r *run) follow(ctx context.Context) error {
 	for {
 		if err := r.read(ctx, 0, time.Time{}, r.add); err != nil {
 			return err
+		}
+		if r.failure != nil {
+			return r.failure
 		}
 		if err := r.checkRights(ctx); err != nil {
 			return err
@@ -227,6 +241,9 @@ func (r *run) flush(ctx context.Context) error {
 		return err
 	}
 	r.warnOfWhere()
+	if r.failure != nil {
+		return r.failure
+	}
 	if s := r.spool; s != nil {
 		r.state.Pending = s.File
 		r.state.Pending.Name = fmt.Sprintf("day=%s/%s-%012d-%012d.parquet", s.day.Format(time.DateOnly), r.epoch, s.First, s.Last)

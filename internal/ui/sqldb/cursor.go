@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,6 +46,7 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 	c.stop()
 	c.more = false
 	chosen := selection{reverse: reverse == 1}
+	var hints []hint
 	steps := strings.Split(plan, ",")
 	for i, arg := range args {
 		name, operator, _ := strings.Cut(steps[i], " ")
@@ -54,6 +56,12 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 			return fmt.Errorf("the filter of %s must be a text in single quotes", c.table.name)
 		case name == filterColumn:
 			chosen.filter = arg.Text()
+		case operator == "match":
+			var err error
+			hints, err = c.statement.addHint(hints, c.table.indexOf(name), arg.Text())
+			if err != nil {
+				return err
+			}
 		case operator == "in":
 			if texts, ok := textsOf(arg); ok {
 				chosen.conditions = append(chosen.conditions, condition{name, operator, texts})
@@ -75,9 +83,31 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 		}
 	}
 	c.filter = chosen.filter
-	c.countRead()
-	c.next, c.stop = iter.Pull2(c.table.read(c.statement, chosen))
+	hints = slices.DeleteFunc(hints, hint.lacksColumns)
+	if len(hints) > 0 {
+		c.next, c.stop = iter.Pull2(c.lookUp(chosen, hints))
+	} else {
+		c.next, c.stop = iter.Pull2(c.read(chosen, new(int)))
+	}
 	return c.Next()
+}
+
+// read fetches rows from the cluster, and adds their number to count.
+func (c *cursor[R]) read(chosen selection, count *int) iter.Seq2[R, error] {
+	c.countRead()
+	c.statement.warnOfFilterZone(chosen.filter)
+	return func(yield func(R, error) bool) {
+		for row, err := range c.table.read(c.statement, chosen) {
+			if err == nil {
+				*count++
+				c.rows++
+				c.table.db.rows.Add(1)
+			}
+			if !yield(row, err) {
+				return
+			}
+		}
+	}
 }
 
 func (c *cursor[R]) countRead() {
@@ -98,13 +128,8 @@ func (c *cursor[R]) Next() (err error) {
 	}
 	if err != nil {
 		c.statement.fail(err)
-		return err
 	}
-	if c.more {
-		c.rows++
-		c.table.db.rows.Add(1)
-	}
-	return nil
+	return err
 }
 
 // EOF reports whether the read has ended.
@@ -126,7 +151,7 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 		return nil
 	}
 	if c.values[n] == nil {
-		c.values[n] = sqlValue(c.table.columns[n].value(&c.row))
+		c.values[n] = c.table.db.zone.sqlValue(c.table.columns[n].value(&c.row))
 		c.sources[n].meet(c.values[n])
 		if text, ok := c.values[n].(rawText); ok && c.statement.walksJSON && c.table.columns[n].declared == jsonType {
 			c.statement.warnOfLongNumbers(text)
@@ -136,13 +161,13 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 }
 
 // sqlValue turns a time into a text. An empty string and the zero time become nil.
-func sqlValue(value any) any {
+func (z zone) sqlValue(value any) any {
 	t, isTime := value.(time.Time)
 	switch {
 	case value == "", isTime && t.IsZero():
 		return nil
 	case isTime:
-		return t.UTC().Format(timeLayout)
+		return z.format(t)
 	}
 	return value
 }
@@ -152,6 +177,8 @@ func setResult(ctx sqlite3.Context, value any) error {
 	switch v := value.(type) {
 	case int64:
 		ctx.ResultInt64(v)
+	case float64:
+		ctx.ResultFloat(v)
 	case bool:
 		ctx.ResultBool(v)
 	case string:

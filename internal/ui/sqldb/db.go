@@ -26,16 +26,17 @@ type Config struct {
 	Path string
 	// AllowGaps turns the error for deleted events into a warning.
 	AllowGaps bool
+	// Zone is the time zone of days and hours. Nil: UTC, with a warning if a value's own offset puts it on another day.
+	// A file has its times in UTC, so any other zone needs an empty Path.
+	Zone *time.Location
+	// FailOnWarning ends a Run with warnings.ErrWarned after the first statement that gives Warn a warning.
+	FailOnWarning bool
 	// Timeout bounds the waits for the cluster's first answer and for the file's lock. Default: a minute.
 	Timeout time.Duration
 	// Warn gets warnings and advice, during Run. It may be nil.
 	Warn func(string)
 	// Silence lists the codes of the warnings that Warn does not get, separated by commas.
 	Silence string
-}
-
-func (cfg Config) newReporter() warnings.Reporter {
-	return warnings.Reporter{Logger: warnings.Lines(cfg.Warn), Silence: cfg.Silence}
 }
 
 // DB is a SQLite database with the tables of a cluster. Only Rows is safe for concurrent use.
@@ -45,10 +46,15 @@ type DB struct {
 	conn   *sqlite3.Conn
 	arrow  *sqlite3.Stmt // SQLite's own -> operator
 	rows   atomic.Int64
+
+	zone     zone
+	calendar *calendar // nil in UTC
+
 	// columns has an empty source for each column of the cluster's tables, by table.
 	columns map[string][]source
 
 	current *statement
+	warned  bool // in this Run
 
 	// These fields are fixed at the start of each Run.
 	lineage  origin.Lineage
@@ -69,17 +75,20 @@ func Open(ctx context.Context, c *client.Client, cfg Config) (*DB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", cfg.Path, err)
 	}
-	db := &DB{cfg: cfg, client: c, conn: conn, columns: map[string][]source{}}
+	db := &DB{cfg: cfg, client: c, conn: conn, zone: zone{cmp.Or(cfg.Zone, time.UTC)}, columns: map[string][]source{}}
 	err = errors.Join(
 		conn.BusyTimeout(cfg.Timeout),
 		conn.CreateCollation(timeCollation, db.compareTimes),
-		conn.CreateCollation(timeOrTextCollation, compareTimesOrTexts),
+		conn.CreateCollation(timeOrTextCollation, func(a, b []byte) int { return db.zone.compareTimesOrTexts(string(a), string(b)) }),
 		db.registerFunctions(),
 		db.registerExtract(),
 		db.registerSum(),
+		db.registerCalendar(ctx),
+		db.registerHints(),
 		eventsTable().register(db),
 		keysTable().register(db),
 		runsTable().register(db),
+		stepsTable().register(db),
 	)
 	if err != nil {
 		return nil, errors.Join(db.fileError(err), db.Close())
@@ -89,7 +98,17 @@ func Open(ctx context.Context, c *client.Client, cfg Config) (*DB, error) {
 
 // Close closes the database, and leaves the client open.
 func (db *DB) Close() error {
-	return errors.Join(db.arrow.Close(), db.conn.Close())
+	return errors.Join(db.arrow.Close(), db.conn.Close(), db.calendar.close())
+}
+
+func (db *DB) newReporter() warnings.Reporter {
+	write := func(warning string) {
+		db.warned = true
+		if db.cfg.Warn != nil {
+			db.cfg.Warn(warning)
+		}
+	}
+	return warnings.Reporter{Logger: warnings.Lines(write), Silence: db.cfg.Silence}
 }
 
 // Rows returns how many rows the current or last Run has read from the cluster.
@@ -105,6 +124,7 @@ func (db *DB) Run(ctx context.Context, script string, out Output) (err error) {
 		}
 	}()
 	db.rows.Store(0)
+	db.warned = false
 	db.conn.SetInterrupt(ctx)
 	statements, _ := split(script)
 	if len(statements) == 0 {
@@ -120,6 +140,9 @@ func (db *DB) Run(ctx context.Context, script string, out Output) (err error) {
 	for _, words := range statements {
 		if err := db.execute(ctx, script, words, out); err != nil {
 			return err
+		}
+		if db.warned && db.cfg.FailOnWarning {
+			return warnings.ErrWarned
 		}
 	}
 	if writes {
@@ -172,6 +195,50 @@ func (db *DB) fixLast(ctx context.Context) (err error) {
 	for r.Next() {
 	}
 	return r.Err()
+}
+
+// selectValue returns the first value of a prepared query.
+func selectValue(stmt *sqlite3.Stmt, args ...any) (any, error) {
+	defer stmt.Reset()
+	for i, arg := range args {
+		if err := bind(stmt, i+1, arg); err != nil {
+			return nil, err
+		}
+	}
+	row := make([]any, 1)
+	if !stmt.Step() {
+		return nil, stmt.Err()
+	}
+	err := stmt.Columns(row...)
+	if blob, ok := row[0].([]byte); ok {
+		return slices.Clone(blob), err // SQLite owns the bytes
+	}
+	return row[0], err
+}
+
+// bind takes a value of a type that setResult knows.
+func bind(stmt *sqlite3.Stmt, parameter int, value any) error {
+	switch v := value.(type) {
+	case int64:
+		return stmt.BindInt64(parameter, v)
+	case float64:
+		return stmt.BindFloat(parameter, v)
+	case bool:
+		return stmt.BindBool(parameter, v)
+	case string:
+		return stmt.BindText(parameter, v)
+	case rawText:
+		if v != nil {
+			return stmt.BindRawText(parameter, v)
+		}
+	case []byte:
+		if v != nil {
+			return stmt.BindBlob(parameter, v)
+		}
+	case error:
+		return v
+	}
+	return stmt.BindNull(parameter)
 }
 
 // query runs one of the package's own statements, and returns its rows as texts.

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/eventrow"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -29,6 +30,7 @@ func must[T any](value T, err error) T {
 // fixture is a node and a database. It is also the Output of its statements.
 type fixture struct {
 	t        *testing.T
+	url      string
 	client   *client.Client
 	db       *DB
 	appended int
@@ -49,6 +51,7 @@ func (f *fixture) connect(url string, cfg Config) {
 	cfg.Warn = func(warning string) { f.warnings = append(f.warnings, warning) }
 	db := must(Open(f.t.Context(), c, cfg))
 	f.t.Cleanup(func() { check(errors.Join(db.Close(), c.Close())) })
+	f.url = url
 	f.client = c
 	f.db = db
 }
@@ -203,6 +206,19 @@ func TestExtractionGivesTheValuesOfSQLite(t *testing.T) {
 	f.want(`select count(*) from json_each('[null, true, false, "", "a\n\u00e4", -0, 7, 7.0, 19.99, 1e3, 0.30000000000000004, [], {"a": [1]}]')
 		where json->>key is value and typeof(json->>key) = typeof(value) and json_array(json_extract(json, fullkey)) = json_array(value)`, "13")
 	f.want(`select '{"a":1,"a":2}'->>'a', '{"\u0061":1,"a":2}'->>'a', '{"a": [ 1 ]}'->>'a', '{"b":{"a":1}}'->>'a', '{"a": "x" }'->>'$.a'`, "1 1 [1] <nil> x")
+}
+
+func TestAWarningCanFailAScriptAndUndoItsWrites(t *testing.T) {
+	cfg := withFile(t)
+	cfg.FailOnWarning = true
+	cfg.Silence = warnings.SQLOtherMeaning.Code
+	f := setup(t, cfg)
+	f.add("a", "t", `{"total":"9.50"}`)
+	err := f.run("create table large as select id from events where data->>'total' > 300; select 'not reached'")
+	if !errors.Is(err, warnings.ErrWarned) || len(f.warnings) != 1 || f.rows != nil {
+		t.Errorf("got error %v, warnings %q and rows %q; want ErrWarned after one warning", err, f.warnings, f.rows)
+	}
+	f.want("select count(*), 1 < 2 < 3 from sqlite_schema", "0 1")
 }
 
 func TestScriptsAreSplitAtTheirOwnSemicolons(t *testing.T) {

@@ -13,4 +13,6 @@
 //     Neither ->> nor sum rounds in silence (extract.go, sum.go).
 //  6. Warnings change no result. Package flow finds the origins of each operand, the origins keep examples of their
 //     values (sources.go), and doubts.go judges the examples after the statement.
+//  7. A time without an offset shows the clock of one zone, in columns, comparisons and functions alike (zone.go).
+//  8. The additions that speed up a join change no result (joins.go).
 package sqldb

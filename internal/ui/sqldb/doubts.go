@@ -37,6 +37,8 @@ func (s *statement) warnOfValues() {
 			s.warnOfRunColumns(c.Right, c.Left)
 		}
 		s.warnOfAbsentTimes(c.Left, c.Right)
+		s.warnOfDayBounds(c.Left, c.Right)
+		s.warnOfDayBounds(c.Right, c.Left)
 		right := s.examplesOf(c.Right)
 		for _, a := range s.examplesOf(c.Left) {
 			for _, b := range right {
@@ -65,6 +67,7 @@ func (s *statement) warnOfValues() {
 			s.warnOfNullDates(call)
 			s.warnOfFixedFormat(call)
 			s.warnOfJulianDays(call)
+			s.warnOfOtherDays(call)
 		case call.Name == "length":
 			s.warnOfArrayLength(call)
 		case isPattern(call.Name):
@@ -134,14 +137,19 @@ func expectsBothKinds(number, text example) bool {
 func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
 	asText := c.Collation == "" || c.Collation == "nocase" || c.Collation == "rtrim"
 	if c.Collation == timeOrTextCollation {
-		asText = !formOf(asOwnTime(a.text())).isOwnTime() || !formOf(asOwnTime(b.text())).isOwnTime()
+		utc := zone{time.UTC}
+		asText = !formOf(utc.asOwnTime(a.text())).isOwnTime() || !formOf(utc.asOwnTime(b.text())).isOwnTime()
 	}
 	switch {
 	case !asText, a.isCode(), b.isCode():
-	case a.kind == numeralKind && mayDiffer(c.Relation, a, b):
+	case a.kind == numeralKind && s.db.zone.mayDiffer(c.Relation, a, b):
 		s.warn(warnings.SQLMixedTypes, "numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
-	case a.kind == timeKind && mayDiffer(c.Relation, a, b):
-		s.warn(warnings.SQLTimeForm, "%v is compared as text with a time of another form, %v; put each into datetime(..., 'subsec')", a, b)
+	case a.kind == timeKind && s.db.zone.mayDiffer(c.Relation, a, b):
+		function := "datetime"
+		if !s.db.zone.isUTC() { // its clock may repeat an hour
+			function = "unixepoch"
+		}
+		s.warn(warnings.SQLTimeForm, "%v is compared as text with a time of another form, %v; put each into %s(..., 'subsec')", a, b, function)
 	}
 }
 
@@ -153,12 +161,12 @@ func varying(a, b example) example {
 }
 
 // mayDiffer reports whether numerals or times like a and b may have a relation as texts that they lack by their meaning, or the reverse.
-func mayDiffer(relation flow.Relation, a, b example) bool {
+func (z zone) mayDiffer(relation flow.Relation, a, b example) bool {
 	equality := relation == flow.Equal || relation == flow.Grouped || relation == flow.Matched
-	isUTC := func(e example) bool { return e.zone == "" || e.zone == "Z" || e.zone == "+00:00" }
+	showsClock := func(e example) bool { return e.zone == "" || z.isUTC() && (e.zone == "Z" || e.zone == "+00:00") }
 	switch {
 	case a.from.hasBound(b) || b.from.hasBound(a):
-		asText, meant := orders(a, b)
+		asText, meant := z.orders(a, b)
 		if equality {
 			return (asText == 0) != (meant == 0)
 		}
@@ -167,9 +175,9 @@ func mayDiffer(relation flow.Relation, a, b example) bool {
 		return a.decimals != b.decimals
 	case a.kind == numeralKind:
 		return a.width != b.width || a.width == 0 || relation == flow.Less && a.decimals < b.decimals
-	case b.isDate() && isUTC(a):
+	case b.isDate() && showsClock(a):
 		return equality && a.midnight
-	case a.isDate() && isUTC(b):
+	case a.isDate() && showsClock(b):
 		return relation != flow.Sorted && b.midnight
 	}
 	// Without a zone, the shorter form of a time only sorts before the longer form of the same time.

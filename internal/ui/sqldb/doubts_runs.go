@@ -23,7 +23,9 @@ func (s *statement) warnOfRunColumns(column, other flow.Operand) {
 		switch {
 		case name == "runs.status" && isText && !slices.Contains(statuses, workflows.Status(text)):
 			s.warnOfStatus(text)
-		case name == "runs.type" && text != "":
+		case name == "runs."+runState && isText && text != "paused" && text != "queued" && !slices.Contains(statuses, workflows.Status(text)):
+			s.warn(warnings.SQLUnknownName, "no run can have the state %q: the states are paused, queued and %v", text, statuses)
+		case (name == "runs.type" || name == "steps.workflow") && text != "":
 			types = append(types, text)
 		case name == "runs.parent" && isID:
 			s.warn(warnings.SQLUnknownName, "runs.parent has the form ID/NUMBER; write child.parent = parent.id || '/' || parent.number")
@@ -48,7 +50,7 @@ func (s *statement) warnOfWorkflowTypes(names []string) {
 }
 
 func (s *statement) warnOfStatus(text string) {
-	s.warn(warnings.SQLUnknownName, "no run can have the status %q: the statuses are %v; paused and queued are columns", text, statuses)
+	s.warn(warnings.SQLUnknownName, "no run can have the status %q: the statuses are %v; paused and queued are columns, and values of _state", text, statuses)
 }
 
 // warnOfPausedFailure warns if the statement tests the column failing, which is null for a run that a failure has paused.

@@ -26,6 +26,7 @@ func eventsTable() *table[event.Recorded] {
 	return &table[row]{
 		name: "events", ordered: true, size: 1e7, read: readEvents,
 		rowID: func(e *row) int64 { return int64(e.Position) },
+		bytes: func(e *row) int { return len(e.Data) },
 		columns: []column[row]{
 			{"position", integerType, func(e *row) any { return int64(e.Position) }},
 			{"stream", textType, func(e *row) any { return e.Stream }},

@@ -38,6 +38,7 @@ type form struct {
 	separator byte   // between a date and its clock
 	zone      string // of a time
 	midnight  bool
+	otherDay  bool // the time is on another day in UTC
 	// zeroFraction is true for a numeral such as 7.00.
 	zeroFraction bool
 }
@@ -85,10 +86,28 @@ func formOfTime(text string) form {
 		f.midnight = f.midnight && (text[f.width] <= '0' || text[f.width] == ':')
 	}
 	f.zone = text[f.width:]
+	f.otherDay = leavesItsDay(clock, f.zone)
 	if f.zone == "" && f.width > len(time.DateTime) && !strings.HasSuffix(text, "0") {
 		f.width = len(time.DateTime) // such fractions sort rightly, whatever their length
 	}
 	return f
+}
+
+// leavesItsDay reports whether a time of day with an offset such as +01:00 is on another day in UTC.
+func leavesItsDay(clock, offset string) bool {
+	const short = len("10:00")
+	if len(offset) != 1+short || len(clock) < short {
+		return false
+	}
+	minutes := func(text string) int {
+		hour, _ := strconv.Atoi(text[:2]) // a damaged time counts as 0
+		minute, _ := strconv.Atoi(text[3:short])
+		return hour*60 + minute
+	}
+	if offset[0] == '-' {
+		return minutes(clock)+minutes(offset[1:]) >= 24*60
+	}
+	return offset[0] == '+' && minutes(clock) < minutes(offset[1:])
 }
 
 func countDigits(text string) (n int) {
@@ -166,10 +185,10 @@ func (e example) converted(to flow.Affinity) example {
 }
 
 // orders compares two numerals or two times as texts, and by their meaning.
-func orders(a, b example) (asText, meant int) {
+func (z zone) orders(a, b example) (asText, meant int) {
 	asText = strings.Compare(a.text(), b.text())
 	if a.kind == timeKind {
-		return asText, strings.Compare(asOwnTime(a.text()), asOwnTime(b.text()))
+		return asText, z.compareTimesOrTexts(a.text(), b.text())
 	}
 	if a.decimals+b.decimals == 0 && a.number() == b.number() {
 		return asText, asText // 007 and 7 are different names, and so are long ids that round to one float
@@ -203,6 +222,7 @@ type source struct {
 
 type bound struct {
 	example
+	zone zone
 	kept [3][3]bool // by the two results of orders
 }
 
@@ -238,7 +258,7 @@ func (s *source) meet(value any) {
 // mayBeNew spares most values of a long read the work of keep.
 func (s *source) mayBeNew(text string) bool {
 	if s.isTimeColumn && len(s.bounds) == 0 && len(s.examples) > 0 {
-		return strings.HasSuffix(text, " 00:00:00") != s.examples[0].midnight
+		return strings.HasSuffix(text, " 00:00:00") != s.examples[0].midnight || hasOffset(text)
 	}
 	return s.words < maxWords || text == "" || text[0] <= '9'
 }
@@ -258,7 +278,7 @@ func (s *source) keep(e example) {
 		if b.kind != e.kind {
 			continue
 		}
-		asText, meant := orders(e, b.example)
+		asText, meant := b.zone.orders(e, b.example)
 		if asText != meant && !b.kept[asText+1][meant+1] {
 			b.kept[asText+1][meant+1] = true
 			known = false

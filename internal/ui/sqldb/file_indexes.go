@@ -21,7 +21,7 @@ func (db *DB) repairIndexes() error {
 	for _, row := range tables {
 		err := db.repairIndexesOf(row[0])
 		if err != nil { // the script still runs, so that it can drop the index
-			db.cfg.newReporter().Warn(warnings.SQLStaleIndex, fmt.Sprintf("results may be wrong: an index of the table %s may have values from another round function, "+
+			db.newReporter().Warn(warnings.SQLStaleIndex, fmt.Sprintf("results may be wrong: an index of the table %s may have values from another round function, "+
 				"and cannot be rebuilt (%v); remove the cause, or drop the index", row[0], err))
 		}
 	}

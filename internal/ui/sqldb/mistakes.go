@@ -14,8 +14,8 @@ import (
 )
 
 // tableNames selects the names of the cluster's tables and of the caller's tables.
-const tableNames = `select 'events' as name union all values ('keys'), ('runs') union all
-	select name from pragma_table_list where name not glob 'sqlite_*' and name not in ('edri_source', 'edri_progress')`
+const tableNames = `select 'events' as name union all values ('keys'), ('runs'), ('steps') union all
+	select name from pragma_table_list where name not glob 'sqlite_*' and name not in ('edri_source', 'edri_progress') and name not like 'steps'`
 
 // ListTables is a statement that lists all tables with their columns.
 const ListTables = `select t.name as "table", (select group_concat(name, ', ') from pragma_table_info(t.name)) as columns
@@ -107,6 +107,8 @@ func (s *statement) hint(kind, name string) string {
 		return "write stddev_samp or var_samp for a sample, and stddev_pop or var_pop for a population"
 	case kind == "no such column" && strings.HasSuffix("."+name, "."+timeOrStamp):
 		return "select * leaves out " + timeOrStamp + " of events; name it there, or write coalesce(time, stamp)"
+	case kind == "no such column" && (strings.HasSuffix("."+name, "."+runDuration) || strings.HasSuffix("."+name, "."+runState)):
+		return "select * leaves out " + runDuration + " and " + runState + " of runs; name them there"
 	case kind == "no such function":
 		return suggest(name, s.names("select distinct name from pragma_function_list"), "this is SQLite's SQL, with functions such as date(time) and datetime('now')")
 	case kind == "no such column":

@@ -16,6 +16,12 @@ import (
 // runsPerCall is the largest page of runs.
 const runsPerCall = 1000
 
+// The hidden columns of runs. Their names begin with an underscore for the same reason as timeOrStamp.
+const (
+	runDuration = "_duration"
+	runState    = "_state"
+)
+
 var statuses = []workflows.Status{
 	workflows.Running, workflows.Completed, workflows.Failed, workflows.Canceled, workflows.Terminated, workflows.TimedOut, workflows.Continued,
 }
@@ -26,6 +32,7 @@ func runsTable() *table[client.Run] {
 	return &table[row]{
 		name: "runs", size: 1e5, read: readRuns,
 		rowID: func(r *row) int64 { return int64(r.Number) },
+		bytes: func(r *row) int { return len(r.Result) + len(r.Memo) },
 		columns: []column[row]{
 			{"id", textType, func(r *row) any { return r.ID }},
 			{"number", integerType, func(r *row) any { return int64(r.Number) }},
@@ -57,6 +64,8 @@ func runsTable() *table[client.Run] {
 			{"failing", jsonType, func(r *row) any { return encoded((*explain.FailingJSON)(r.Failing)) }},
 			{"queued", integerType, func(r *row) any { return r.Queued }},
 			{filterColumn, hidden, nil},
+			{runDuration, hidden + realType, func(r *row) any { return secondsBetween(r.Started, r.Ended) }},
+			{runState, hidden + textType, func(r *row) any { return explain.RunState(*r) }},
 		},
 		shares: map[string]float64{"id =": 1e-5, "type =": 0.3, "status =": 0.3},
 	}

@@ -48,7 +48,7 @@ func (s *statement) analyze(sql string) (string, error) {
 	s.withViews = s.wordsWithViews()
 	s.walksJSON = s.withViews.has("json_each", "json_tree")
 	s.uses = flow.Analyze(code, s.withViews.count("order"))
-	if collated := s.collateArms(s.collateTimes(sql)); collated != sql {
+	if collated := s.collateSorts(s.collateArms(s.collateTimes(sql))); collated != sql {
 		if code, err := s.db.bytecode(collated); err == nil {
 			sql = collated
 			s.uses = flow.Analyze(code, s.withViews.count("order"))
@@ -67,7 +67,7 @@ func (s *statement) analyze(sql string) (string, error) {
 	s.watch(s.uses.Rows...)
 	s.watch(s.uses.Conditions)
 	s.clusterColumns(s.nullTests())
-	return sql, nil
+	return s.speedUpJoins(sql), nil
 }
 
 // wordsWithViews returns the tokens of the statement and of the views that it reads.
@@ -113,7 +113,7 @@ func (s *statement) noteConstants(c flow.Comparison, values, constants flow.Oper
 				from.noteSearch(e)
 			}
 			if c.Collation == "" && len(from.bounds) < maxBounds && (e.kind == numeralKind || e.kind == timeKind) {
-				from.bounds = append(from.bounds, bound{example: e})
+				from.bounds = append(from.bounds, bound{example: e, zone: s.db.zone})
 			}
 		}
 	}
@@ -144,8 +144,8 @@ func isConstant(o flow.Operand) bool { return len(o) == 1 && o[0].Kind == flow.C
 func (s *statement) tableOf(o *flow.Origin) string {
 	if s.sources.handles == nil {
 		s.sources.handles = map[string]string{}
-		for _, name := range []string{"events", "keys", "runs", "json_each", "generate_series(1, 1)"} {
-			code, _ := s.db.bytecode("select 1 from " + name) // a table of the caller may hide the name
+		for _, name := range []string{"steps", "events", "keys", "runs", "json_each", "generate_series(1, 1)"} {
+			code, _ := s.db.bytecode("select 1 from " + name) // if a view of the caller hides steps, the later names correct its handles
 			for _, in := range code {
 				if in.Op == "VOpen" {
 					s.sources.handles[in.P4], _, _ = strings.Cut(name, "(")
@@ -191,15 +191,7 @@ func (db *DB) feed(to *source, sql string, args ...example) {
 	}
 	defer stmt.Close()
 	for i, arg := range args {
-		switch v := arg.value.(type) {
-		case int64:
-			err = stmt.BindInt64(i+1, v)
-		case float64:
-			err = stmt.BindFloat(i+1, v)
-		case string:
-			err = stmt.BindText(i+1, v)
-		}
-		if err != nil {
+		if err := bind(stmt, i+1, arg.value); err != nil {
 			return
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/ncruces/go-sqlite3"
 
@@ -33,6 +34,7 @@ type statement struct {
 	db     *DB
 	script string
 	words  tokens
+	began  time.Time
 
 	ctx context.Context
 	// fail ends the statement with an error. SQLite would keep only the error's text, and lets no collation fail.
@@ -62,12 +64,17 @@ type statement struct {
 	unfinished int
 
 	searches []*search
+
+	keyQueries []keyQuery     // by the numbers in the hints
+	repeated   map[string]any // each is a *repeatedRead
+	keptBytes  int
 }
 
 // execute runs one statement of a script.
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
-	s := &statement{db: db, script: script, words: words, reporter: db.cfg.newReporter(), paths: map[string]*jsonPath{}}
+	s := &statement{db: db, script: script, words: words, began: time.Now(), reporter: db.newReporter(), paths: map[string]*jsonPath{}}
 	s.selected = map[streams]bool{}
+	s.repeated = map[string]any{}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	defer s.fail(nil)
 	db.current = s
@@ -76,6 +83,9 @@ func (db *DB) execute(ctx context.Context, script string, words tokens, out Outp
 
 	if err := s.checkWords(); err != nil {
 		return err
+	}
+	if s.dropsAbsentSteps() {
+		return nil
 	}
 	if err := s.run(out); err != nil {
 		return s.explain(err)

@@ -12,6 +12,7 @@ import (
 // The declared types of columns.
 const (
 	integerType = "integer"
+	realType    = "real"
 	textType    = "text"
 	jsonType    = "json text"
 	timeType    = "text collate " + timeCollation
@@ -29,6 +30,12 @@ const callCostRows = 200
 // unindexed is the least share of an = for which the node examines all rows.
 const unindexed = 0.5
 
+// narrowShare is the largest share of an = that selects so few rows that a join may ask the node for each outer row.
+const narrowShare = 1e-3
+
+// wideRead ends the plan of a read that neither a hint nor a narrow condition ties to an outer row.
+const wideRead = "edri_wide"
+
 // table is a virtual table whose rows come from the cluster.
 type table[R any] struct {
 	db      *DB
@@ -39,6 +46,8 @@ type table[R any] struct {
 	primaryKey string
 	ordered    bool    // read can return the rows in both orders of the first column
 	size       float64 // a guess at the number of rows
+	// bytes returns the size of a row's large values.
+	bytes func(*R) int
 	// shares has the conditions that read wants, such as "type =", with a guess at the share of the rows that remain.
 	// "stamp range" stands for <, <=, > and >=.
 	shares map[string]float64
@@ -102,7 +111,8 @@ func (t *table[R]) register(db *DB) error {
 func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 	var plan []string
 	rows := t.size
-	filter := slices.IndexFunc(t.columns, func(c column[R]) bool { return c.name == filterColumn })
+	wide := true
+	filter := t.indexOf(filterColumn)
 	needsFilter := filter >= 0 && info.ColumnsUsed&(1<<filter) != 0
 	for i, c := range info.Constraint {
 		if !c.Usable || c.Column < 0 {
@@ -116,6 +126,10 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 			plan = append(plan, filterColumn+" =")
 			needsFilter = false
 			rows /= 2
+		} else if operator == "match" {
+			plan = append(plan, t.columns[c.Column].name+" match")
+			rows *= narrowShare
+			wide = false
 		} else {
 			column := t.columns[c.Column]
 			share := t.shares[column.name+" "+kind]
@@ -137,11 +151,17 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 			}
 			plan = append(plan, column.name+" "+operator)
 			rows *= share
+			if _, err := info.RHSValue(i); err != nil && share <= narrowShare && !info.In(i, -1) { // the value is no constant
+				wide = false
+			}
 		}
 		info.ConstraintUsage[i].ArgvIndex = len(plan)
 	}
 	if needsFilter {
 		return sqlite3.CONSTRAINT // SQLite tries another plan
+	}
+	if wide {
+		plan = append(plan, wideRead)
 	}
 	info.IdxStr = strings.Join(plan, ",")
 	info.EstimatedRows = int64(rows) + 1
@@ -164,6 +184,15 @@ func (t *table[R]) Open() (sqlite3.VTabCursor, error) {
 	return c, nil
 }
 
+func (t *table[R]) indexOf(name string) int {
+	return slices.IndexFunc(t.columns, func(c column[R]) bool { return c.name == name })
+}
+
+// lacksIndex reports whether the node examines all rows for a condition.
+func (t *table[R]) lacksIndex(c condition) bool {
+	return c.operator == "in" || c.operator == "=" && (t.shares[c.column+" ="] >= unindexed || t.shares[c.column+" ="] == 0)
+}
+
 func (t *table[R]) isTime(name string) bool {
 	return slices.ContainsFunc(t.columns, func(c column[R]) bool { return c.name == name && c.isTime() })
 }
@@ -184,6 +213,8 @@ func operatorOf(op sqlite3.IndexConstraintOp) (operator, kind string) {
 		return "=", "="
 	case sqlite3.INDEX_CONSTRAINT_GLOB:
 		return "glob", "glob"
+	case sqlite3.INDEX_CONSTRAINT_MATCH:
+		return "match", ""
 	case sqlite3.INDEX_CONSTRAINT_GT:
 		return ">", "range"
 	case sqlite3.INDEX_CONSTRAINT_GE:

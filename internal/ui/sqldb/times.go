@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// timeLayout is the form of SQLite's datetime, in UTC, with all digits of the fraction. Such texts sort as their
+// timeLayout is the form of SQLite's datetime, with all digits of the fraction. Such texts sort as their
 // times do. So they also work in the caller's own tables, which lack timeCollation.
 const timeLayout = "2006-01-02 15:04:05.999999999"
 
@@ -38,7 +38,7 @@ func (s *statement) parseTime(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := readTime(text)
+	t, err := s.db.zone.parse(text)
 	if err != nil {
 		return t, s.mistake(text, fmt.Sprintf("a time column is compared with %.60q, which is not a time", text),
 			"write '2026-03-01', '2026-03-01T10:00:00+01:00' or datetime('now', '-1 day')")
@@ -60,12 +60,20 @@ func readTime(text string) (time.Time, error) {
 }
 
 // compareTimesOrTexts is timeOrTextCollation.
-func compareTimesOrTexts(a, b []byte) int {
-	return strings.Compare(asOwnTime(string(a)), asOwnTime(string(b)))
+func (z zone) compareTimesOrTexts(a, b string) int {
+	a, b = z.asOwnTime(a), z.asOwnTime(b)
+	if hasOffset(a) || hasOffset(b) { // the clock shows this hour twice
+		first, errFirst := z.parse(a)
+		second, errSecond := z.parse(b)
+		if errFirst == nil && errSecond == nil {
+			return first.Compare(second)
+		}
+	}
+	return strings.Compare(a, b)
 }
 
-// asOwnTime returns a time in timeLayout, and any other text unchanged.
-func asOwnTime(text string) string {
+// asOwnTime returns a time as a time column shows it, and any other text unchanged.
+func (z zone) asOwnTime(text string) string {
 	f := formOf(text)
 	if f.isDate() {
 		return text + " 00:00:00"
@@ -74,8 +82,11 @@ func asOwnTime(text string) string {
 		return text
 	}
 	t, err := readTime(text)
-	if err != nil {
+	switch {
+	case err != nil:
 		return text
+	case hasOffset(text):
+		return z.format(t)
 	}
-	return t.UTC().Format(timeLayout)
+	return t.Format(timeLayout)
 }

@@ -83,6 +83,27 @@ func (s *statement) collateArms(sql string) string {
 	return sql
 }
 
+// collateSorts adds the collation where a statement sorts by timeOrStamp, because SQLite drops the collation of a hidden
+// column. Its texts sort rightly without it, except in an hour that the zone's clock repeats.
+func (s *statement) collateSorts(sql string) string {
+	if s.db.zone.isUTC() {
+		return sql
+	}
+	statements, _ := split(sql)
+	ts := statements[0]
+	for i, t := range slices.Backward(ts) {
+		before := i - 1
+		if ts.get(before).is(".") {
+			before -= 2
+		}
+		isSorted := ts.get(before).is("by") || ts.get(before).is("(") && ts.get(before-1).is("min", "max")
+		if t.is(timeOrStamp) && isSorted && !ts.get(i+1).is("collate") {
+			sql = sql[:ts[:i+1].end()] + collateClause + sql[ts[:i+1].end():]
+		}
+	}
+	return sql
+}
+
 // unlikeTimes returns the names of the inputs where a comparison has a time in timeLayout, and a value that may have another form.
 func (s *statement) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
 	add := func(times, others flow.Operand, datesFit bool) {

@@ -35,6 +35,10 @@ type App struct {
 	Timeout time.Duration
 	Verbose bool
 	silence []string
+	// FailOnWarning is the flag that AddFailOnWarning adds.
+	FailOnWarning bool
+	// stop ends the context of the running command. It is nil without FailOnWarning.
+	stop context.CancelCauseFunc
 	// TimeoutGiven is false if Timeout is only the default.
 	TimeoutGiven bool
 
@@ -89,8 +93,13 @@ func (a *App) Action(f func(ctx context.Context, args []string) error) func(*cob
 		if a.Timeout <= 0 {
 			return cli.Usagef("--timeout %s: must be more than 0", event.FormatDays(a.Timeout))
 		}
-		flagvalue.CheckSelection(cmd.Flags(), a.Warn)
-		return f(priorwrites.Assume(cmd.Context()), args)
+		return a.failAtWarning(priorwrites.Assume(cmd.Context()), func(ctx context.Context) error {
+			flagvalue.CheckSelection(cmd.Flags(), a.Warn)
+			if err := Warned(ctx); err != nil {
+				return err
+			}
+			return f(ctx, args)
+		})
 	}
 }
 

@@ -1,9 +1,14 @@
 package app
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -23,9 +28,36 @@ func (a *App) Reporter(out io.Writer, prefix string) warnings.Reporter {
 // Warn says that the command may not do what its author means. It writes to standard error, where no program takes
 // the lines for output.
 func (a *App) Warn(w warnings.Warning, messages ...string) {
+	reporter := a.Reporter(a.Stderr, warningPrefix)
 	for _, message := range messages {
-		a.Reporter(a.Stderr, warningPrefix).Warn(w, message)
+		reporter.Warn(w, message)
+		if a.stop != nil && !reporter.Silences(w) {
+			a.stop(warnings.ErrWarned)
+		}
 	}
+}
+
+// AddFailOnWarning gives a command the flag --fail-on-warning. With it, Warn ends the command's context, and the command fails.
+func (a *App) AddFailOnWarning(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&a.FailOnWarning, "fail-on-warning", false, "exit with 1 if there is a warning that --silence does not hide")
+}
+
+func (a *App) failAtWarning(ctx context.Context, command func(context.Context) error) error {
+	if !a.FailOnWarning {
+		return command(ctx)
+	}
+	ctx, a.stop = context.WithCancelCause(ctx)
+	defer a.stop(nil)
+	err := command(ctx)
+	return cmp.Or(Warned(ctx), err)
+}
+
+// Warned returns an error if a warning has ended a command's context.
+func Warned(ctx context.Context) error {
+	if err := context.Cause(ctx); errors.Is(err, warnings.ErrWarned) {
+		return err
+	}
+	return nil
 }
 
 // WarnOfWhere is a callback for client.Reader.OnWhereWarnings.

@@ -40,6 +40,11 @@ warnings:
     meaning: A time has another form or unit than its use needs.
     remedy: Convert it with the function that the message names.
 
+  - code: sql-time-zone
+    in: [cli]
+    meaning: The statement uses the days or hours of UTC where you may mean those of another time zone.
+    remedy: Give `--zone`, even if the zone is UTC. In the argument of `events` or `runs`, write each time with its offset.
+
   - code: sql-unknown-name
     in: [cli]
     meaning: No row can match a path, bucket, workflow, status or parent that the statement names.

@@ -23,7 +23,7 @@ var (
 	writesP2 = strings.Fields(`Integer Int64 Real String8 String Blob Variable BeginSubrtn Rowid IdxRowid NewRowid Sequence Count
 		Not BitNot IsTrue ZeroOrNull RowData SorterData OffsetLimit SCopy IntCopy VInitIn`)
 	writesP3 = strings.Fields(`Column VColumn Function PureFunc Add Subtract Multiply Divide Remainder Concat And Or
-		BitAnd BitOr ShiftLeft ShiftRight MakeRecord AggValue RowSetRead`)
+		BitAnd BitOr ShiftLeft ShiftRight MakeRecord AggValue RowSetRead IfNullRow`)
 )
 
 func (in Instruction) is(ops ...string) bool { return slices.Contains(ops, in.Op) }

@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -31,6 +32,7 @@ by groups, use 'edri sql'.`,
 		}),
 	}
 	f.register(cmd.Flags())
+	a.AddFailOnWarning(cmd)
 	return cmd
 }
 
@@ -51,7 +53,7 @@ func countEvents(ctx context.Context, a *app.App, q client.Query) error {
 	for r.Next() {
 		count++
 	}
-	if err := r.Err(); err != nil {
+	if err := cmp.Or(r.Err(), app.Warned(ctx)); err != nil {
 		return app.TooLong(ctx, err)
 	}
 	if q.Limit > 0 && count == q.Limit {

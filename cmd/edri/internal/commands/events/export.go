@@ -92,6 +92,7 @@ func exportCommand(a *app.App) *cobra.Command {
 			flags.AddFlag(flag)
 		}
 	})
+	a.AddFailOnWarning(cmd)
 	flags.StringVar(&f.format, "format", "parquet", "format of the files")
 	flags.BoolVar(&f.config.Follow, "follow", false, "keep exporting new events until interrupted")
 	flagvalue.DurationVar(flags, &f.config.Every, "every", export.DefaultEvery, "with --follow, end a file after this time")
@@ -164,6 +165,7 @@ func exportEvents(ctx context.Context, a *app.App, store objects.Store, cfg expo
 	out := output.NewListWriter(a.Stdout, a.Output)
 	events := 0
 	cfg.Silence = a.Silence()
+	cfg.FailOnWarning = a.FailOnWarning
 	cfg.Warn = func(warning string) { a.WarnOperator(warning) }
 	cfg.Wrote = func(file export.File) error {
 		events += file.Events

@@ -42,8 +42,8 @@ b)". A condition may be up to 8 KiB long, and may use up to 8 different field pa
 
 The operators <, <=, > and >= treat a numeric string such as "70.50" as a number when the
 other side is a number. Two strings that both contain times are compared chronologically.
-The command warns about field paths that no event had, and about values that could not be
-compared.`,
+The command warns about field paths that no event had, about values that could not be
+compared, and about times that count on another day than their own UTC offset shows.`,
 		Example: `  edri events query --stream order/1
   edri events query --type-prefix order. --since 1d --reverse --limit 10
   edri events query --type order.placed --where 'data.total > 100 and time >= "2026-03-01"'
@@ -59,6 +59,7 @@ compared.`,
 		}),
 	}
 	f.register(cmd.Flags())
+	a.AddFailOnWarning(cmd)
 	cmd.Flags().BoolVar(&reverse, "reverse", false, "newest first")
 	return cmd
 }

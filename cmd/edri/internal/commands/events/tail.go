@@ -33,6 +33,7 @@ without missing or repeating an event.`,
 	}
 	flags := cmd.Flags()
 	f.register(flags)
+	a.AddFailOnWarning(cmd)
 	flags.Uint64VarP(&last, "last", "n", defaultLast, "number of past events to print first")
 	cmd.MarkFlagsMutuallyExclusive("last", "from")
 	cmd.MarkFlagsMutuallyExclusive("last", "since")

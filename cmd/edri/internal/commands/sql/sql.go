@@ -19,18 +19,22 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/textfile"
+	"github.com/edri-io/edri/internal/base/zones"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/internal/ui/sqldb"
 )
 
-const sqlHelp = `Run SQL over the cluster's events, keys and runs. The command has SQLite built in, and
-fetches the data from the cluster with your permissions. If you give no statements, the
-command reads them from standard input, or shows an interactive prompt in a terminal.
+const sqlHelp = `Run SQL over the cluster's events, keys, runs and steps. The command has SQLite built in,
+and fetches the data from the cluster with your permissions. If you give no statements,
+the command reads them from standard input, or shows an interactive prompt in a terminal.
 
   events  position, stream, revision, type, id, source, subject, correlation, actor,
           cause, time, stamp, extensions, data (if it is JSON), bytes (other data)
   keys    bucket, key, value, revision, stamp, expires
-  runs    id, type, status, started, ended and the other fields of 'workflow ls -o jsonl'
+  runs    id, type, status, started, ended and the other fields of 'workflow ls -o jsonl',
+          and the hidden columns _duration (seconds) and _state (as 'workflow ls' shows it)
+  steps   position, run, run_number, workflow, seq, name, attempt, started, ended,
+          duration (seconds) and error of each finished attempt of a step
 
 Speed: three kinds of conditions are fast, because the node evaluates them before it sends
 the rows. The first kind compares a name column, such as "stream" or "type", using "=" or
@@ -47,6 +51,11 @@ Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date,
 or datetime('now', '-1 day'). A date means the start of that day. The column "time" is
 null if the event's producer set no time. The hidden column "_time" has the event's time
 if it is set, and the commit time otherwise.
+
+With --zone, the time columns and all date functions use that time zone instead of UTC.
+They convert a time that has an offset. A time without an offset is never shifted, because
+it already means that zone. Measure durations with unixepoch(), which allows for daylight
+saving time. A file of --db has its times in UTC, so it takes no other zone.
 
 Numbers: data->>'total' and data->>'$.items[0].price' extract values from JSON data. These
 expressions fail if they would have to round a number. If a JSON object has a duplicate
@@ -76,11 +85,13 @@ run as a formula is prefixed with a single quote. Bytes are written as base64.`
 // Command returns the command `edri sql`.
 func Command(a *app.App) *cobra.Command {
 	var cfg sqldb.Config
+	var zone string
 	cmd := &cobra.Command{
 		Use:   "sql [STATEMENTS | @FILE]",
 		Short: "Query events, keys and runs with SQL",
 		Long:  sqlHelp,
 		Example: `  edri sql "select date(_time), count(*) from events where type = 'order.placed' group by 1"
+  edri sql --zone Europe/Berlin "select strftime('%Y-%m', _time), count(*) from events group by 1"
   edri sql "select stream, data->>'total' from events('data.total > 100')" -o csv
   edri sql --db shop.db "create table if not exists orders(position integer primary key, total);
     insert into orders select position, data->>'total' from events where type = 'order.placed'
@@ -93,12 +104,32 @@ func Command(a *app.App) *cobra.Command {
 			if a.Flags.Changed("db") && cfg.Path == "" {
 				return cli.Usagef("--db is empty; give the path of a file")
 			}
+			if a.Flags.Changed("zone") {
+				var err error
+				cfg.Zone, err = parseZone(zone, cfg.Path)
+				if err != nil {
+					return err
+				}
+			}
 			return sql(ctx, a, cfg, args)
 		}),
 	}
 	cmd.Flags().StringVar(&cfg.Path, "db", "", "SQLite file that keeps your own tables; created if missing")
 	cmd.Flags().BoolVar(&cfg.AllowGaps, "allow-gaps", false, "only warn if retention or a purge may have deleted events that a statement asks for")
+	cmd.Flags().StringVar(&zone, "zone", "", "IANA time zone of days and hours, such as Europe/Berlin; default UTC")
+	a.AddFailOnWarning(cmd)
 	return cmd
+}
+
+func parseZone(name, file string) (*time.Location, error) {
+	zone, err := zones.Load(name)
+	switch {
+	case err != nil || name == "":
+		return nil, cli.Usagef("--zone %q: is not an IANA time zone, such as UTC or Europe/Berlin", name)
+	case file != "" && zone != time.UTC:
+		return nil, cli.Usagef("--zone %s: a file of --db has its times in UTC; leave out one of the two flags", name)
+	}
+	return zone, nil
 }
 
 // sqlRunner runs scripts and shows their progress and results.
@@ -117,6 +148,7 @@ func sql(ctx context.Context, a *app.App, cfg sqldb.Config, args []string) error
 	r := &sqlRunner{App: a}
 	cfg.Timeout = a.Timeout
 	cfg.Silence = a.Silence()
+	cfg.FailOnWarning = a.FailOnWarning
 	cfg.Warn = func(warning string) { r.progress.Line("edri: warning: %s", explain.Printable(warning)) }
 	r.db, err = sqldb.Open(ctx, c, cfg)
 	if err != nil {

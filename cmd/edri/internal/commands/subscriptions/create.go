@@ -64,6 +64,7 @@ are named after this command's flags, such as "ack-wait".`,
 		}),
 	}
 	f.register(cmd)
+	a.AddFailOnWarning(cmd)
 	flagvalue.RegisterStart(cmd, &from, "from", "now", "the first event to deliver")
 	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the subscription exists, update its settings and keep its position")
 	return cmd

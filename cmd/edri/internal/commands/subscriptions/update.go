@@ -36,6 +36,7 @@ handle the subscription's events from then on. An empty --push, --start-workflow
 		Args:    cobra.ExactArgs(1),
 	}
 	f.register(cmd)
+	a.AddFailOnWarning(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "allow a lower --version")
 	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
 		if err := f.merge(cmd.Flags(), &event.Subscription{}); err != nil {

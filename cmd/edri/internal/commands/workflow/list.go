@@ -100,7 +100,7 @@ func listRuns(ctx context.Context, a *app.App, filter string, limit uint64, o cl
 		fmt.Sprintf("%-10s  %-24s  %-10s  %-20s  %s", "STATUS", "STARTED", "TOOK", "TYPE", "RUN"),
 		func(b []byte, r client.Run) []byte {
 			b = fmt.Appendf(b, "%-10s  %-24s  %-10s  %-20s  %s",
-				statusText(r), explain.Time(r.Started), tookText(r), fmt.Sprintf("%s:%d", explain.Printable(r.Type), r.Version), explain.RunName(r.RunID))
+				explain.RunState(r), explain.Time(r.Started), tookText(r), fmt.Sprintf("%s:%d", explain.Printable(r.Type), r.Version), explain.RunName(r.RunID))
 			if r.Status != workflows.Running && !allErrors {
 				return b
 			}

@@ -158,7 +158,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 	if r.Defaults != "" {
 		row("defaults", r.Defaults)
 	}
-	status := statusText(r)
+	status := explain.RunState(r)
 	if r.Status == workflows.Running && !r.Paused {
 		switch {
 		case r.Busy && r.Worker == "":

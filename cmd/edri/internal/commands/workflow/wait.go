@@ -34,7 +34,7 @@ func notEnded(ctx context.Context, c *client.Client, run client.RunID, within ti
 	if err != nil {
 		return err
 	}
-	how := "is " + statusText(r)
+	how := "is " + explain.RunState(r)
 	switch {
 	case r.Paused && r.Note != "":
 		how += ": " + r.Note

@@ -110,17 +110,6 @@ func newRunJSON(r client.Run) runJSON {
 	return j
 }
 
-// statusText is how a run stands in one word.
-func statusText(r client.Run) string {
-	if r.Paused {
-		return "paused"
-	}
-	if r.Queued {
-		return "queued"
-	}
-	return string(r.Status)
-}
-
 // runAt returns the run that an argument names. Whether an id that ends in a number is meant
 // as it stands is asked.
 func runAt(ctx context.Context, c *client.Client, text string) (client.RunID, error) {

@@ -1,0 +1,129 @@
+package sqldb
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
+)
+
+// addOrders appends orders, and then a payment for nine of ten. All have two streams.
+func (f *fixture) addOrders(count int) {
+	for _, typ := range []string{"placed", "paid"} {
+		var ops []client.Op
+		for n := range count {
+			if typ == "paid" && n%10 == 0 {
+				continue
+			}
+			ops = append(ops, client.AppendOp(typ, event.ExpectAny, event.Event{
+				ID: fmt.Sprint(typ, n), Source: "/shop", Type: typ, DataContentType: "application/json",
+				Data: fmt.Appendf(nil, `{"order":%d,"code":"%[1]d","shop":{"payment":"paid%[1]d"}}`, n),
+			}))
+		}
+		for batch := range slices.Chunk(ops, 500) {
+			must(f.client.Commit(f.t.Context(), batch...))
+		}
+	}
+}
+
+func TestAJoinOnTheDataReadsTheHistoryAFewTimes(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	const orders = 2000
+	f.addOrders(orders)
+	f.want("create view payments as select data->>'order' n from events where type = 'paid'")
+	unpaid := func(on string) string {
+		return "select count(*) from events o left join events p on " + on + " where o.type = 'placed' and p.position is null"
+	}
+	const placed = "(select data->>'order' n from events where type = 'placed')"
+	for _, script := range []string{
+		unpaid("p.type = 'paid' and p.data->>'order' = o.data->>'order'"),
+		unpaid("(o.data->>'order' == p.data->>'order' and p.stream = 'paid')"),
+		unpaid("p.type in ('paid', 'refunded') and json_extract(p.data, '$.order') = o.data->>'order'"),
+		unpaid("p.type = 'paid' and cast(p.data->>'code' as integer) = o.data->>'order'"),
+		unpaid("p.type = 'paid' and p.data->>'order' = o.data->>'order' and p.position > o.position and p._time >= o._time"),
+		unpaid("p.type = 'paid' and p.data->>'order' = o.data->>'order' and p.source = o.source"),
+		unpaid("coalesce(p.subject, p.id) = o.data->>'$.shop.payment'"),
+		unpaid("p.id = o.data->>'$.shop.payment'"),
+		unpaid("p.id = 'paid' || (o.data->>'order')"),
+		"select 2000 - count(*) from events o, events p where o.type = 'placed' and p.type = 'paid' and o.data->>'order' = p.data->>'order'",
+		"select count(*) from events o where type = 'placed' and not exists (select 1 from events where type = 'paid' and data->>'order' = o.data->>'order')",
+		"select sum((select max(position) from events p where type = 'paid' and p.data->>'order' = o.data->>'order') is null) from events o where type = 'placed'",
+		"with p as (select * from events where type = 'paid') select count(*) from " + placed + " o left join p on p.data->>'order' = n where p.id is null",
+		"with p as (select data->>'order' n from events where type = 'paid') select count(*) from " + placed + " left join p using (n) where p.n is null",
+		"select count(*) from " + placed + " o left join (select data->>'order' n from events where type = 'paid') p on p.n = o.n where p.n is null",
+		"select count(*) from " + placed + " o left join payments p on p.n = o.n where p.n is null",
+		"select count(*) from " + placed + " o where not exists (select 1 from payments where payments.n = o.n)",
+		"create table unpaid as " + unpaid("p.type = 'paid' and p.data->>'order' = o.data->>'order'") + "; select * from unpaid",
+	} {
+		f.want(script, "200")
+		if reads, rows := f.db.current.reads, f.db.Rows(); reads > 10 || rows > 4*2*orders {
+			t.Fatalf("%s\ngot %d reads with %d rows, want at most 10 reads and 4 times the history", script, reads, rows)
+		}
+	}
+}
+
+func TestAShortJoinDoesNotKeepALongHistory(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	f.addOrders(20_000)
+	f.want(`select count(*) from generate_series(:last - 2, :last - 1) s
+		left join events p on p.position > s.value and p.data->>'order' = s.value - :last + 20000`, "2")
+	if rows := f.db.Rows(); rows > 5000 {
+		t.Errorf("read %d rows for two lookups at the end of the history", rows)
+	}
+}
+
+func TestAJoinStillWarnsOfItsValues(t *testing.T) {
+	f := setup(t, Config{})
+	f.addOrders(20)
+	f.wantWarning("select 1 from events o join events p on p.data->>'code' = o.data->>'order'", "greater than every number")
+	f.wantWarning("select 1 from events o join events p on p.data->>'odrer' = o.data->>'order'", "spelling")
+	f.wantMistake("select 1 from events where data match 'paid'", "select", "like or glob")
+	f.want("create table named as select (select 1 from events p where p.data->>'order' = o.data->>'order') from events o")
+	f.want("select count(*) from sqlite_schema where sql like '%edri_key%'", "0")
+}
+
+// A copy has the types of the columns, and SQLite joins it without any addition.
+func TestRandomJoinsGiveTheRowsOfPlainTables(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	f.fill()
+	for i, value := range []string{`7`, `7.0`, `"7"`, `"07"`, `" 7"`, `7.5`, `"7.5"`, `"a"`, `"A"`, `"a "`, `null`, `true`, `1`, `""`, `[7]`, `9007199254740993`, `"9007199254740993"`, `1e18`} {
+		f.add(testNames[i%len(testNames)], "v", `{"v":`+value+`}`)
+	}
+	f.want(`create table copy as select * from events; create table names(name text collate nocase, padded text collate rtrim, n numeric);
+		insert into names values ('A', 'a  ', 7), ('7', '7 ', 7.5), (null, '', 1)`)
+	g := generator{rand.New(rand.NewPCG(1, 2))}
+	operand := func(table string) string {
+		column := table + "." + g.pick("data->>'v'", "data->>'v'", "data->>'n'", "id", "subject", "revision", "source")
+		return g.pick(column, column, column, "cast("+column+g.pick(" as text)", " as numeric)", " as blob)"), "lower("+column+")", column+" + 0", "coalesce("+column+", "+g.pick("7", "o.stream", "p.stream")+")")
+	}
+	term := func() string {
+		outer := g.pick(operand("o"), operand("o"), "x."+g.pick("name", "padded", "n"))
+		return g.pick(operand("p")+" = "+outer, outer+" = "+operand("p"), g.pick("p.position > o.position", "p.position < o.position", "p.type = o.type",
+			"not "+operand("p")+" = "+outer, "p.revision between 0 and "+operand("p")+" = "+outer, operand("p")+" = "+outer+" collate nocase"))
+	}
+	var fast int
+	for range 60 {
+		on := g.pick(term(), term()+g.pick(" and ", " and ", " or ")+term(), "p.type = 'v' and ("+term()+")")
+		script := g.pick(
+			"select o.position, x.n, p.position from %[1]s o join names x "+g.pick("join", "left join", "full join")+" %[1]s p on "+on+" where o.type = 'v' order by 1, 2, 3",
+			"select o.position, x.n, (select p.position from %[1]s p where "+on+" order by p.position desc limit 1) from %[1]s o, names x where o.type = 'v' order by 1, 2")
+		check(f.run(fmt.Sprintf(script, "copy")))
+		want := f.rows
+		if err := f.run(fmt.Sprintf(script, "events")); err != nil || !slices.Equal(f.rows, want) {
+			t.Fatalf("%s\ngot %v, error %v\nwant %v", script, f.rows, err, want)
+		}
+		if f.db.current.keptBytes > 0 {
+			fast++
+		}
+	}
+	if fast < 20 {
+		t.Errorf("only %d joins have kept their rows", fast)
+	}
+}

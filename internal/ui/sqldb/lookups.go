@@ -1,0 +1,243 @@
+package sqldb
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+)
+
+// A cursor with hints (joins.go) keeps the rows of a read that it would otherwise repeat, and finds them by their keys.
+//
+// It cannot know the size of that read, or how many repeats will follow. So it first reads as usual. Before each further
+// read, it may try to keep all rows, but it gives up at a multiple of the rows that its reads have cost so far. A short
+// join on a long history is never much slower for that.
+
+const (
+	// readCostRows is the least cost of a read. The node sends a whole batch, even if SQLite stops at the first row.
+	readCostRows = 1000
+	// scannedPerSent is about how many events a node examines in the time that one takes to arrive.
+	scannedPerSent = 32
+	// keepFactor limits an attempt to keep rows, as a multiple of the earlier cost.
+	keepFactor = 4
+	// maxKeptBytes bounds the kept rows of a statement. Beyond it, the join reads again and again, and gets a warning.
+	maxKeptBytes = 1 << 30
+	// keptRowBytes is a guess at the memory of a row and its key, without the row's data.
+	keptRowBytes = 700
+	// maxRepeatedReads bounds statement.repeated, since a join may select another stream for each row.
+	maxRepeatedReads = 1000
+)
+
+// keyCollations are the collations whose equal texts have equal keys.
+var keyCollations = []string{"", "nocase", "rtrim", timeCollation, timeOrTextCollation}
+
+var errMatch = errors.New("there is no operator match; write like or glob")
+
+// registerHints adds the two functions of a hint.
+func (db *DB) registerHints() error {
+	key := func(ctx sqlite3.Context, args ...sqlite3.Value) {
+		ctx.ResultText(keyFunction + " " + args[0].Text() + " " + args[1].Text() + " " + db.zone.keyOf(goValue(args[2])))
+	}
+	match := func(ctx sqlite3.Context, args ...sqlite3.Value) {
+		if !strings.HasPrefix(args[0].Text(), keyFunction+" ") {
+			ctx.ResultError(errMatch)
+			return
+		}
+		ctx.ResultBool(true)
+	}
+	return errors.Join(db.conn.CreateFunction(keyFunction, 3, pureFunction, key), db.conn.CreateFunction("match", 2, pureFunction, match))
+}
+
+// keyOf is the same for all values that SQLite may find equal, after any conversion and in any of keyCollations.
+// Only null has the empty key.
+func (z zone) keyOf(value any) string {
+	switch v := value.(type) {
+	case int64:
+		return strconv.FormatInt(v, 10)
+	case float64:
+		if v == math.Trunc(v) && math.MinInt64 <= v && v < math.MaxInt64 {
+			return z.keyOf(int64(v))
+		}
+		return strconv.FormatFloat(v, 'g', -1, 64)
+	case []byte:
+		return "x" + string(v)
+	case string:
+		text := strings.TrimSpace(v)
+		if formOf(text).kind != numeralKind {
+			return "'" + strings.ToLower(z.asOwnTime(strings.ToUpper(text)))
+		}
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+			return z.keyOf(n)
+		}
+		f, _ := strconv.ParseFloat(text, 64) // an overflow gives infinity
+		return z.keyOf(f)
+	}
+	return ""
+}
+
+// keyQuery computes one side of an equality. Its parameters are the columns of that side.
+type keyQuery struct {
+	sql        string
+	parameters int
+}
+
+// hint asks for the rows that have a key.
+type hint struct {
+	query   *keyQuery
+	columns map[int]int // by the query's parameter, from 0
+	key     string
+}
+
+// addHint takes the text of keyFunction for one column: the numbers of a query and of its parameter, and the key.
+func (s *statement) addHint(hints []hint, column int, text string) ([]hint, error) {
+	parts := strings.SplitN(text, " ", 4)
+	if len(parts) < 4 || parts[0] != keyFunction {
+		return nil, errMatch
+	}
+	n, errQuery := strconv.Atoi(parts[1])
+	parameter, errParameter := strconv.Atoi(parts[2])
+	if errQuery != nil || errParameter != nil || n < 0 || n >= len(s.keyQueries) {
+		return nil, errMatch
+	}
+	i := slices.IndexFunc(hints, func(h hint) bool { return h.query == &s.keyQueries[n] })
+	if i < 0 {
+		i = len(hints)
+		hints = append(hints, hint{&s.keyQueries[n], map[int]int{}, parts[3]})
+	}
+	hints[i].columns[parameter] = column
+	return hints, nil
+}
+
+// lacksColumns is true if some names of the hint's side belong to another table, or are computed by a subquery.
+func (h hint) lacksColumns() bool { return len(h.columns) < h.query.parameters }
+
+// repeatedRead stands for the reads that differ only in their keys, their ranges, and their conditions without an index.
+type repeatedRead[R any] struct {
+	common []condition // that all these reads had
+	cost   int         // of these reads, in rows
+	tried  int         // the limit of the last attempt to keep the rows
+	kept   map[string][]R
+	bytes  int // of kept
+}
+
+// lookUp returns at least the selected rows that have the hints' keys, in the order of a read.
+func (c *cursor[R]) lookUp(chosen selection, hints []hint) iter.Seq2[R, error] {
+	r := c.repeatedReadOf(chosen, hints)
+	if r.kept == nil && r.cost >= r.tried/2 && r.cost > 0 {
+		c.keep(r, selection{r.common, chosen.filter, chosen.reverse}, hints)
+	}
+	if r.kept == nil {
+		r.cost += readCostRows
+		if slices.ContainsFunc(chosen.conditions, c.table.lacksIndex) {
+			r.cost += int(c.table.db.last / scannedPerSent)
+		}
+		return c.read(chosen, &r.cost)
+	}
+	var key string
+	for _, h := range hints {
+		key += h.key + "\x00"
+	}
+	return func(yield func(R, error) bool) {
+		for _, row := range r.kept[key] {
+			if !yield(row, nil) {
+				return
+			}
+		}
+	}
+}
+
+// repeatedReadOf adds a read to the reads like it. It drops their kept rows if those may lack a row of this read.
+func (c *cursor[R]) repeatedReadOf(chosen selection, hints []hint) *repeatedRead[R] {
+	s := c.statement
+	name := fmt.Appendf(nil, "%s %q %t", c.table.name, chosen.filter, chosen.reverse)
+	for _, h := range hints {
+		name = fmt.Appendf(name, " %v %s", h.columns, h.query.sql)
+	}
+	for _, cond := range chosen.conditions {
+		if cond.operator == "glob" || cond.operator == "=" && !c.table.lacksIndex(cond) {
+			name = fmt.Appendf(name, " %s %#v", cond.column, cond.value)
+		}
+	}
+	r, known := s.repeated[string(name)].(*repeatedRead[R])
+	if !known {
+		r = &repeatedRead[R]{common: slices.Clone(chosen.conditions)}
+		if len(s.repeated) < maxRepeatedReads {
+			s.repeated[string(name)] = r
+		}
+	}
+	before := len(r.common)
+	r.common = slices.DeleteFunc(r.common, func(old condition) bool {
+		return !slices.ContainsFunc(chosen.conditions, func(now condition) bool { return reflect.DeepEqual(old, now) })
+	})
+	if len(r.common) < before && r.kept != nil {
+		s.keptBytes -= r.bytes
+		r.kept = nil
+		r.tried = 0
+	}
+	return r
+}
+
+// keep tries to read all rows into r.kept. It reports no error: the rows that the statement asks for may not have it,
+// and otherwise the usual read meets it again.
+func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
+	s := c.statement
+	fail, unfinished := s.fail, s.unfinished
+	s.fail = func(error) {}
+	defer func() { s.fail, s.unfinished = fail, unfinished }()
+	r.tried = math.MaxInt // unless the limit is the only obstacle
+	queries := make([]*sqlite3.Stmt, len(hints))
+	for i, h := range hints {
+		stmt, _, err := s.db.conn.Prepare(h.query.sql)
+		if err != nil {
+			return
+		}
+		defer stmt.Close()
+		queries[i] = stmt
+	}
+	kept := map[string][]R{}
+	var rows, bytes int
+	for row, err := range c.read(chosen, &rows) {
+		if err != nil {
+			return
+		}
+		if limit := keepFactor * r.cost; rows > limit {
+			r.tried = limit
+			return
+		}
+		key, err := c.keyOf(&row, hints, queries)
+		if err != nil || s.keptBytes+bytes > maxKeptBytes {
+			return
+		}
+		if key != "" {
+			kept[key] = append(kept[key], row)
+			bytes += keptRowBytes + c.table.bytes(&row)
+		}
+	}
+	r.kept, r.bytes = kept, bytes
+	s.keptBytes += bytes
+}
+
+// keyOf returns the keys of a row, or "" if one of them is null.
+func (c *cursor[R]) keyOf(row *R, hints []hint, queries []*sqlite3.Stmt) (keys string, _ error) {
+	z := c.table.db.zone
+	for i, h := range hints {
+		args := make([]any, h.query.parameters)
+		for parameter := range args {
+			column := h.columns[parameter]
+			args[parameter] = z.sqlValue(c.table.columns[column].value(row))
+			c.sources[column].meet(args[parameter]) // a warning may tell why no row matches
+		}
+		value, err := selectValue(queries[i], args...)
+		if value == nil || err != nil {
+			return "", err
+		}
+		keys += z.keyOf(value) + "\x00"
+	}
+	return keys, nil
+}
