@@ -30,7 +30,7 @@ type analyst struct {
 
 func drawQuestion(r *rand.Rand, orders []drawnOrder) drawnQuestion {
 	a := analyst{r, orders, oneOf(r, "", oneOf(r, orderWriters...))}
-	return oneOf(r, a.where, a.sql, a.sql)()
+	return oneOf(r, a.where, a.where, a.where, a.sql, a.sql, a.sql, a.sql, a.sql, a.inZone, a.inZone, a.inZone, a.ownDay)()
 }
 
 func (a analyst) pick(options ...string) string { return oneOf(a.Rand, options...) }
@@ -42,6 +42,8 @@ func (a analyst) column() string {
 func (a analyst) operator() string { return a.pick("<", "<=", ">", ">=", "=", "!=") }
 
 func (a analyst) meetsDecimalStrings() bool { return a.writer == "" || a.writer == "python" }
+
+func (a analyst) hasTimes() bool { return isImported(a.writer) }
 
 // constant returns a value that a column has, sometimes with the wrong type.
 func (a analyst) constant(column string) phrase {
@@ -95,6 +97,9 @@ func (a analyst) condition(depth int) phrase {
 	if _, err := time.Parse("'"+time.DateOnly+"'", value.edri); err == nil && (operator == "<=" || !orders) {
 		value.plain = false // the analyst may mean the whole day, but a date means only its first moment
 	}
+	if column == "due" && value.edri != "'1d'" && !strings.Contains(value.edri, "T") {
+		value.plain = false // without an offset, the analyst may mean the values' own days
+	}
 	switch {
 	case column == "placed":
 		path = "time"
@@ -124,7 +129,7 @@ func (a analyst) expression(column string) phrase {
 	case column == "placed" && careful:
 		return phrase{"_time", column, true}
 	case column == "placed":
-		return phrase{"time", column, a.writer == "csv"}
+		return phrase{"time", column, a.hasTimes()}
 	case column == "due" && careful:
 		return phrase{"datetime(" + raw + ")", "date_trunc('second', due)", true}
 	case column == "total" && careful:
@@ -140,7 +145,11 @@ func (a analyst) sql() drawnQuestion {
 		"create table t as %s; create index i on t(x); ")
 	script := fmt.Sprintf(table, "select data->>'n' n, "+x.edri+" x from events"+a.scope()) + q.edri
 	duck := "with t as (select n, " + x.duck + " x from orders" + a.duckScope() + ") " + q.duck
-	return drawnQuestion{[]string{"sql", "-o", "csv", script}, duck, x.plain && q.plain}
+	args := []string{"sql", "-o", "csv", script}
+	if column == "due" { // its offsets put some values on another day
+		args = append(args, "--zone", "UTC")
+	}
+	return drawnQuestion{args, duck, x.plain && q.plain}
 }
 
 // selection asks a table t, which has the orders' numbers in n, and a column's values in x.
@@ -151,7 +160,7 @@ func (a analyst) selection(column string) phrase {
 		a.pick("x "+a.operator()+" %[1]s", "%[1]s "+a.operator()+" x", "x between %s and %s", "x in (%s, %s)")
 	filtered := phrase{fmt.Sprintf(filter, first.edri, second.edri), fmt.Sprintf(filter, first.duck, second.duck), first.plain && second.plain}
 	options := []phrase{filtered, filtered, filtered}
-	exact := column != "placed" || a.writer == "csv" // DuckDB knows the stamps only roughly
+	exact := column != "placed" || a.hasTimes() // DuckDB knows the stamps only roughly
 	if exact {
 		options = append(options,
 			same("select n from t order by x "+a.pick("asc", "desc")+" nulls last, n "+a.pick("", "limit 3")),

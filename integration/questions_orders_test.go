@@ -15,7 +15,7 @@ import (
 
 const ordersPerWriter = 12
 
-var orderWriters = []string{"go", "python", "typescript", "csv"}
+var orderWriters = []string{"go", "python", "typescript", "csv", "json"}
 
 // drawnOrder has the source values of an event. Each writer turns them into the usual types of its language.
 type drawnOrder struct {
@@ -29,7 +29,8 @@ type drawnOrder struct {
 	Zip      string      `json:"zip"`
 	City     string      `json:"city"`
 	Due      time.Time   `json:"due"`
-	// Placed is the event's time in the CSV file. The SDKs set no time, and Placed is close to their stamps.
+	Slot     string      `json:"slot"` // a time without an offset
+	// Placed is the event's time in an imported file. The SDKs set no time, and Placed is close to their stamps.
 	Placed time.Time `json:"placed"`
 }
 
@@ -52,8 +53,17 @@ func oneOf[T any](r *rand.Rand, options ...T) T { return options[r.IntN(len(opti
 
 func drawZone(r *rand.Rand) *time.Location { return time.FixedZone("", oneOf(r, 0, 120, 330, -480)*60) }
 
+// clockChanges are the starts and ends of summer time in Berlin and New York.
+var clockChanges = []time.Time{
+	time.Date(2024, 3, 31, 1, 0, 0, 0, time.UTC), time.Date(2024, 10, 27, 1, 0, 0, 0, time.UTC),
+	time.Date(2024, 3, 10, 7, 0, 0, 0, time.UTC), time.Date(2024, 11, 3, 6, 0, 0, 0, time.UTC),
+}
+
 func drawOrders(r *rand.Rand, typ string) (orders []drawnOrder) {
 	moment := func() time.Time {
+		if r.IntN(2) == 0 {
+			return oneOf(r, clockChanges...).Add(time.Duration(r.IntN(9)-4) * 30 * time.Minute).In(drawZone(r))
+		}
 		return time.Date(2023, 12, 30, 6*r.IntN(16), 0, 0, oneOf(r, 0, 0, 125_000_000), time.UTC).In(drawZone(r))
 	}
 	for n := range ordersPerWriter * len(orderWriters) {
@@ -62,18 +72,21 @@ func drawOrders(r *rand.Rand, typ string) (orders []drawnOrder) {
 			Total:    json.Number(fmt.Sprintf("%.2f", float64(r.IntN(oneOf(r, 200, 2000, 20000))-20)/10)),
 			Discount: oneOf(r, nil, new(5), new(10)), Zip: oneOf(r, "00501", "01067", "10115", "80331"),
 			City: oneOf(r, "Köln", "KÖLN", "Zürich", "Paris", "São Paulo"), Due: moment(), Placed: time.Now().Truncate(time.Second),
+			Slot: moment().Format(time.DateTime),
 		}
 		if n%ordersPerWriter == 0 { // each writer shows the type of each column
 			o.Zip = "00501"
 			o.Discount = new(5)
 		}
-		if o.Writer == "csv" {
+		if isImported(o.Writer) {
 			o.Placed = moment()
 		}
 		orders = append(orders, o)
 	}
 	return orders
 }
+
+func isImported(writer string) bool { return writer == "csv" || writer == "json" }
 
 // writeOrders stores each order through its writer, in a stream with the writer's name.
 func writeOrders(t *testing.T, url string, sdk typeScriptSDK, orders []drawnOrder) {
@@ -88,27 +101,39 @@ func writeOrders(t *testing.T, url string, sdk typeScriptSDK, orders []drawnOrde
 		_, err := api.Append(t.Context(), "go", event.ExpectAny, e)
 		must(t, err)
 	}
-	for writer, args := range map[string][]string{
-		"python":     {"python3", "-c", pythonOrderWriter},
-		"typescript": {"node", "--input-type=module", "-e", typeScriptOrderWriter},
-	} {
-		cmd := sdk.command(t, args[0], args[1:]...)
-		cmd.Env = append(cmd.Env, "EDRI_URL="+url, "PYTHONUTF8=1", "PYTHONPATH="+pythonSDK(t))
-		cmd.Stdin = strings.NewReader(jsonText(t, by[writer]))
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", writer, err, out)
-		}
-	}
+	runWriter(t, url, sdk, by["python"], "python3", "-c", pythonOrderWriter)
+	runWriter(t, url, sdk, by["typescript"], "node", "--input-type=module", "-e", typeScriptOrderWriter)
 	const layout = "2006-01-02 15:04:05.999-07:00"
-	file := []byte("n,quantity,weight,total,discount,zip,city,due,placed\n")
+	file := []byte("n,quantity,weight,total,discount,zip,city,due,slot,placed\n")
 	for _, o := range by["csv"] {
 		discount := strings.TrimPrefix(jsonText(t, o.Discount), "null")
-		file = fmt.Appendf(file, "%d,%d,%v,%s,%s,%s,%s,%s,%s\n",
-			o.N, o.Quantity, o.Weight, o.Total, discount, o.Zip, o.City, o.Due.Format(layout), o.Placed.Format(layout))
+		file = fmt.Appendf(file, "%d,%d,%v,%s,%s,%s,%s,%s,%s,%s\n",
+			o.N, o.Quantity, o.Weight, o.Total, discount, o.Zip, o.City, o.Due.Format(layout), o.Slot, o.Placed.Format(layout))
 	}
-	path := filepath.Join(t.TempDir(), "orders.csv")
-	must(t, os.WriteFile(path, file, 0o600))
-	if out := edri(t, url, nil, "events", "import", path, "--type", orders[0].Type, "--stream", "csv", "--time-column", "placed"); out.code != 0 {
+	importContent(t, url, "orders.csv", file, "--type", orders[0].Type, "--stream", "csv", "--time-column", "placed")
+	file = nil
+	for _, o := range by["json"] {
+		file = fmt.Appendln(file, jsonText(t, o))
+	}
+	importContent(t, url, "orders.jsonl", file, "--type", orders[0].Type, "--stream", "json", "--time-column", "placed")
+}
+
+// runWriter runs a program of the Python or TypeScript SDK, with JSON on its standard input.
+func runWriter(t *testing.T, url string, sdk typeScriptSDK, input any, program string, args ...string) {
+	t.Helper()
+	cmd := sdk.command(t, program, args...)
+	cmd.Env = append(cmd.Env, "EDRI_URL="+url, "PYTHONUTF8=1", "PYTHONPATH="+pythonSDK(t))
+	cmd.Stdin = strings.NewReader(jsonText(t, input))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", program, err, out)
+	}
+}
+
+func importContent(t *testing.T, url, name string, content []byte, flags ...string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	must(t, os.WriteFile(path, content, 0o600))
+	if out := edri(t, url, nil, append([]string{"events", "import", path}, flags...)...); out.code != 0 {
 		t.Fatal(out.stderr)
 	}
 }
@@ -124,11 +149,15 @@ func jsonText(t *testing.T, value any) string {
 func ordersForDuckDB(t *testing.T, orders []drawnOrder) string {
 	var rows []string
 	for _, o := range orders {
-		rows = append(rows, fmt.Sprintf("(%d, '%s', %d, %v, %s, %s, '%s', '%s', %s, %s)",
-			o.N, o.Writer, o.Quantity, o.Weight, o.Total, jsonText(t, o.Discount), o.Zip, o.City, duckTime(o.Due), duckTime(o.Placed)))
+		shown := o.Due
+		if o.Writer == "typescript" { // a Date has no offset
+			shown = shown.UTC()
+		}
+		rows = append(rows, fmt.Sprintf("(%d, '%s', %d, %v, %s, %s, '%s', '%s', %s, %s, '%s', '%s')",
+			o.N, o.Writer, o.Quantity, o.Weight, o.Total, jsonText(t, o.Discount), o.Zip, o.City, duckTime(o.Due), duckTime(o.Placed), o.Slot, shown.Format(time.DateOnly)))
 	}
 	return `create table orders(n int, writer text, quantity int, weight double, total decimal(9, 2), discount int,
-		zip text, city text, due timestamp, placed timestamp); insert into orders values ` + strings.Join(rows, ", ") + ";\n"
+		zip text, city text, due timestamp, placed timestamp, slot timestamp, due_day date); insert into orders values ` + strings.Join(rows, ", ") + ";\n"
 }
 
 func duckTime(t time.Time) string { return t.UTC().Format("timestamp '2006-01-02 15:04:05.999'") }

@@ -19,9 +19,9 @@ var (
 	questionsSeeds = flag.Uint64("questions.seeds", 0, "number of seeds of the drawn questions; default 1, and 100 in a soak")
 )
 
-const questionsPerSeed = 120
+const questionsPerSeed = 160
 
-// The three SDKs and a CSV import write drawn orders. DuckDB gets the same values in their proper types.
+// The three SDKs and imports of CSV and of JSON records write drawn orders. DuckDB gets the same values in their proper types.
 func TestDrawnQuestionsGetDuckDBsAnswerOrAWarning(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

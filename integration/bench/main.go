@@ -170,6 +170,7 @@ var all = []struct {
 	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
 	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},
+	{"join", (*bench).join, "SQL joins of 100,000 orders and their payments on a field of the data, divided by one scan"},
 }
 
 // usual are the parts that are measured unasked: all but the longest.
