@@ -15,20 +15,22 @@ import (
 //
 //	on p.data->>'order' = o.id   and p.data match edri_key(0, 0, o.id)
 //
-// A fence keeps SQLite from merging a view or subquery into the join. SQLite then stores its rows, and indexes their columns:
+// A fence keeps SQLite from merging a view or subquery into the join. SQLite then stores its rows, and indexes their columns.
+// Unlike "as materialized", it computes only the columns that the statement uses, so the others cannot fail:
 //
-//	join (with edri_rows as materialized (select * from payments) select * from edri_rows) p
+//	join (select * from payments limit -1 offset 0) p
 
 const (
 	keyFunction = "edri_key"
-	fenceStart  = "(with edri_rows as materialized (select * from "
-	fenceEnd    = ") select * from edri_rows)"
+	fenceStart  = "(select * from "
+	fenceEnd    = " limit -1 offset 0)"
 )
 
 // queryPlan has the facts of EXPLAIN QUERY PLAN that matter for joins.
 type queryPlan struct {
 	rereads int // the wide reads of the cluster that happen for each row of an outer loop
 	indexes int // that SQLite builds
+	bounds  int // the conditions that keep rows out of the reads
 }
 
 // speedUpJoins returns the statement's SQL with these additions.
@@ -51,9 +53,13 @@ func (s *statement) planOf(sql string) (plan queryPlan, ok bool) {
 		id, parent, detail := row[0], row[1], row[3]
 		word, _, _ := strings.Cut(detail, " ")
 		repeats[id] = word == "CORRELATED" || repeats[parent] && !slices.Contains([]string{"MATERIALIZE", "SCALAR", "LIST"}, word)
+		if name, ok := strings.CutPrefix(detail, "CO-ROUTINE "); ok && fillsIndex(rows, parent, name) {
+			repeats[id] = false
+		}
 		if repeats[parent] && strings.Contains(detail, wideRead) {
 			plan.rereads++
 		}
+		plan.bounds += strings.Count(detail, boundedRead)
 		if strings.Contains(detail, " USING AUTOMATIC ") {
 			plan.indexes++
 		}
@@ -62,6 +68,19 @@ func (s *statement) planOf(sql string) (plan queryPlan, ok bool) {
 		}
 	}
 	return plan, err == nil
+}
+
+// fillsIndex reports whether a plan reads a subquery only to build an index, which happens once.
+func fillsIndex(plan [][]string, parent, name string) bool {
+	return slices.ContainsFunc(plan, func(row []string) bool {
+		return row[1] == parent && strings.HasPrefix(row[3], "SEARCH "+name+" USING AUTOMATIC ")
+	})
+}
+
+// gainsByFence reports whether an index has replaced a repeated read. No outer condition passes a fence, so the fence
+// must cost no bound. The read could otherwise meet deleted events or bad values that the statement has left out.
+func (before queryPlan) gainsByFence(after queryPlan) bool {
+	return after.rereads < before.rereads && after.indexes > before.indexes && after.bounds >= before.bounds
 }
 
 // storesAdditions reports whether an addition would become a part of a column's name in a new table.
@@ -159,7 +178,7 @@ func (t token) isName() bool {
 	return strings.IndexAny(t.text, "'0123456789()+-*/%|&~.,") != 0 && !t.is("null", "true", "false", "as")
 }
 
-// addFences tries each view and subquery, and keeps the fences that replace a repeated read by an index.
+// addFences tries each view and subquery, and keeps the fences by which the plan gains.
 func (s *statement) addFences(sql string, plan queryPlan) string {
 	statements, _ := split(sql)
 	tables := statements[0].fenceable()
@@ -175,7 +194,7 @@ func (s *statement) addFences(sql string, plan queryPlan) string {
 		}
 		for _, alias := range aliases {
 			trial := sql[:table[0].at] + fenceStart + name + fenceEnd + alias + sql[table.end():]
-			if better, ok := s.planOf(trial); ok && better.rereads < plan.rereads && better.indexes > plan.indexes && !s.storesAdditions(trial) {
+			if better, ok := s.planOf(trial); ok && plan.gainsByFence(better) && !s.storesAdditions(trial) {
 				sql, plan, tail = trial, better, table[0].at
 				break
 			}
@@ -195,7 +214,7 @@ func (ts tokens) fenceable() (tables []tokens) {
 			end = min(ts.closing(i)+1, len(ts))
 		}
 		isSubquery := t.is("(") && ts.get(i+1).is("select", "with")
-		isView := t.isName() && !ts.get(end).is("(", ".") && !t.is("events", "keys", "runs")
+		isView := t.isName() && !ts.get(end).is("(", ".") && !token{text: t.unquoted()}.is("events", "keys", "runs")
 		if isSubquery || isView {
 			tables = append(tables, ts[i:end])
 		}

@@ -56,6 +56,7 @@ func TestAJoinOnTheDataReadsTheHistoryAFewTimes(t *testing.T) {
 		"with p as (select * from events where type = 'paid') select count(*) from " + placed + " o left join p on p.data->>'order' = n where p.id is null",
 		"with p as (select data->>'order' n from events where type = 'paid') select count(*) from " + placed + " left join p using (n) where p.n is null",
 		"select count(*) from " + placed + " o left join (select data->>'order' n from events where type = 'paid') p on p.n = o.n where p.n is null",
+		"select count(*) from (select 'paid' || (data->>'order') id from events where type = 'placed') left join (select id, type from events where type = 'paid') using (id) where type is null",
 		"select count(*) from " + placed + " o left join payments p on p.n = o.n where p.n is null",
 		"select count(*) from " + placed + " o where not exists (select 1 from payments where payments.n = o.n)",
 		"create table unpaid as " + unpaid("p.type = 'paid' and p.data->>'order' = o.data->>'order'") + "; select * from unpaid",
@@ -75,6 +76,25 @@ func TestAShortJoinDoesNotKeepALongHistory(t *testing.T) {
 		left join events p on p.position > s.value and p.data->>'order' = s.value - :last + 20000`, "2")
 	if rows := f.db.Rows(); rows > 5000 {
 		t.Errorf("read %d rows for two lookups at the end of the history", rows)
+	}
+}
+
+func TestAJoinComputesNoValueThatTheStatementLeavesOut(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	f.addOrders(20)
+	f.add("paid", "paid", `{"order":0,"total":123456789012345678901234567890}`)
+	f.add("other", "other", `{"order":123456789012345678901234567890}`)
+	f.want(`create view everything as select position, stream, type, data->>'order' n from events;
+		create view payments as select data->>'order' n, data->>'total' total from events where type = 'paid'`)
+	for _, rest := range []string{
+		"join payments p on p.n = o.n",
+		"where exists (select 1 from payments p where p.n = o.n)",
+		"join everything p on p.n = o.n where p.type = 'paid'",
+		"where exists (select 1 from everything p where p.stream in ('paid', 'refunded') and p.n = o.n)",
+		"join everything p on p.n = o.n where p.position between 21 and :last - 1",
+	} {
+		f.want("select count(*) from (select data->>'order' n from events where type = 'placed') o "+rest, "19")
 	}
 }
 

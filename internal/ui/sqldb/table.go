@@ -36,6 +36,9 @@ const narrowShare = 1e-3
 // wideRead ends the plan of a read that neither a hint nor a narrow condition ties to an outer row.
 const wideRead = "edri_wide"
 
+// boundedRead follows the conditions of a plan, once for each condition that a fence must not hold back (joins.go).
+const boundedRead = "edri_bound"
+
 // table is a virtual table whose rows come from the cluster.
 type table[R any] struct {
 	db      *DB
@@ -109,7 +112,7 @@ func (t *table[R]) register(db *DB) error {
 
 // BestIndex implements sqlite3.VTab. The plan's text lists the conditions, and its number is 1 for a reverse read.
 func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
-	var plan []string
+	var plan, bounds []string
 	rows := t.size
 	wide := true
 	filter := t.indexOf(filterColumn)
@@ -151,8 +154,13 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 			}
 			plan = append(plan, column.name+" "+operator)
 			rows *= share
-			if _, err := info.RHSValue(i); err != nil && share <= narrowShare && !info.In(i, -1) { // the value is no constant
+			_, err := info.RHSValue(i)
+			varies := err != nil && !info.In(i, -1)
+			if varies && share <= narrowShare {
 				wide = false
+			}
+			if share < 1 && !(varies && t.lacksIndex(condition{column: column.name, operator: operator})) {
+				bounds = append(bounds, boundedRead)
 			}
 		}
 		info.ConstraintUsage[i].ArgvIndex = len(plan)
@@ -163,7 +171,7 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 	if wide {
 		plan = append(plan, wideRead)
 	}
-	info.IdxStr = strings.Join(plan, ",")
+	info.IdxStr = strings.Join(append(plan, bounds...), ",")
 	info.EstimatedRows = int64(rows) + 1
 	info.EstimatedCost = rows + callCostRows
 	if len(info.OrderBy) == 1 && t.ordered && info.OrderBy[0].Column == 0 {
