@@ -28,7 +28,7 @@ const (
 	keepFactor = 4
 	// maxKeptBytes bounds the kept rows of a statement. Beyond it, the join reads again and again, and gets a warning.
 	maxKeptBytes = 1 << 30
-	// keptRowBytes is a guess at the memory of a row and its key, without the row's data.
+	// keptRowBytes is a guess at the memory of a row, without its data and its key.
 	keptRowBytes = 700
 	// maxRepeatedReads bounds statement.repeated, since a join may select another stream for each row.
 	maxRepeatedReads = 1000
@@ -216,7 +216,7 @@ func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
 		}
 		if key != "" {
 			kept[key] = append(kept[key], row)
-			bytes += keptRowBytes + c.table.bytes(&row)
+			bytes += keptRowBytes + len(key) + c.table.bytes(&row)
 		}
 	}
 	r.kept, r.bytes = kept, bytes
