@@ -42,7 +42,7 @@ func (s *statement) warnOfOtherDays(call *flow.Origin) {
 	for _, in := range slices.Concat(call.Args...) {
 		text, _ := in.Value.(string)
 		modifier := strings.ToLower(text)
-		if modifier == "localtime" {
+		if modifier == "localtime" || modifier == "utc" || call.Name == "strftime" && isWholeMoment(text) {
 			return
 		}
 		cuts = cuts || call.Name == "strftime" && dayFields().MatchString(text) || strings.HasPrefix(modifier, "start of") || strings.HasPrefix(modifier, "weekday")
@@ -52,13 +52,29 @@ func (s *statement) warnOfOtherDays(call *flow.Origin) {
 	}
 }
 
-// warnOfDayBounds judges datetime(x) where it is compared with a date.
+// isWholeMoment reports whether a format of strftime ends with seconds and the Z of UTC.
+func isWholeMoment(format string) bool {
+	return strings.HasSuffix(format, "%SZ") || strings.HasSuffix(format, "%fZ") || strings.HasSuffix(format, "%TZ")
+}
+
+// momentFunctions keep the whole moment of their first argument.
+var momentFunctions = []string{"datetime", "unixepoch", "julianday"}
+
+// warnOfDayBounds judges a call such as datetime(x) where it is compared with the start of a day.
 func (s *statement) warnOfDayBounds(times, bounds flow.Operand) {
 	for _, in := range times {
-		if in.Name == "datetime" && slices.ContainsFunc(s.examplesOf(bounds), example.isDate) {
+		if slices.Contains(momentFunctions, in.Name) && s.startsDay(bounds) {
 			s.warnOfOtherDay(in.Origin, map[*flow.Origin]bool{})
 		}
 	}
+}
+
+// startsDay reports whether an operand is a date, or a constant midnight without an offset. It looks into one of momentFunctions.
+func (s *statement) startsDay(o flow.Operand) bool {
+	if len(o) == 1 && slices.Contains(momentFunctions, o[0].Name) && len(o[0].Args) > 0 {
+		o = o[0].Args[0]
+	}
+	return slices.ContainsFunc(s.examplesOf(o), func(e example) bool { return e.isDate() || e.from.constant && e.midnight && e.zone == "" })
 }
 
 // warnOfOtherDay looks for a value that a date function, or a date function inside it, moves to another day.

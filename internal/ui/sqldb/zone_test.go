@@ -148,7 +148,10 @@ func TestADayThatAnOffsetChangesWarnsWithoutAZone(t *testing.T) {
 	f.add("a", "t", `{"early":"2026-03-01T00:30:00+01:00","late":"2026-02-28 19:00-05:00","noon":"2026-03-01T01:00:00+01:00"}`)
 	chosen := &fixture{t: t}
 	chosen.connect(f.url, Config{Zone: time.UTC})
-	for _, use := range []string{"date(x)", "time(x)", "strftime('%Y-%m', x)", "datetime(x, 'start of month')", "date(datetime(x))", "datetime(x) >= '2026-03-01'"} {
+	for _, use := range []string{
+		"date(x)", "time(x)", "strftime('%Y-%m', x)", "datetime(x, 'start of month')", "date(datetime(x))", "datetime(x) >= '2026-03-01'",
+		"datetime(x) >= '2026-03-01 00:00:00'", "datetime(x) >= datetime('2026-03-01')", "unixepoch(x) < unixepoch('2026-03-01')",
+	} {
 		question := "select " + use + " from t"
 		for _, script := range disguises("data->>'early'", question) {
 			f.wantWarning(script, "add --zone")
@@ -159,4 +162,6 @@ func TestADayThatAnOffsetChangesWarnsWithoutAZone(t *testing.T) {
 	}
 	f.want("select datetime(data->>'early'), strftime('%s', data->>'early'), date('2026-03-01T00:30+01:00') from events where position = 2",
 		"2026-02-28 23:30:00 1772321400 2026-02-28")
+	f.want(`select strftime('%FT%TZ', x), date(x, 'utc'), unixepoch(x) < unixepoch('2026-03-01T00:00Z')
+		from (select data->>'early' x from events where position = 2)`, "2026-02-28T23:30:00Z 2026-02-28 1")
 }
