@@ -64,8 +64,15 @@ type damageDir struct {
 // openDamaged opens a damaged directory: it must be noticed, or must be harmless.
 func openDamaged(t *testing.T, d damageDir, dir, what string) (noticed bool) {
 	t.Helper()
+	report, err := Inspect(dir)
+	if err != nil {
+		t.Fatalf("%s: %v", what, err)
+	}
 	f := &fatals{}
 	l, err := Open(dir, Config{SegmentBytes: minSegmentBytes, Fatal: f.record})
+	if (err != nil) != (len(report.Damage) > 0) {
+		t.Errorf("%s: Open says %v, but Inspect %v", what, err, report.Damage)
+	}
 	if err != nil {
 		var corrupt *CorruptError
 		if !errors.As(err, &corrupt) {
@@ -179,6 +186,28 @@ func TestShortenedOrMissingFileIsNoticed(t *testing.T) {
 }
 
 // bbolt would go on with the meta page before the newest, and so with an older vote.
+func TestFilesThatDoNotBelongTogetherAreNoticed(t *testing.T) {
+	t.Parallel()
+	d := damageDirs(t)["killed"]
+	later, onlyVotes := copyDir(t, d.dir), copyDir(t, d.dir)
+	if err := os.WriteFile(filepath.Join(later, "00000000000000000999-00000000000000ff.wal"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range listDir(t, onlyVotes) {
+		if file == stableName {
+			continue
+		}
+		if err := os.Remove(filepath.Join(onlyVotes, file)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for what, dir := range map[string]string{"a segment of a later list": later, "only the votes": onlyVotes} {
+		if !openDamaged(t, d, dir, what) {
+			t.Errorf("%s: was not noticed", what)
+		}
+	}
+}
+
 func TestDamagedMetaPageOfTheStableStoreIsNoticed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

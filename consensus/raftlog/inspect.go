@@ -33,7 +33,10 @@ func Inspect(dir string) (Report, error) {
 	meta, found, err := openMeta(dir, nil)
 	if err == nil {
 		i.state = &meta.state
-		err = i.segments(found)
+		err = i.note(i.names(meta, found))
+	}
+	if err == nil {
+		err = i.segments()
 	}
 	if err == nil {
 		err = i.stable(found)
@@ -60,16 +63,22 @@ func (i *inspection) note(err error) error {
 	return err
 }
 
-// segments checks every file of the Raft log, and continues after a damaged file. The flag is true if the list of these
-// files (the meta file) exists.
-func (i *inspection) segments(found bool) error {
-	if !found {
-		left, err := filepath.Glob(filepath.Join(i.dir, "*.wal"))
-		if err == nil && len(left) > 0 {
-			err = corruptf(filepath.Join(i.dir, metaName), 0, "meta file is missing, though segment %s is there", filepath.Base(left[0]))
-		}
+// names checks that all segment files belong to this log. The flag is true if the meta file exists.
+func (i *inspection) names(meta *metaStore, found bool) error {
+	entries, err := os.ReadDir(i.dir)
+	if err != nil {
 		return err
 	}
+	for _, e := range entries {
+		if err := meta.checkName(filepath.Join(i.dir, e.Name()), found); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// segments checks every listed file of the Raft log, and continues after a damaged file.
+func (i *inspection) segments() error {
 	list := i.state.State.Segments
 	for n, info := range list {
 		tail := n == len(list)-1
@@ -94,11 +103,10 @@ func (i *inspection) segment(path string, b []byte, info types.SegmentInfo, tail
 	}
 	last, clean := s.last(info), i.state.Clean
 	switch {
-	case !tail && s.rest:
-		return corruptf(path, s.end, "sealed segment has a bad batch")
-	case !tail && last < info.MaxIndex:
-		return corruptf(path, s.end, "sealed segment ends at index %d, the list says %d", last, info.MaxIndex)
 	case !tail:
+		if err := checkSealedEnd(path, info, &s); err != nil {
+			return err
+		}
 		last = info.MaxIndex
 	case clean != nil && (clean.Segment != info.ID || clean.End != s.end || s.rest):
 		return corruptf(path, s.end, "log was closed with segment %d ending at %d", clean.Segment, clean.End)
@@ -128,6 +136,9 @@ func (i *inspection) stable(found bool) error {
 	values, err := readStable(path)
 	if term := values["CurrentTerm"]; err == nil && len(term) == 8 {
 		i.Term = binary.BigEndian.Uint64(term)
+	}
+	if !found && len(values) > 0 && len(i.Damage) == 0 {
+		return votesWithoutLog(i.dir)
 	}
 	return err
 }

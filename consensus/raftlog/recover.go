@@ -86,17 +86,26 @@ func (r *recovery) checkNames(found bool) error {
 			}
 			continue
 		}
-		if !strings.HasSuffix(name, ".wal") {
-			continue
+		if err := r.meta.checkName(path, found); err != nil {
+			return err
 		}
-		if !found {
-			return corruptf(r.meta.path, 0, "meta file is missing, though segment %s is there", name)
-		}
-		var info types.SegmentInfo
-		_, err := fmt.Sscanf(name, "%020d-%016x.wal", &info.BaseIndex, &info.ID)
-		if err != nil || segment.FileName(info) != name || info.ID >= r.meta.state.State.NextSegmentID {
-			return corruptf(path, 0, "no segment of this log has this name")
-		}
+	}
+	return nil
+}
+
+// checkName rejects a segment file that this log cannot have created. The flag is true if the meta file exists.
+func (m *metaStore) checkName(path string, found bool) error {
+	name := filepath.Base(path)
+	if !strings.HasSuffix(name, ".wal") {
+		return nil
+	}
+	if !found {
+		return corruptf(m.path, 0, "meta file is missing, though segment %s is there", name)
+	}
+	var info types.SegmentInfo
+	_, err := fmt.Sscanf(name, "%020d-%016x.wal", &info.BaseIndex, &info.ID)
+	if err != nil || segment.FileName(info) != name || info.ID >= m.state.State.NextSegmentID {
+		return corruptf(path, 0, "no segment of this log has this name")
 	}
 	return nil
 }
@@ -108,12 +117,8 @@ func (r *recovery) checkSealed(path string, info types.SegmentInfo) error {
 		if err != nil {
 			return err
 		}
-		if s.rest {
-			return corruptf(path, s.end, "sealed segment has a bad batch")
-		}
-		if s.last(info) < info.MaxIndex || s.indexStart != info.IndexStart {
-			return corruptf(path, s.end, "sealed segment ends at index %d (index frame at %d), the list says %d (%d)",
-				s.last(info), s.indexStart, info.MaxIndex, info.IndexStart)
+		if err := checkSealedEnd(path, info, &s); err != nil {
+			return err
 		}
 		if info.IndexStart == 0 {
 			r.offsets[info.ID] = s.offsets[:info.MaxIndex-info.BaseIndex+1]
@@ -121,6 +126,18 @@ func (r *recovery) checkSealed(path string, info types.SegmentInfo) error {
 		r.count(b, info, s.offsets, info.MaxIndex)
 		return nil
 	})
+}
+
+// checkSealedEnd checks that the scan of a finished log file has ended where the list says.
+func checkSealedEnd(path string, info types.SegmentInfo, s *scan) error {
+	if s.rest {
+		return corruptf(path, s.end, "sealed segment has a bad batch")
+	}
+	if s.last(info) < info.MaxIndex || s.indexStart != info.IndexStart {
+		return corruptf(path, s.end, "sealed segment ends at index %d (index frame at %d), the list says %d (%d)",
+			s.last(info), s.indexStart, info.MaxIndex, info.IndexStart)
+	}
+	return nil
 }
 
 // checkTail checks the newest log file. It cleans up after a crash that interrupted the file's creation, its last

@@ -86,7 +86,7 @@ func openStable(dir string, fresh bool, seam fault.Seam, ended func() bool, fata
 			return nil, err
 		}
 		if fresh && len(s.values) > 0 {
-			return nil, corruptf(filepath.Join(dir, metaName), 0, "meta file is missing, though a term was voted in")
+			return nil, votesWithoutLog(dir)
 		}
 	case !errors.Is(err, os.ErrNotExist):
 		return nil, fmt.Errorf("stat stable store: %w", err)
@@ -97,6 +97,10 @@ func openStable(dir string, fresh bool, seam fault.Seam, ended func() bool, fata
 		return nil, err
 	}
 	return s, nil
+}
+
+func votesWithoutLog(dir string) error {
+	return corruptf(filepath.Join(dir, metaName), 0, "meta file is missing, though a term was voted in")
 }
 
 // create writes s.values to a temporary file, and renames it to s.path once it is durable.
