@@ -17,7 +17,7 @@ import (
 // right file is back. So it first checks everything, and only then cuts, deletes or marks anything:
 //
 //	look   CURRENT, the state, the journal, origin.json, the Raft log, whether they fit together, the node's id
-//	act    repair the Raft log, cut the journal to the state, delete other generations, mark a damaged state
+//	act    delete other generations, repair the Raft log, cut the journal to the state, mark a damaged state
 //
 // Node.open makes its own checks before all of these.
 
@@ -75,15 +75,20 @@ func (f *files) openIntact(hasPeers bool, confirm func([]raft.ServerID) error) e
 	return nil
 }
 
-// findGeneration returns the directory of the state and the journal. If there is no state file, the Raft log must do
+// findGeneration returns the directory of the state and the journal. If there is no state file, the other files must do
 // without one, since the caller is about to create an empty state.
 func (f *files) findGeneration() (string, error) {
 	generation, err := f.gens.current()
 	if err != nil {
 		return "", stateError(generation, err)
 	}
-	if generation != "" && (exists(filepath.Join(generation, core.StateFile)) || exists(filepath.Join(generation, core.JournalDir))) {
-		return generation, nil
+	if generation != "" {
+		if exists(filepath.Join(generation, core.StateFile)) || exists(filepath.Join(generation, core.JournalDir)) {
+			return generation, nil
+		}
+		if _, err := checkOrigin(generation, 0, 0); err != nil {
+			return "", stateError(generation, err)
+		}
 	}
 	if err := f.checkLog(logNeed{}); err != nil || generation != "" {
 		return generation, err
@@ -113,8 +118,11 @@ func (f *files) look(generation string, state *core.State, hasPeers bool, confir
 	return need, confirm(servers)
 }
 
-// act brings the files into line after a crash. The Raft log goes first, because it may still be refused.
+// act brings the files into line after a crash. Leftovers go first, because they may have filled the disk.
 func (f *files) act(generation string, state *core.State, need logNeed) error {
+	if err := f.gens.clean(generation); err != nil {
+		return err
+	}
 	l, err := f.openLog(need)
 	if err != nil {
 		return err
@@ -123,10 +131,7 @@ func (f *files) act(generation string, state *core.State, need logNeed) error {
 		return errors.Join(stateError(generation, err), l.Close())
 	}
 	f.log = l
-	if err := f.reconcileLog(need); err != nil {
-		return err
-	}
-	return f.gens.clean(generation)
+	return f.reconcileLog(need)
 }
 
 // openPlaceholder marks a damaged state, opens an empty one in its place, and records that the real state must be

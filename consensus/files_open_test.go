@@ -91,7 +91,8 @@ const (
 )
 
 // lifeOfANode returns the data directory of a single node early in its life, and after a crash much later. By then the
-// Raft log has been truncated. The crash has left the journal ahead of the state, so a start has events to cut.
+// Raft log has been truncated. The crash has left the journal ahead of the state, so a start has events to cut. It has
+// also left a part of a snapshot, which a start deletes.
 func lifeOfANode(t *testing.T, l *simLedger) (old, right dirContent) {
 	c := newSimCluster(t)
 	c.names, c.segmentBytes = []string{"n1"}, 16<<10
@@ -114,6 +115,7 @@ func lifeOfANode(t *testing.T, l *simLedger) (old, right dirContent) {
 	flushed := live(50, true)
 	right = live(25, false)
 	right.take(flushed, stateFile)
+	right["data-000002/"], right["data-000002/part"] = "", "of a snapshot"
 	return old, right
 }
 
@@ -177,6 +179,10 @@ func TestARefusedStartChangesNothing(t *testing.T) {
 		"another node-id":               {func(_ dirContent, cfg *config) { cfg.Name, cfg.Peers[0].Name = "n9", "n9" }, "belongs to node"},
 		"an older binary":               {func(_ dirContent, cfg *config) { cfg.FeatureLevel = 2 }, "feature level"},
 		"a Raft port in use":            {func(_ dirContent, cfg *config) { cfg.Network, cfg.RaftListen = nil, taken.Addr().String() }, "listen on the raft port"},
+		"nothing of an installed state but its origin": {func(d dirContent, _ *config) {
+			d.take(nil, stateFile, journalDir)
+			d["data-000001/origin.json"] = `{"index":9,"term":2}` + "\n"
+		}, "open state"},
 		"an older generation in use": {func(d dirContent, _ *config) {
 			for path, content := range old {
 				if rest, ok := strings.CutPrefix(path, "data-000001"); ok {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"math"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"syscall"
@@ -47,6 +48,29 @@ func TestStartOnAFullDiskEndsWithTheCodeOfTheStorage(t *testing.T) {
 				t.Errorf("room for %d operations: exit code %d: %v", room, got, err)
 			}
 		}
+	})
+}
+
+func TestAStartDeletesTheLeftoversThatFillItsDiskBeforeItWrites(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := onlyFirst(t, "n1")
+		defer c.endAll()
+		c.end("n1", true)
+		leftover, full := filepath.Join(c.dir, "n1", "data-000002"), &fillsUp{}
+		if err := os.Mkdir(leftover, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		c.tune = func(_ string, cfg *consensus.Config) {
+			cfg.Seam = func(s fault.Step) error {
+				if _, err := os.Stat(leftover); err == nil {
+					return full.seam(s)
+				}
+				return nil
+			}
+		}
+		c.start("n1")
+		c.eventually("n1 is ready", c.allReady)
 	})
 }
 
