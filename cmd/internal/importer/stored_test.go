@@ -26,6 +26,8 @@ func TestAColumnIsComparedWithTheStoredEvents(t *testing.T) {
 		{"k,n\na,1", "k,n\nb,?", table.Options{Nulls: []string{"?"}}, ""},
 		{"k,n\na,1", "k,n\nb,true", table.Options{}, "from number to boolean"},
 		{"k,n\na,1", "k,n,m\nb,2.5,x", table.Options{}, ""},
+		{"k,order_total\na,1", "k,Order Total\nb,2", table.Options{}, `"Order Total" is spelled "order_total" in the stored events`},
+		{"k,n,N\na,1,2", "k,n,N\nb,3,4", table.Options{}, ""},
 		{sparse, "k,zip\nb,01067", table.Options{}, "from number to string"},
 		{`{"to":[{"zip":10115}]}`, `{"to":[{"zip":"01067"}]}`, table.Options{}, `column "to\[\*\].zip" changes from number to string`},
 		{`{"to":{"zip":"01067"}}`, `{"to":{"zip":10115}}`, table.Options{Strings: []string{"to.zip"}}, ""},

@@ -108,6 +108,7 @@ type column struct {
 	values, booleans, amounts int
 	numbers, times            tally
 	zoneless, shortYear       example
+	dateOnly                  example
 	// code is the first number that may be a code or a version, such as 12E3, or 3.10 in a column that also has 3.1.
 	code     example
 	versions map[string]bool // the cells so far that end in .1 or .10
@@ -166,6 +167,9 @@ func (c *column) observeTime(at example) {
 	count(&c.times, at, dateOrders, m.wall)
 	if c.times.count > before && m.timed && m.zone == nil {
 		c.zoneless.keepFirst(at)
+	}
+	if c.times.count > before && !m.timed {
+		c.dateOnly.keepFirst(at)
 	}
 	if c.times.count > before && m.hasShortYear() {
 		c.shortYear.keepFirst(at)

@@ -33,6 +33,10 @@ func (t *Table) decide() error {
 			}
 		case typeTime:
 			c.style, err = t.dateOrderOf(c, shown)
+			if c.eventTime && c.dateOnly.line != 0 && t.zone == nil {
+				t.warn(warnings.DoubtfulTime, "in column %q, %s, which becomes midnight in UTC, and so falls on the day before in zones west of UTC; give the --zone in which you count days, or --zone UTC",
+					c.Name, c.dateOnly)
+			}
 		case typeString:
 			t.explainStrings(c)
 		}

@@ -112,3 +112,16 @@ func (t *Table) warnOfMixedFields() {
 			f.path, first, first.place, second, second.place, f.path)
 	}
 }
+
+// warnOfAbsentStrings warns of each path in Options.Strings that no record has. It is no error, since a field may be rare.
+func (t *Table) warnOfAbsentStrings() {
+	if n := len(t.json.fields.all); n == 0 || n == maxFields {
+		return
+	}
+	paths := t.json.fields.paths()
+	for _, path := range t.options.Strings {
+		if !slices.Contains(paths, path) {
+			t.warn(warnings.JSONColumnType, "--string %q changes nothing, because no record has such a column, only %s", path, listed(paths))
+		}
+	}
+}

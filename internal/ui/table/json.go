@@ -66,6 +66,7 @@ func (t *Table) scanJSON() error {
 		}
 	}
 	t.warnOfMixedFields()
+	t.warnOfAbsentStrings()
 	return t.decide()
 }
 

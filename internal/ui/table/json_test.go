@@ -84,6 +84,28 @@ func TestAFieldWithTwoTypesInEventsOfOneTypeWarns(t *testing.T) {
 	}
 }
 
+func TestFlagsThatMayMissTheirAimWarn(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		with Options
+		want string
+	}{
+		{Options{Strings: []string{"Zip"}}, `--string "Zip" changes nothing`},
+		{Options{Strings: []string{"zip"}}, ""},
+		{Options{TimeColumn: "day"}, `line 1 has "2025-03-01", which becomes midnight in UTC`},
+		{Options{TimeColumn: "day", Zone: "UTC"}, ""},
+		{Options{TimeColumn: "at"}, ""},
+	} {
+		table, err := scanLines(`{"zip":10115,"day":"2025-03-01","at":"2025-03-01T00:00:00Z"}`, test.with)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := messages(table); !strings.Contains(got, test.want) || (table.Warnings == nil) != (test.want == "") {
+			t.Errorf("%+v warns %q, want %q", test.with, got, test.want)
+		}
+	}
+}
+
 func FuzzWalkFindsTheScalarsThatEncodingJSONFinds(f *testing.F) {
 	f.Add(`{"a":[1,{"b\"":"}\\"},[],{}],"c":{"d":null,"e":-1e5},"f":true}`)
 	f.Fuzz(func(t *testing.T, text string) {

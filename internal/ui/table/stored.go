@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/internal/base/warnings"
 )
@@ -16,7 +17,7 @@ func (t *Table) EventTypes() []string { return slices.Sorted(maps.Keys(t.eventTy
 
 // Comparison compares the type of each column with the type of its newest stored value.
 type Comparison struct {
-	// Warnings has a warning for each column whose type changes.
+	// Warnings has a warning for each column whose type or spelling changes.
 	Warnings []warnings.Finding
 
 	table   *Table
@@ -53,6 +54,10 @@ func (c *Comparison) Against(eventType string) func(data []byte) (more bool) {
 	if c.table.json != nil {
 		columns = c.table.json.fields.byType[eventType]
 	}
+	byFolded := make(map[string]*field, len(columns))
+	for _, path := range slices.Sorted(maps.Keys(columns)) {
+		byFolded[folded(path)] = columns[path]
+	}
 	seen := map[*field]bool{}
 	var compact bytes.Buffer
 	return func(data []byte) bool {
@@ -62,19 +67,40 @@ func (c *Comparison) Against(eventType string) func(data []byte) (more bool) {
 		}
 		walk(compact.Bytes(), func(s scalar) {
 			f := columns[string(s.path)]
+			if f == nil {
+				f = byFolded[folded(string(s.path))]
+			}
 			if f == nil || seen[f] || s.kind() == "" {
 				return
 			}
 			seen[f] = true
-			if len(f.kinds) > 0 && !f.has(s.kind()) && !c.changed[f.path] {
-				c.warn(eventType, f, typedExample{example{cell: s.cell()}, s.kind()})
+			switch {
+			case c.changed[f.path]:
+			case f.path != string(s.path):
+				c.warnOfName(eventType, f, string(s.path))
+			case len(f.kinds) > 0 && !f.has(s.kind()):
+				c.warnOfType(eventType, f, typedExample{example{cell: s.cell()}, s.kind()})
 			}
 		})
 		return len(seen) < len(columns)
 	}
 }
 
-func (c *Comparison) warn(eventType string, f *field, stored typedExample) {
+var wordMarks = strings.NewReplacer(" ", "", "_", "", "-", "")
+
+// folded is the same for names that differ only in case, or in the marks between their words.
+func folded(name string) string { return strings.ToLower(wordMarks.Replace(name)) }
+
+func (c *Comparison) warnOfName(eventType string, f *field, stored string) {
+	c.changed[f.path] = true
+	c.Warnings = append(c.Warnings, warnings.Finding{
+		Warning: warnings.ImportChangesType,
+		Message: fmt.Sprintf("column %q is spelled %q in the stored events of the type %q, so a question finds only one of the two; rename the column in the file",
+			f.path, stored, eventType),
+	})
+}
+
+func (c *Comparison) warnOfType(eventType string, f *field, stored typedExample) {
 	value := f.kinds[0]
 	remedy := fmt.Sprintf("to keep one type, import all files again under another --type, with --string %q", f.path)
 	switch {

@@ -17,12 +17,12 @@ warnings:
 
   - code: json-column-type
     in: [cli]
-    meaning: A field of the JSON records has values of different types, such as numbers and strings.
+    meaning: A field of the JSON records has values of different types, such as numbers and strings, or `--string` names no field.
     remedy: Give `--string` for the field, or `--null` for a word that means no value.
 
   - code: import-changes-type
     in: [cli]
-    meaning: A column has another type than in the stored events of the same type.
+    meaning: A column has another type or spelling than in the stored events of the same type.
     remedy: If the stored values are strings, give `--string`. Otherwise give `--null`, or import all files again under another `--type`.
 
   - code: import-repeats-rows
