@@ -39,7 +39,7 @@ func (m *member) abandonHung(now time.Time) (stalled bool) {
 	defer m.mu.Unlock()
 	var hung []*worker
 	for w := range m.workers {
-		if d := w.current; d != nil && !d.overdue.IsZero() && now.Sub(d.overdue) > m.consumer.Timeout {
+		if d := w.current; d != nil && d.hangs(now, m.consumer.Timeout) {
 			hung = append(hung, w)
 		}
 	}
@@ -53,4 +53,16 @@ func (m *member) abandonHung(now time.Time) (stalled bool) {
 	}
 	m.endLocked()
 	return stalled
+}
+
+// hangs reports whether the handler is overdue by a further timeout. That timeout begins at the first call that finds
+// the handler overdue, because the whole process may have been frozen until then.
+func (d *delivery) hangs(now time.Time, timeout time.Duration) bool {
+	if d.overdue.IsZero() || now.Before(d.overdue) {
+		return false
+	}
+	if d.noticed.IsZero() {
+		d.noticed = now
+	}
+	return now.Sub(d.noticed) > timeout
 }

@@ -86,6 +86,7 @@ type delivery struct {
 	lease   time.Duration
 	renewed time.Time // when the lease on the event was granted or last extended
 	overdue time.Time // when the handler times out; zero if not known yet
+	noticed time.Time // when the member first saw that the handler is overdue
 	gone    bool      // the event was taken away from this member, or delivered again
 	id      uint64    // id of the settlement, which reports the handler's result; 0 until there is one
 	verb    managers.Verb
