@@ -9,6 +9,7 @@ from . import _traces
 from ._commit_many import SharingSessions
 from ._digest import digest
 from ._errors import Error, Problem
+from ._follow import follow_batches, follow_events
 from ._json import to_json
 from ._ops import Append, Appended, AppendLater, Check, CheckStream, Op, encode_op
 from ._options import checked, or_any
@@ -167,10 +168,12 @@ class EventCalls(Base):
     ) -> AsyncGenerator[Recorded, None]:
         """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable.
 
+        With the defaults of 0.7, it ends when the client is closed.
+
         See Client.read for the options.
         """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
-        return read_events(self._transport, {**query, "follow": True}, None)
+        return follow_events(self._transport, query)
 
     def read_batches(
         self,
@@ -215,7 +218,7 @@ class EventCalls(Base):
         See Client.read_batches for the options.
         """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
-        return read_batches(self._transport, {**query, "follow": True}, None, cursor or "")
+        return follow_batches(self._transport, query, cursor or "")
 
     async def call(
         self, event: AnyEvent, *, stream: str = "", timeout: Seconds = 30, idempotency_key: str = ""

@@ -11,7 +11,7 @@ from typing import Literal
 from ._epochs import key_name
 from ._errors import Error
 from ._http import envelope, take_envelope
-from ._io import Connection
+from ._open_watches import Ended, Lifetime
 from ._transport import Attempt, Transport, Tries, encode, error_in
 from ._values import Entry, Message, decode_entry
 
@@ -28,15 +28,11 @@ class Change(Entry):
     kind: Literal["put", "deleted", "expired", "bucket_deleted"]
 
 
-class _Ended(Exception):
-    """The watch's client is closed."""
-
-
 class KeyWatch:
     def __init__(self, transport: Transport, keys: Message, start: int, check_bucket: Callable[[Tries], Awaitable[None]]) -> None:
         self._transport, self._keys, self._check_bucket = transport, keys, check_bucket
         self._watches = transport.watches
-        self._closings = self._watches.closings
+        self._life = Lifetime(self._watches)
         self._place: Message = {"from": start}
         self._failure: Error | None = None
 
@@ -53,7 +49,7 @@ class KeyWatch:
             outcome: Message | Error = await self._current_place(tries)
         except Error as error:
             outcome = error
-        except _Ended:
+        except Ended:
             return
         if self._watches.beginners.pop(self, None):
             if isinstance(outcome, Error):
@@ -61,13 +57,16 @@ class KeyWatch:
             else:
                 self._place = outcome
 
-    async def changes(self) -> AsyncGenerator[Change, None]:
-        tries = Tries(math.inf, self._has_ended)
+    def changes(self) -> AsyncGenerator[Change, None]:
+        return self._life.iterate(self._changes())
+
+    async def _changes(self) -> AsyncGenerator[Change, None]:
+        tries = Tries(math.inf, self._life.has_ended)
         messages = self._messages(tries)
         try:
             if self in self._watches.beginners:
                 await self.begin(tries)
-            self._check_open()
+            self._life.check()
             if self._failure:
                 raise self._failure
             if "cursor" not in self._place:
@@ -77,10 +76,6 @@ class KeyWatch:
                     name = key_name(self._keys["bucket"], change.get("key", ""))
                     self._transport.epochs.saw(epoch, name, int(change.get("revision", 0)))
                     yield _decode_change(change)
-                    self._check_open()
-        except (Error, _Ended):
-            if not self._has_ended():
-                raise
         finally:
             await messages.aclose()
 
@@ -97,40 +92,21 @@ class KeyWatch:
     async def _messages(self, tries: Tries) -> AsyncGenerator[tuple[str, Message], None]:
         """Yields the node's messages with their epochs."""
         place = self._place
-
-        async def receive(connection: Connection, timeout: float) -> bytes | None:
-            self._watches.connected(receive, connection)
-            self._check_open()
-            try:
-                return await connection.receive(timeout)
-            finally:
-                self._check_open()  # the node is not to blame for this cut
-
         await self._transport.require_level(tries)
         while True:
             try:
-                with Attempt(self._transport, tries) as attempt:
-                    try:
-                        body = envelope(encode({**self._keys, **place}))
-                        response = await attempt.send("/edri.v1.Keys/Watch", body, _STREAM, _PROGRESS_SECONDS, receive)
-                        unread = bytearray()
-                        while piece := await response.read_some():
-                            unread += piece
-                            while (message := take_message(unread)) is not None:
-                                yield attempt.epoch, message
-                                place, tries = {"cursor": message["cursor"]}, Tries(math.inf, self._has_ended)
-                        raise Error("unavailable", "the watch was cut")
-                    finally:
-                        self._watches.disconnected(receive)
+                with Attempt(self._transport, tries) as attempt, self._life.receiver() as receive:
+                    body = envelope(encode({**self._keys, **place}))
+                    response = await attempt.send("/edri.v1.Keys/Watch", body, _STREAM, _PROGRESS_SECONDS, receive)
+                    unread = bytearray()
+                    while piece := await response.read_some():
+                        unread += piece
+                        while (message := take_message(unread)) is not None:
+                            yield attempt.epoch, message
+                            place, tries = {"cursor": message["cursor"]}, Tries(math.inf, self._life.has_ended)
+                    raise Error("unavailable", "the watch was cut")
             except Error as error:
                 await self._transport.back_off(tries, error)
-
-    def _has_ended(self) -> bool:
-        return self._watches.closings != self._closings
-
-    def _check_open(self) -> None:
-        if self._has_ended():
-            raise _Ended
 
 
 def take_message(unread: bytearray) -> Message | None:

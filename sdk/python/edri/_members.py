@@ -19,7 +19,7 @@ from ._asyncio import OnLoop
 from ._consumer import Consumer
 from ._defaults import UNDECLARED, Declaration, Following
 from ._effects import Delivery, Reject, encode_failure, log_failure
-from ._errors import Error, NoToken, OutcomeUnknown, Problem
+from ._errors import Error, LevelTooLow, NoToken, OutcomeUnknown, Problem
 from ._handlers import Declared
 from ._ids import Keys
 from ._io import Blocking, finish
@@ -286,7 +286,8 @@ def _runner(handler: Declared, middleware: tuple[Middleware, ...], declaration: 
     )
     if handler.processes:
         return InProcesses(code, handler.processes)
-    return runner_for(code, handler.is_async, handler.concurrency, daemon=True)
+    patience = handler.timeout if declaration.has("0.7") else None
+    return runner_for(code, handler.is_async, handler.concurrency, daemon=True, patience=patience)
 
 
 def _subscribe(calls: Calls, handler: Declared) -> bool:
@@ -294,7 +295,7 @@ def _subscribe(calls: Calls, handler: Declared) -> bool:
     try:
         finish(calls.subscribe(handler.subscription, **handler.settings))
     except (Error, OutcomeUnknown) as error:
-        if isinstance(error, Error) and error.code != "unavailable" and not isinstance(error, NoToken):
+        if isinstance(error, Error) and error.code != "unavailable" and not isinstance(error, (LevelTooLow, NoToken)):
             raise
         logger.warning("worker: defining subscription %s again: %s", handler.subscription, error)
         return False

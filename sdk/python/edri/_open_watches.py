@@ -1,13 +1,23 @@
-"""The watches of one client. They begin before its next write, and end when it is closed."""
+"""The watches of one client. They begin before its next write, and end when it is closed.
+
+With the defaults of 0.7, an iteration of follow ends in the same way.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-from typing import Any
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, TypeVar
 
+from ._errors import Error
 from ._io import Connection
 from ._process import this_process
 from ._tries import Tries
+
+if TYPE_CHECKING:
+    from ._transport import Receiver
+
+T = TypeVar("T")
 
 # A watch makes these calls to find its beginning. None of them changes a key.
 _READS = {"Cluster/Status", "Keys/Get", "Keys/List"}
@@ -45,3 +55,51 @@ class OpenWatches:
         for connection, process in self._connections.copy().values():
             if process == this_process():  # a forked child shares its parent's sockets
                 connection.interrupt()
+
+
+class Ended(Exception):
+    """The watch's client is closed."""
+
+
+class Lifetime:
+    """The time from the creation of a watch until its client is closed."""
+
+    def __init__(self, watches: OpenWatches) -> None:
+        self._watches, self._closings = watches, watches.closings
+
+    def has_ended(self) -> bool:
+        return self._watches.closings != self._closings
+
+    @contextmanager
+    def receiver(self) -> Iterator[Receiver]:
+        """Gives a receiver that raises Ended as soon as the client is closed."""
+
+        async def receive(connection: Connection, timeout: float) -> bytes | None:
+            self._watches.connected(receive, connection)
+            self.check()
+            try:
+                return await connection.receive(timeout)
+            finally:
+                self.check()  # the node is not to blame for this cut
+
+        try:
+            yield receive
+        finally:
+            self._watches.disconnected(receive)
+
+    async def iterate(self, items: AsyncGenerator[T, None]) -> AsyncGenerator[T, None]:
+        """Yields the items until the client is closed. That is the program's own wish, so it is no error."""
+        try:
+            self.check()
+            async for item in items:
+                yield item
+                self.check()
+        except (Error, Ended):
+            if not self.has_ended():
+                raise
+        finally:
+            await items.aclose()
+
+    def check(self) -> None:
+        if self.has_ended():
+            raise Ended

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import base64
 import math
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable
 from datetime import datetime
 from urllib.parse import urlencode
 
@@ -30,8 +30,11 @@ _LINES = {"Edri-Mark-End": "true"}
 _BATCH = {"Accept": "application/cloudevents-batch+json"}
 
 
-async def read_events(transport: Transport, query: Message, limit: int | None) -> AsyncGenerator[Recorded, None]:
-    batches = read_batches(transport, query, limit, "", whole=False)
+def read_events(transport: Transport, query: Message, limit: int | None) -> AsyncGenerator[Recorded, None]:
+    return events_of(read_batches(transport, query, limit, "", whole=False))
+
+
+async def events_of(batches: AsyncGenerator[Batch, None]) -> AsyncGenerator[Recorded, None]:
     try:
         async for batch in batches:
             for event in batch.events:
@@ -41,11 +44,17 @@ async def read_events(transport: Transport, query: Message, limit: int | None) -
 
 
 async def read_batches(
-    transport: Transport, query: Message, limit: int | None, cursor: str, whole: bool = True, receiver: Receiver | None = None
+    transport: Transport,
+    query: Message,
+    limit: int | None,
+    cursor: str,
+    whole: bool = True,
+    receiver: Receiver | None = None,
+    stopping: Callable[[], bool] = lambda: False,
 ) -> AsyncGenerator[Batch, None]:
     """whole keeps the events that were appended after the read began: the batch's cursor has passed them."""
     timeout = math.inf if query.get("follow") else transport.timeout
-    tries = Tries(timeout)
+    tries = Tries(timeout, stopping)
     await transport.require_level(tries)
     reached, goal = -math.inf, math.inf  # see _place
     while limit != 0 and reached < goal:
@@ -71,7 +80,7 @@ async def read_batches(
                     yield Batch(list(events), cursor)
                     goal = reached if mark.get("end") else goal
                     limit = None if limit is None else limit - len(events)
-                    tries = Tries(timeout)
+                    tries = Tries(timeout, stopping)
             raise Error("unavailable", "the answer was cut")
         except Error as error:
             if limit != 0 and reached < goal:

@@ -23,6 +23,9 @@ from ._middleware import Middleware, Work, await_within, call_within
 from ._transport import logger
 from ._values import Message
 
+# How many hung threads of one handler get a replacement.
+_MAX_HUNG_THREADS = 100
+
 
 def is_async(function: Any) -> bool:
     while isinstance(function, partial):
@@ -153,18 +156,21 @@ class OnThreads(Runner):
 
     interruptible = False
 
-    def __init__(self, code: Code, count: int, daemon: bool) -> None:
+    def __init__(self, code: Code, count: int, daemon: bool, patience: float | None = None) -> None:
+        """With patience, a new thread replaces one whose call still runs that many seconds after it was canceled."""
         super().__init__(code)
-        self._count, self._daemon = count, daemon
+        self._count, self._daemon, self._patience = count, daemon, patience
+        self._threads: list[threading.Thread] = []
         self._jobs: SimpleQueue[Callable[[], None] | None] = SimpleQueue()
         self._unfinished: set[object] = set()  # the threads remove their jobs
+        self._running: dict[object, bool] = {}  # a job's thread and _replace race to pop it
 
     def is_full(self) -> bool:
         return len(self._unfinished) >= self._count
 
     def start(self) -> None:
-        for i in range(self._count):
-            threading.Thread(target=self._work, name=f"edri-{self.code.subscription}_{i}", daemon=self._daemon).start()
+        for _ in range(self._count):
+            self._add_thread()
 
     async def run(self, delivery: Delivery) -> list[Message]:
         return await self.code.end(delivery, await self._submit(delivery, lambda: self.code.begin_on_thread(delivery)))
@@ -175,24 +181,45 @@ class OnThreads(Runner):
 
     async def _submit(self, delivery: Delivery, job: Callable[[], Any]) -> Any:
         def unless_lost() -> Any:
+            self._running[job] = True
             try:
                 if delivery.lost.is_set():
                     raise TimeoutError("all threads of the handler were busy with events whose time is over")
                 return job()
             finally:
                 self._unfinished.discard(job)
+                if not self._running.pop(job, False):
+                    self._jobs.put(None)  # this thread was replaced, so there is one too many
 
         self._unfinished.add(job)
-        outcome: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+        loop = asyncio.get_running_loop()
+        outcome: asyncio.Future[Any] = loop.create_future()
         self._jobs.put(partial(complete, outcome, unless_lost))
-        return await outcome
+        try:
+            return await outcome
+        except asyncio.CancelledError:
+            if self._patience is not None:
+                loop.call_later(self._patience, self._replace, job, delivery.effect_id)
+            raise
+
+    def _replace(self, job: object, effect_id: str) -> None:
+        self._threads = [thread for thread in self._threads if thread.is_alive()]
+        if len(self._threads) < self._count + _MAX_HUNG_THREADS and self._running.pop(job, False):
+            logger.error("delivery %s: its handler hangs, so a new thread takes its place", effect_id)
+            self._unfinished.discard(job)
+            self._add_thread()
+
+    def _add_thread(self) -> None:
+        name = f"edri-{self.code.subscription}_{len(self._threads)}"
+        self._threads.append(threading.Thread(target=self._work, name=name, daemon=self._daemon))
+        self._threads[-1].start()
 
     def _work(self) -> None:
         while job := self._jobs.get():
             job()
 
 
-def runner_for(code: Code, asynchronous: bool, concurrency: int, daemon: bool) -> Runner:
+def runner_for(code: Code, asynchronous: bool, concurrency: int, daemon: bool, patience: float | None = None) -> Runner:
     if concurrency < 1:
         raise ValueError(f"concurrency {concurrency}: must be at least 1")
-    return Runner(code) if asynchronous else OnThreads(code, concurrency, daemon)
+    return Runner(code) if asynchronous else OnThreads(code, concurrency, daemon, patience)

@@ -11,9 +11,11 @@ from contextlib import contextmanager, suppress
 from unittest.mock import patch
 
 import edri
+from edri._errors import LevelTooLow
 from edri._link import Link
+from edri._transport import Attempt, Transport
 from edri._websocket import Refused
-from versions import Case, until
+from versions import Case, until, working
 
 HANGS_AND_EXITS = """
 import sys, threading, edri
@@ -124,6 +126,15 @@ class DeletedSubscriptions(Case):
             self.worker._parts[-1]._epochs[self.name + "mail"] = "ab" * 16
         self.send(1, "mail", "bill")
 
+    def test_an_app_waits_if_a_restore_has_lowered_the_feature_level(self):
+        running = self.run_app(self.app("0.7", "mail"))
+        with patch.object(Transport, "require_level", side_effect=LevelTooLow("invalid", "level 6")) as checking:
+            with self.disconnected():
+                self.worker._parts[-1]._epochs[self.name + "mail"] = "ab" * 16
+            until(lambda: checking.call_count > 1 or running.done())
+        self.assertFalse(running.done())
+        self.send(1, "mail")
+
     def test_handlers_that_fetch_end_one_by_one(self):
         with patch.object(Link, "_open", side_effect=Refused(404, {}, b"")):
             running = self.run_app(self.app("0.7", "mail", "bill"))
@@ -179,6 +190,24 @@ class HungHandlers(Case):
         self.assertIsNone(stopped.result(60))
         self.old.append(self.name, edri.Event(self.name))
         self.assertEqual(two.exception(60).code, "deadline_exceeded")
+
+    def test_an_app_replaces_a_limited_number_of_hung_threads(self):
+        def threads():
+            return sum(thread.name.startswith("edri-" + self.name) for thread in threading.enumerate())
+
+        app = edri.App(defaults="0.7", grace=0.1)
+
+        @app.handler(self.name, types=[self.name], timeout=0.2, backoff=[0.01], max_deliver=100)
+        def handle(delivery: edri.Delivery):
+            self.hang(delivery)
+
+        with patch("edri._runners._MAX_HUNG_THREADS", 2), working(app):
+            until(lambda: len(self.began) == 3)
+            time.sleep(1)
+            self.assertEqual((len(self.began), threads()), (3, 3))
+            self.release.set()
+            until(lambda: len(self.began) > 3 and threads() == 1)
+        until(lambda: not threads())
 
     def test_a_hung_handler_lets_the_program_exit(self):
         self.old.subscribe(self.name, types=[self.name])
@@ -258,3 +287,27 @@ class Watches(Case):
             self.assertEqual([waiting.result(60), list(unused), list(paused)], [[], [], []])
             self.assertEqual(next(client.watch(self.name, start=start)).value, 1)  # a closed client may be used again
             asyncio.run(watch(version))
+
+    def test_follow_ends_with_a_declared_client(self):
+        for number in 1, 2:
+            self.old.append(self.name, edri.Event(self.name, number))
+        events = self.old.follow(self.name)
+        self.old.close()
+        self.assertEqual(next(events).data, 1)
+
+        unused, paused, busy = (self.new.follow(self.name) for _ in range(3))
+        next(paused)
+        self.assertEqual([next(busy).data, next(busy).data], [1, 2])
+        batches = self.new.follow_batches(self.name)
+        waiting = [begin(list, busy), begin(list, batches)]
+        time.sleep(0.05)
+        self.new.close()
+        self.assertEqual([waiting[0].result(60), list(unused), list(paused)], [[], [], []])
+        waiting[1].result(60)
+
+    def test_follow_ends_with_its_client_during_an_outage(self):
+        with patch.object(Attempt, "send", side_effect=ConnectionError) as sending:
+            waiting = begin(list, self.new.follow(self.name))
+            until(lambda: sending.called)
+            self.new.close()
+            self.assertEqual(waiting.result(60), [])
