@@ -10,6 +10,7 @@ import { guardDuplicates } from "./duplicates.js";
 import { withDefaultId } from "./delayed.js";
 import { hasCode } from "./errors.js";
 import { existed } from "./existed.js";
+import { follow } from "./follow-reads.js";
 import { uniqueId } from "./guards.js";
 import { register } from "./hosts.js";
 import type { Judge } from "./judge.js";
@@ -147,7 +148,7 @@ export class Client {
 
   /** Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable. */
   follow<T = unknown>(query: Query = {}): AsyncGenerator<Recorded<T>, void> {
-    return readEvents(this.#transport, query, true);
+    return follow(this.#transport, query, readEvents<T>);
   }
 
   /** Like read, in batches with cursors. */
@@ -157,7 +158,7 @@ export class Client {
 
   /** Like follow, in batches with cursors. While no event matches, an empty batch comes every 5 s. */
   followBatches<T = unknown>(query: Query & Resume = {}): AsyncGenerator<Batch<T>, void> {
-    return readBatches(this.#transport, query, true);
+    return follow(this.#transport, query, readBatches<T>);
   }
 
   /** Returns a key, or undefined if it does not exist. With the defaults 0.7, a missing bucket fails with "not_found". */

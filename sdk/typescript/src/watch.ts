@@ -18,12 +18,12 @@ interface Beginning {
 }
 
 export function watch<T>(transport: Transport, prefix: string, options: WatchOptions): AsyncGenerator<Change<T>, void> {
-  return new Watch(transport, prefix, options).changes();
+  const keys = new Watch(transport, prefix, options);
+  return transport.watches.untilClosed(options.signal, (signal) => keys.changes<T>(signal));
 }
 
 class Watch {
   readonly #bucket: string;
-  readonly #closings: number;
   readonly #isDeclared: boolean;
   #begun?: Promise<Beginning>; // is settled
 
@@ -33,32 +33,23 @@ class Watch {
     private readonly options: WatchOptions,
   ) {
     this.#bucket = options.bucket ?? "default";
-    this.#closings = transport.watches.closings;
     this.#isDeclared = hasDefaults(transport.judge, "0.7");
     if (this.#isDeclared && options.start === undefined) transport.watches.beginners.set(this, (tries) => this.#begin(tries));
   }
 
-  async *changes<T>(): AsyncGenerator<Change<T>, void> {
-    if (this.#hasEnded()) return;
-    const { signal, release } = this.#interruptible();
-    try {
-      if (!this.#begun) await this.#begin(new Tries(Infinity));
-      const { place, page } = await (this.#begun as Promise<Beginning>);
-      for await (const entry of this.#initialKeys(page, signal)) {
+  async *changes<T>(signal: AbortSignal): AsyncGenerator<Change<T>, void> {
+    if (!this.#begun) await this.#begin(new Tries(Infinity));
+    const { place, page } = await (this.#begun as Promise<Beginning>);
+    for await (const entry of this.#initialKeys(page, signal)) {
+      signal.throwIfAborted();
+      yield decodeChange(entry);
+    }
+    for await (const { changes = [], epoch } of this.#messages(place, new Tries(Infinity), signal)) {
+      for (const change of changes) {
         signal.throwIfAborted();
-        yield decodeChange(entry);
+        this.transport.epochs.sawKey(epoch, this.#bucket, change);
+        yield decodeChange(change);
       }
-      for await (const { changes = [], epoch } of this.#messages(place, new Tries(Infinity), signal)) {
-        for (const change of changes) {
-          signal.throwIfAborted();
-          this.transport.epochs.sawKey(epoch, this.#bucket, change);
-          yield decodeChange(change);
-        }
-      }
-    } catch (error) {
-      if (!this.#hasEnded() || this.options.signal?.aborted) throw error;
-    } finally {
-      release();
     }
   }
 
@@ -67,7 +58,7 @@ class Watch {
    * Calls may overlap. The first one that ends decides, because no write has waited for an earlier one.
    */
   async #begin(tries: Tries): Promise<void> {
-    const { signal, release } = this.#interruptible();
+    const { signal, release } = this.transport.watches.interruptible(this.options.signal);
     const finding = this.#findBeginning(tries, signal);
     await finding.then(release, release);
     this.#begun ??= finding;
@@ -123,26 +114,6 @@ class Watch {
         await transport.backOff(tries, error);
       }
     }
-  }
-
-  /** Returns a signal that aborts with the caller's signal, or when the client is closed. */
-  #interruptible(): { signal: AbortSignal; release: () => void } {
-    const { signal } = this.options;
-    const { calls } = this.transport.watches;
-    const call = new AbortController();
-    const abort = () => call.abort(signal?.reason);
-    if (signal?.aborted) abort();
-    signal?.addEventListener("abort", abort);
-    calls.add(call);
-    const release = () => {
-      signal?.removeEventListener("abort", abort);
-      calls.delete(call);
-    };
-    return { signal: call.signal, release };
-  }
-
-  #hasEnded(): boolean {
-    return this.transport.watches.closings !== this.#closings;
   }
 }
 

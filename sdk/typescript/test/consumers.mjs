@@ -145,3 +145,19 @@ row("a watch ends with its client", async ({ client, name }) => {
   await client.close();
   for (const next of [waiting, unused.next(), paused.next()]) ok((await next).done);
 });
+
+row("follow after its client is closed", async ({ defaults, client, name }) => {
+  await client.commit([1, 2].map((data) => ({ op: "append", stream: name, event: { type: name, data } })));
+  const [unused, paused, busy] = [1, 2, 3].map(() => client.follow({ stream: name }));
+  const batches = client.followBatches({ stream: name });
+  if (!defaults) {
+    await client.close();
+    equal((await unused.next()).value.data, 1);
+    await unused.return();
+    return;
+  }
+  for (const events of [paused, busy, busy]) await events.next();
+  const waiting = busy.next();
+  await client.close();
+  for (const next of [waiting, unused.next(), paused.next(), batches.next()]) ok((await next).done);
+});
