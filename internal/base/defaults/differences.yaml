@@ -73,9 +73,9 @@
 
 - subject: Hung handlers
   version: "0.7"
-  before: "`consume` and Go's managers wait for ever for a handler that ignores its timeout."
-  after: They fail with `deadline_exceeded` once [every handler is overdue](../delivery-reference.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler.
-  check: Choose a timeout above your handler's longest time. In Python, handlers run on daemon threads, so pass `daemon=False` to a thread that a handler starts and that must outlive the program's main thread.
+  before: "`consume` and Go's managers wait for ever for a handler that ignores its timeout. In a Python App, such a handler keeps its thread's place."
+  after: They fail with `deadline_exceeded` once [every handler is overdue](../delivery-reference.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler. A Python App replaces the handler's thread.
+  check: Choose a timeout above your handler's longest time. In an App, a hung call may overlap with later calls, even with `concurrency=1`. In Python, handlers run on daemon threads, so pass `daemon=False` to a thread that a handler starts and that must outlive the program's main thread.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_consume_raises_if_all_handlers_hang
     - sdk/typescript/test/consumers.mjs row("hung handlers"
@@ -90,6 +90,15 @@
     - sdk/python/tests/flow/test_consumers.py test_a_watch_sees_the_writes_before_its_first_iteration
     - sdk/typescript/test/consumers.mjs row("writes before a watch's first iteration"
     - client/defaults_consumers_test.go TestDefaultsOfWatches
+
+- subject: Following
+  version: "0.7"
+  before: In Python and TypeScript, `follow` and its batches go on after you close the client.
+  after: The iteration ends when you close the client, as a watch does.
+  check: Keep the client open for as long as you iterate.
+  tests:
+    - sdk/python/tests/flow/test_consumers.py test_follow_ends_with_a_declared_client
+    - sdk/typescript/test/consumers.mjs row("follow after its client is closed"
 
 - subject: Lost events
   version: "0.7"
