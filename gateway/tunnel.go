@@ -112,7 +112,8 @@ func (x *exchange) tunnelKey(rt *route) (string, error) {
 // after which the tunnel waits for another attachment unless it was closed.
 func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, detach func(), err error) {
 	x.createBuckets(ctx)
-	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	// The site decides whether a handler finishes (see letsFinish). So Close must abort, whatever the client declares.
+	life, cancel := context.WithCancel(defaults.Without(context.WithoutCancel(ctx), x.client))
 	defer context.AfterFunc(ctx, cancel)()
 	defer time.AfterFunc(answerTime, cancel).Stop()
 	if call.resumes {

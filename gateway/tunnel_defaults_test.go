@@ -36,6 +36,12 @@ type advice struct {
 
 func openAdvice(t *testing.T, declared bool) *advice {
 	s, dir := newTalk(t), t.TempDir()
+	c, err := client.New(client.Config{Servers: []string{s.node}, Defaults: "0.7"}) // the gateway must follow its site instead
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	s.cluster = c
 	site := "routes:\n  GET /advice: {tunnel: advice}\n  GET /notes: {tunnel: notes}\n"
 	if declared {
 		site += "defaults: \"0.7\"\n"

@@ -28,6 +28,12 @@ func WithRun(ctx context.Context, run Version) context.Context {
 	return scope{run, scopeOf(ctx).worker}.into(ctx)
 }
 
+// Without returns a context in which a client behaves as if it had no declaration.
+func Without(ctx context.Context, client Declarer) context.Context {
+	declared, _ := Parse(client.Defaults()) // the client itself refuses an unknown version
+	return scope{Undeclared, declared}.into(ctx)
+}
+
 // Of returns the version that With or WithRun has put into a context, or Undeclared.
 func Of(ctx context.Context) Version { return scopeOf(ctx).followed }
 
