@@ -57,10 +57,14 @@ export interface Tunnel<In = unknown, Out = unknown> extends AsyncIterable<Out> 
    * Any other tunnel is aborted, unless it has ended or both directions have.
    */
   close(): Promise<void>;
-  /** Ends the tunnel at once. The handler is canceled, and the messages that it has not committed are discarded. */
-  abort(): Promise<void>;
   /** Leaves the tunnel open for another caller. */
   detach(): void;
+}
+
+/** The Tunnel that a client returns. Its further members are apart, because programs implement Tunnel in their tests. */
+export interface OpenedTunnel<In = unknown, Out = unknown> extends Tunnel<In, Out> {
+  /** Ends the tunnel at once. The handler is canceled, and the messages that it has not committed are discarded. */
+  abort(): Promise<void>;
 }
 
 interface Frame {
@@ -75,7 +79,7 @@ export async function openTunnel<In, Out>(
   options: TunnelOptions & Messages<In, Out>,
   closed: AbortSignal,
   judge: Judge,
-): Promise<Tunnel<In, Out>> {
+): Promise<OpenedTunnel<In, Out>> {
   const { key = uniqueId(), kept, stream } = options;
   const ticket = toBase64(randomBytes(16));
   const request = { key, ticket, event, kept, stream, timeout: nanoseconds(options.timeoutMs) };
@@ -86,7 +90,7 @@ export async function openTunnel<In, Out>(
 const closedError = () => new EdriError("broken", "this end has closed the tunnel");
 const cost = (frame: Frame) => 64 + Math.floor((frame.data?.length ?? 0) * 0.75);
 
-class Caller<In, Out> implements Tunnel<In, Out> {
+class Caller<In, Out> implements OpenedTunnel<In, Out> {
   readonly id: number;
   received: number;
   readonly #kept: boolean;

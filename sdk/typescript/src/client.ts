@@ -2,7 +2,7 @@ import type { Arrived } from "./arrived.js";
 import { Batcher } from "./batcher.js";
 import { SharingSessions } from "./commit-many.js";
 import { readKeys } from "./buckets.js";
-import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
+import { type OpenedTunnel, openTunnel, type TunnelOptions } from "./caller.js";
 import { connectionOf } from "./connection.js";
 import { Consumer } from "./consumer.js";
 import * as definitions from "./definitions.js";
@@ -299,7 +299,7 @@ export class Client {
   async openTunnel<In = unknown, Out = unknown>(
     event: NewEvent & { messages?: definitions.Messages<In, Out> },
     options: TunnelOptions = {},
-  ): Promise<Tunnel<In, Out>> {
+  ): Promise<OpenedTunnel<In, Out>> {
     await definitions.checkOps([{ event }]);
     const opening = wire.encodeEvent(
       { ...event, attributes: { ...event.attributes, edrikind: "tunnel" } },
@@ -310,7 +310,7 @@ export class Client {
   }
 
   /** Takes the place of the caller of a tunnel, who gets "stale_token". */
-  attachTunnel<In = unknown, Out = unknown>(key: string, { after = 0, onRestart }: Pick<TunnelOptions, "after" | "onRestart"> = {}): Promise<Tunnel<In, Out>> {
+  attachTunnel<In = unknown, Out = unknown>(key: string, { after = 0, onRestart }: Pick<TunnelOptions, "after" | "onRestart"> = {}): Promise<OpenedTunnel<In, Out>> {
     return openTunnel(this.#transport, undefined, { key, after, onRestart }, this.#closed.signal, this.#judge);
   }
 

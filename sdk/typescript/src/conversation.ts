@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { check, type Defined, type Messages, parse } from "./definitions.js";
 import { EdriError, Problem } from "./errors.js";
-import type { Conversation, TunnelCommitOptions } from "./handler.js";
+import type { ServedConversation, TunnelCommitOptions } from "./handler.js";
 import { fromJSON, toJSON } from "./json.js";
 import { hasDefaults, type Judge } from "./judge.js";
 import { checkLine } from "./link.js";
@@ -25,7 +25,7 @@ function contentOf(message: unknown): Message {
   return typeof message === "string" ? { text: message } : { data: message ?? null };
 }
 
-export class HandlerTunnel implements Conversation {
+export class HandlerTunnel implements ServedConversation {
   readonly event;
   readonly attempt;
   readonly effectId;

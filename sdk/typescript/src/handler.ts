@@ -40,25 +40,31 @@ export interface Conversation<In = unknown, Out = unknown, Data = unknown> exten
   readonly kept: boolean;
   /** An earlier attempt has committed output. This attempt goes on after that commit, so it must not greet again. */
   readonly resumed: boolean;
-  /** The number of the last message that the iteration gave in this attempt, or 0. */
-  readonly received: number;
   /** Sends a string as text, a Uint8Array as bytes, and the rest as JSON. Waits while the caller is behind. */
   send(message: Out): Promise<void>;
   /** Ends the output. The input goes on. */
   closeSend(): Promise<void>;
-  /**
-   * Commits effects. In a kept tunnel it also commits the output, and marks the input so far as read.
-   * To give options, pass the effects as an array.
-   */
-  commit: {
-    (...effects: Write[]): Promise<void>;
-    (effects: readonly Write[], options?: TunnelCommitOptions<Out>): Promise<void>;
-  };
+  /** Commits effects. In a kept tunnel it also commits the output, and marks the input so far as read. */
+  commit(...effects: Write[]): Promise<void>;
   /**
    * The next message follows all that the caller has, and the caller keeps those messages.
    * Returns how many messages the caller has of an earlier attempt, after the last commit.
    */
   continue(): number;
+}
+
+/** The Conversation that a handler gets. Its further members are apart, because programs implement Conversation in their tests. */
+export interface ServedConversation<In = unknown, Out = unknown, Data = unknown> extends Conversation<In, Out, Data> {
+  /** The number of the last message that the iteration gave in this attempt, or 0. */
+  readonly received: number;
+  /**
+   * Commits effects. In a kept tunnel it also commits the output, and marks the input so far as read.
+   * To give options, pass the effects as an array.
+   */
+  commit: {
+    (effects: readonly Write[], options?: TunnelCommitOptions<Out>): Promise<void>;
+    (...effects: Write[]): Promise<void>;
+  };
 }
 
 type Effects = Effect[] | void;
@@ -82,7 +88,7 @@ export interface Subscriber {
   /** Serves tunnels. A tunnel ends when the function returns, or throws a Problem. */
   serve<In, Out, Data>(
     type: TunnelType<In, Out, Data>,
-    handle: (tunnel: Conversation<In, Out, Data>) => Promise<Write[] | void>,
+    handle: (tunnel: ServedConversation<In, Out, Data>) => Promise<Write[] | void>,
   ): Subscriber;
   /** Handles the events that have no function of their own, such as those of typePrefix. */
   otherwise(handle: (data: unknown, delivery: Delivery) => Effects | Promise<Effects>): Subscriber;

@@ -1,7 +1,7 @@
 // The TypeScript client of edri, for Node. docs/typescript.md is its manual. Begin with Client.
 
 export { Client } from "./client.js";
-export type { Tunnel, TunnelOptions } from "./caller.js";
+export type { OpenedTunnel, Tunnel, TunnelOptions } from "./caller.js";
 export type * from "./context.js";
 export { eventType, guardType, requestType, tunnelType } from "./definitions.js";
 export type { EventType, RequestType, Schema, TunnelType, Visit } from "./definitions.js";
@@ -10,7 +10,7 @@ export { EdriError, Failure, OutcomeUnknown, Problem, Reject, Retry, RunFailed }
 export { ExactNumber } from "./json.js";
 export type { Arrived, Json } from "./arrived.js";
 export type * from "./types.js";
-export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber, type TunnelCommitOptions } from "./handler.js";
+export { type Asked, type Conversation, handler, type HandlerOptions, type ServedConversation, type Subscriber, type TunnelCommitOptions } from "./handler.js";
 export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from "./queues.js";
 export type { Middleware, Work } from "./middleware.js";
 export type { OutputOptions, OutputPart } from "./output.js";

@@ -103,6 +103,7 @@ test("each option takes a value of another type for what it means, or refuses it
     },
     Context: (call, args) => commandsOf((ctx) => ctx[call](...args)),
     Attempt: written,
+    Conversation: written,
     Asked(call, args) {
       const answering = edri.handler("h").answer(edri.requestType("t"), (_, asked) => void asked[call](...args));
       return handle("h", handlerOf(answering), { effectId: "h/1", event: { type: "t", attributes: { edrikind: "request" } } }, {});
