@@ -158,6 +158,9 @@ func (o *workerOutput) commit(c *workerCommit) error {
 		o.sent += uint64(len(replies))
 		o.next = o.sent + 1 // the commit covers all output so far
 	}
+	if effects.Len() == 0 && len(replies) == 0 {
+		o.tunnel.checkEmptyCommit(c.Read)
+	}
 	if err := o.tunnel.commitThrough(c.Read, effects, replies...); err != nil {
 		return err
 	}

@@ -91,17 +91,23 @@ func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 // passed is called when a Receive loop asks for its next message.
 func (s *served) passed() {
 	if s.end.Compares() {
-		s.end.MarkLateReplies()
+		s.markLateReplies()
 		return
 	}
 	s.checkMark()
 	s.end.Mark()
 }
 
+func (s *served) markLateReplies() {
+	if s.end.MarkLateReplies() {
+		s.warnOfLateReplies()
+	}
+}
+
 // Next returns the caller's next message, or io.EOF after the last. It marks no message as handled.
 func (t *Tunnel[In, Out]) Next() (In, error) {
 	if t.end.Compares() {
-		t.end.MarkLateReplies()
+		t.markLateReplies()
 	}
 	return frames.Next[In](t.end)
 }

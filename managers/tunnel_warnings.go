@@ -9,7 +9,7 @@ import (
 )
 
 // A retry of a kept tunnel continues from the last mark. This file warns about handlers that lose or repeat work then.
-// A handler whose replies are compared needs only checkEffects.
+// A handler whose replies are compared needs only checkEffects and warnOfLateReplies.
 
 // tunnelWatch is the state of these warnings for one attempt.
 type tunnelWatch struct {
@@ -82,6 +82,19 @@ func (s *served) checkConflict(err error) {
 	if event.CodeOf(err) == event.CodeCheckFailed && !s.end.Compares() && s.end.SentAfterMark() {
 		s.logError(warnings.TunnelReplyBeforeCommit, "a commit was refused after the handler had replied; the caller keeps these replies, and a retry's first "+
 			"replies are dropped even if they differ; commit before you send a reply that depends on the commit")
+	}
+}
+
+func (s *served) warnOfLateReplies() {
+	s.warn(warnings.TunnelReplyAfterCommit, "the handler replies after it has committed the message; a retry does not receive that message, so a "+
+		"failure can lose the reply; pass the reply to the commit")
+}
+
+// checkEmptyCommit is called before a process worker's commit that has neither effects nor replies. With such a commit,
+// an SDK covers the replies that have followed their message's commit.
+func (s *served) checkEmptyCommit(read uint64) {
+	if s.end.Compares() && read > 0 && read == s.end.Marked() && s.end.SentAfterMark() {
+		s.warnOfLateReplies()
 	}
 }
 

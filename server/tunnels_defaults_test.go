@@ -1,8 +1,10 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 
@@ -29,6 +31,7 @@ func TestTheDefaultsOfKeptTunnels(t *testing.T) {
 		"a loop marks nothing":              aLoopMarksNothing,
 		"an ignored refusal still fails":    anIgnoredRefusalFailsTheAttempt,
 		"a late reply is not taken back":    aLateReplyIsNotTakenBack,
+		"only a late reply is warned of":    onlyALateReplyIsWarnedOf,
 		"an abort cancels the handler":      anAbortCancelsTheHandler,
 		"close sends the whole input first": closeSendsTheWholeInput,
 	} {
@@ -85,6 +88,31 @@ func aLateReplyIsNotTakenBack(u tunneler) {
 	}), keptTunnel)
 	u.ok(errors.Join(c.Send("a"), c.Send("b"), c.CloseSend()))
 	u.receives(c, "a", "b")
+}
+
+func onlyALateReplyIsWarnedOf(u tunneler) {
+	for _, late := range []bool{false, true} {
+		var logged bytes.Buffer
+		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
+		stop := serveTunnels(u, typ, cfg, func(_ context.Context, h *textHandler) error {
+			err := h.Send("hello")
+			for m := range h.Receive() {
+				if late {
+					err = errors.Join(err, h.Commit(managers.Effects{}), h.Send(m))
+				} else {
+					err = errors.Join(err, h.Commit(managers.Effects{}, m))
+				}
+			}
+			return errors.Join(err, h.Send("bye"))
+		})
+		c := u.open(typ, keptTunnel)
+		u.ok(errors.Join(c.Send("a"), c.CloseSend()))
+		u.receives(c, "hello", "a", "bye")
+		stop()
+		if strings.Contains(logged.String(), "tunnel-reply-after-commit") != late {
+			u.Errorf("the reply is late: %v, but the log has %q", late, &logged)
+		}
+	}
 }
 
 func anAbortCancelsTheHandler(u tunneler) {

@@ -32,12 +32,15 @@ func (e *End) OnlyOpen() (uint64, error) {
 }
 
 // MarkLateReplies marks the output as final if this attempt has committed input, and no message is open. No retry
-// receives that input, so none would repeat the replies that have followed its commit.
-func (e *End) MarkLateReplies() {
+// receives that input, so none would repeat the replies that have followed its commit. It reports whether there
+// are such replies.
+func (e *End) MarkLateReplies() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if read := e.commit.mark.Read; read > e.cfg.Mark.Read && read >= e.in.given {
-		e.commit.mark = e.markLocked(read, &e.out.sent)
+	before := e.commit.mark
+	if before.Read > e.cfg.Mark.Read && before.Read >= e.in.given {
+		e.commit.mark = e.markLocked(before.Read, &e.out.sent)
 		e.scheduleLocked()
 	}
+	return e.commit.mark.Bytes > before.Bytes
 }

@@ -75,6 +75,7 @@ var (
 	TunnelRandomID          = Warning{Code: "tunnel-random-id"}
 	TunnelReadsAhead        = Warning{Code: "tunnel-reads-ahead"}
 	TunnelRepeatsReplies    = Warning{Code: "tunnel-repeats-replies"}
+	TunnelReplyAfterCommit  = Warning{Code: "tunnel-reply-after-commit"}
 	TunnelReplyBeforeCommit = Warning{Code: "tunnel-reply-before-commit"}
 	UntrustedProxy          = Warning{Code: "untrusted-proxy"}
 	UnusedFormKey           = Warning{Code: "unused-form-key"}

@@ -51,6 +51,7 @@ Code = Literal[
     "tunnel-random-id",
     "tunnel-reads-ahead",
     "tunnel-repeats-replies",
+    "tunnel-reply-after-commit",
     "tunnel-reply-before-commit",
     "unbound-method",
     "unchecked-constraint",

@@ -130,6 +130,24 @@ class Tunnels(AppCase):
             await again.close_send()
             self.assertEqual(await again.receive(), ["a", "b"])
 
+    async def test_a_reply_after_its_commit_is_warned_of(self):
+        async def late(_, tunnel):
+            async for message in tunnel:
+                await tunnel.commit()
+                await tunnel.send(message)
+
+        self.app = edri.App(defaults="0.7")
+        await self.handle(late)
+        with self.assertLogs("edri", "WARNING") as logged:
+            async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:
+                await tunnel.send("a")
+                await tunnel.wait()
+            for _ in range(600):  # the host's log arrives by itself
+                if "tunnel-reply-after-commit" in str(logged.output):
+                    return
+                await asyncio.sleep(0.1)
+        self.fail(logged.output)
+
     async def test_each_end_learns_that_the_other_has_failed(self):
         async def handler(order, tunnel):
             await tunnel.send("here")

@@ -43,6 +43,7 @@ export type WarningCode =
   | "tunnel-random-id"
   | "tunnel-reads-ahead"
   | "tunnel-repeats-replies"
+  | "tunnel-reply-after-commit"
   | "tunnel-reply-before-commit"
   | "unlisted-queue"
   | "unnamed-error"

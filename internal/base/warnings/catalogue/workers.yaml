@@ -50,6 +50,11 @@ warnings:
     meaning: A commit was refused after the tunnel's handler had replied.
     remedy: Declare the defaults of 0.7, or pass a reply that depends on the commit to that commit.
 
+  - code: tunnel-reply-after-commit
+    in: [host]
+    meaning: A tunnel's handler replies after it has committed the message, so a failure can lose the reply.
+    remedy: Send the reply before the commit, or pass it to the commit.
+
   - code: tunnel-reads-ahead
     in: [host]
     meaning: A tunnel's handler seems to read ahead, so a retry loses the messages in the handler's own queue.
