@@ -49,7 +49,8 @@ type TunnelOptions struct {
 	Confirm bool
 	// Input, if set, is sent to the handler as the caller's entire input; do not call Send then. If the tunnel does
 	// not store its messages and the handler fails before its first message, the next attempt gets the input from the
-	// start.
+	// start. A caller that attaches again must pass the same input, which continues where it stopped. A kept tunnel
+	// refuses an input whose size shows that it is another.
 	Input io.ReaderAt
 }
 
@@ -126,6 +127,12 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 	t, err := invoke(ctx, c.repeat, tunnelsOpen, request)
 	if err != nil {
 		return a, err
+	}
+	if o.Input != nil && t.Kept {
+		written := frames.Direction{Frames: t.In.GetFrames(), Bytes: t.In.GetBytes(), Closed: t.In.GetClosed()}
+		if err := frames.CheckResume(o.Input, written); err != nil {
+			return a, err
+		}
 	}
 	a = attachment{id: event.Position(t.Id), key: request.Key, existed: t.Callers > 1}
 	a.end = c.joinTunnel(ctx, t, frames.Config{

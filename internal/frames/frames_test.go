@@ -1,6 +1,7 @@
 package frames
 
 import (
+	"bytes"
 	"context"
 	"reflect"
 	"testing"
@@ -139,5 +140,24 @@ func TestWindowsShareABudget(t *testing.T) {
 	}
 	for i := range windows {
 		windows[i].shrink()
+	}
+}
+
+func TestOnlyTheSameInputResumes(t *testing.T) {
+	const size = 2*chunkBytes + 5
+	input := bytes.NewReader(make([]byte, size))
+	for written, want := range map[Direction]bool{
+		{}:                                           true,
+		{Frames: 2, Bytes: 2 * chunkBytes}:           true,
+		{Frames: 3, Bytes: size}:                     true,
+		{Frames: 4, Bytes: size, Closed: true}:       true,
+		{Frames: 1, Bytes: 5}:                        false, // from a pipe
+		{Frames: 3, Bytes: 3 * chunkBytes}:           false, // of a longer file
+		{Frames: 1, Closed: true}:                    false,
+		{Frames: 2, Bytes: chunkBytes, Closed: true}: false,
+	} {
+		if err := CheckResume(input, written); (err == nil) != want {
+			t.Errorf("after %+v: %v", written, err)
+		}
 	}
 }

@@ -294,3 +294,23 @@ func (e *End) awaitOpen() (uint64, bool) {
 	}
 	return e.out.sent.Frames + 1, e.overLocked() == nil
 }
+
+// CheckResume returns an error unless sendInput can continue what earlier callers of a kept tunnel have written. After
+// other input it would leave out the beginning of its own, or all of it.
+func CheckResume(input io.ReaderAt, written Direction) error {
+	if written.Frames == 0 {
+		return nil
+	}
+	has := func(size uint64) bool {
+		if size == 0 {
+			return true
+		}
+		n, _ := input.ReadAt(make([]byte, 1), int64(size)-1)
+		return n == 1
+	}
+	continues := !written.Closed && written.Bytes == written.Frames*chunkBytes
+	if has(written.Bytes) && (continues || !has(written.Bytes+1)) {
+		return nil
+	}
+	return event.Errorf(event.CodeInvalid, "the tunnel already has %d bytes of other input, which this input cannot continue; use a new key", written.Bytes)
+}

@@ -51,9 +51,9 @@ message, with its number.
 Interrupting the command closes the tunnel, unless you opened the tunnel with --key. To
 reconnect to a tunnel with a key, run the same command again. If the tunnel stores its
 messages (--kept), the command prints them from the beginning, or after the message number
-in --after. A file that you redirect to standard input continues where it stopped. Input
-from a pipe, or with --lines, is sent from its beginning after the earlier input, and the
-command warns about that.
+in --after. A file that you redirect to standard input continues where it stopped, so it
+must be the same file. Input from a pipe, or with --lines, is sent from its beginning after
+the earlier input, or not at all if that input has ended. The command warns about both.
 
 If a retried handler takes back a part of its answer, the command fails. With --restarts and
 JSON output, it prints an object such as {"restart":{"count":2}} instead, which means that
