@@ -30,10 +30,13 @@ func (n *Node) lossAlarms() (alarms []string) {
 	return alarms
 }
 
+// lossAlarm offers a command with the numbers of the losses, so that it dismisses no loss that comes later.
 func lossAlarm(list core.LossList) string {
 	var sum core.Lost
+	var numbers []string
 	for _, l := range list.Losses {
 		sum.Add(l.Lost)
+		numbers = append(numbers, strconv.FormatUint(l.Number, 10))
 	}
 	kind, name := "subscription", strconv.Quote(list.Name)
 	if list.Object == core.Links {
@@ -45,5 +48,5 @@ func lossAlarm(list core.LossList) string {
 	}
 	return fmt.Sprintf("%s %s has lost %s to retention, from position %d to %d; to end this alarm, run %s",
 		kind, name, count, sum.Positions[0].From, sum.Positions[len(sum.Positions)-1].To,
-		shell.Edri("losses dismiss", kind, list.Name).Switch("all", true))
+		shell.Edri("losses dismiss", kind, list.Name).Args(numbers...))
 }
