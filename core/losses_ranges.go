@@ -119,11 +119,11 @@ func (l Lost) Within(from, to event.Position) Lost {
 	return l
 }
 
-// Add adds other lost events.
+// Add adds other lost events. After a seek, a subscription can lose the same events again.
 func (l *Lost) Add(other Lost) {
-	l.Events += other.Events
-	l.More = l.More || other.More
 	l.Positions.AddAll(other.Positions)
+	l.Events = min(l.Events+other.Events, l.Positions.Size())
+	l.More = l.More || other.More
 }
 
 // Append encodes the loss. The stored layout is:

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 	"time"
@@ -18,7 +19,7 @@ import (
 //
 // The two lists are apart, so that no merge mixes them, and so that the status reads only the first. A row is:
 //
-//	version | for each loss: uvarint number, uvarint stamp, text cause, dead, Lost
+//	version | for each loss: uvarint number, uvarint reader, uvarint stamp, text cause, dead, Lost
 const (
 	alarmingLosses = 'y'
 	quietLosses    = 'z'
@@ -42,8 +43,10 @@ var lossLists = [...]byte{alarmingLosses, quietLosses}
 // RecordedLoss says that a subscription or link will never get some events.
 type RecordedLoss struct {
 	Lost
-	By   Cause
-	Dead bool // the events were dead letters
+	// Reader is the id of the subscription, which tells it from earlier subscriptions with its name. It is 0 for a link.
+	Reader uint64
+	By     Cause
+	Dead   bool // the events were dead letters
 	// Alarm is true if the loss raises an alarm. That is decided once, so that a later change of the settings cannot
 	// hide the loss.
 	Alarm bool
@@ -58,6 +61,10 @@ func (l RecordedLoss) sameKind(other RecordedLoss) bool {
 	return l.By == other.By && l.Dead == other.Dead
 }
 
+func (l RecordedLoss) sameKindAndReader(other RecordedLoss) bool {
+	return l.sameKind(other) && l.Reader == other.Reader
+}
+
 // RecordLoss stores a loss of the named subscription or link, and gives it its Number and Stamp. It does nothing if the
 // loss has no positions, or below feature.RecordedLosses. Only retention and its rules can raise an alarm.
 func (t *Tx) RecordLoss(name string, l RecordedLoss) error {
@@ -69,38 +76,52 @@ func (t *Tx) RecordLoss(name string, l RecordedLoss) error {
 		key = lossesKey(alarmingLosses, name)
 	}
 	l.Number, l.Stamp = t.Incarnation(), t.Stamp()
-	return t.changeLosses(key, func(list []RecordedLoss) []RecordedLoss { return withLoss(list, l) })
+	return t.changeLosses(key, func(list []RecordedLoss) []RecordedLoss { return withLoss(list, l, t.Incarnation) })
 }
 
 // withLoss appends a loss to a list, and merges two losses if they are close in time or if the list is full.
-func withLoss(list []RecordedLoss, l RecordedLoss) []RecordedLoss {
+func withLoss(list []RecordedLoss, l RecordedLoss, newNumber func() uint64) []RecordedLoss {
 	list = append(list, l)
-	full := len(list) > maxRecordedLosses
 	merge := func(older, newer int) []RecordedLoss {
 		list[older].Add(list[newer].Lost)
 		list[newer].Lost = list[older].Lost
 		return slices.Delete(list, older, older+1)
 	}
 	for i := len(list) - 2; i >= 0; i-- {
-		if list[i].sameKind(l) && l.Stamp-list[i].Stamp < int64(mergeLossesWithin) {
+		if list[i].sameKindAndReader(l) && l.Stamp-list[i].Stamp < int64(mergeLossesWithin) {
 			return merge(i, len(list)-1)
 		}
 	}
-	for i := 0; full && i < len(list); i++ {
-		if first := slices.IndexFunc(list[:i], list[i].sameKind); first >= 0 {
-			return merge(first, i)
-		}
+	if len(list) <= maxRecordedLosses {
+		return list
 	}
-	return list
+	older, newer := oldestPair(list, RecordedLoss.sameKindAndReader)
+	if older < 0 {
+		older, newer = oldestPair(list, RecordedLoss.sameKind) // A full list has more losses than there are kinds.
+	}
+	list[newer].Number = newNumber()
+	return merge(older, newer)
 }
 
-// RetractLoss takes an event out of the recorded losses, because a reader that already had it has handled it. A loss
-// whose positions are not exact stays as it is, because it may never have counted the event.
+// oldestPair returns the indexes of the oldest two losses that are alike, or -1 twice.
+func oldestPair(list []RecordedLoss, alike func(a, b RecordedLoss) bool) (older, newer int) {
+	for newer := range list {
+		for older := range newer {
+			if alike(list[older], list[newer]) {
+				return older, newer
+			}
+		}
+	}
+	return -1, -1
+}
+
+// RetractLoss takes an event out of the recorded losses, because its reader has handled it after all. A loss whose
+// positions are not exact stays as it is, because it may never have counted the event.
 func (t *Tx) RetractLoss(name string, p event.Position) error {
 	retract := func(list []RecordedLoss) []RecordedLoss {
 		for i := range list {
 			l := &list[i]
-			if l.Dead || l.More || l.Events != l.Positions.Size() {
+			if l.Dead || l.More || l.Events != l.Positions.Size() || len(l.Positions.Within(p, p)) == 0 {
 				continue
 			}
 			rest := l.Within(0, p-1)
@@ -162,12 +183,12 @@ func (t *Tx) changeLosses(key []byte, change func([]RecordedLoss) []RecordedLoss
 	if err != nil {
 		return err
 	}
-	list = change(list)
-	switch {
-	case len(list) > 0:
-		t.Put(key, appendLosses(nil, list))
-	case row != nil:
-		t.Delete(key)
+	if list = change(list); len(list) == 0 {
+		if row != nil {
+			t.Delete(key)
+		}
+	} else if changed := appendLosses(nil, list); !bytes.Equal(changed, row) { // Most acknowledgements retract nothing.
+		t.Put(key, changed)
 	}
 	return nil
 }
@@ -177,7 +198,9 @@ func lossesKey(list byte, name string) []byte { return append([]byte{list}, name
 func appendLosses(dst []byte, list []RecordedLoss) []byte {
 	dst = append(dst, lossesVersion)
 	for _, l := range list {
-		dst = binary.AppendUvarint(binary.AppendUvarint(dst, l.Number), uint64(l.Stamp))
+		for _, n := range [...]uint64{l.Number, l.Reader, uint64(l.Stamp)} {
+			dst = binary.AppendUvarint(dst, n)
+		}
 		dst = l.Append(append(wire.AppendText(dst, l.By), byteOf(l.Dead)))
 	}
 	return dst
@@ -191,7 +214,7 @@ func parseLosses(key, row []byte) (list []RecordedLoss, _ error) {
 	r := wire.ReadRow(row)
 	r.Version(lossesVersion)
 	for r.More() {
-		l := RecordedLoss{Number: r.Uvarint(), Stamp: int64(r.Uvarint()), By: Cause(r.Text()), Dead: r.Byte() != 0}
+		l := RecordedLoss{Number: r.Uvarint(), Reader: r.Uvarint(), Stamp: int64(r.Uvarint()), By: Cause(r.Text()), Dead: r.Byte() != 0}
 		l.Lost, l.Alarm = readLost(&r), key[0] == alarmingLosses
 		list = append(list, l)
 	}

@@ -49,7 +49,7 @@ func TestLossesOfOneKindAreMergedIfTheyAreCloseInTime(t *testing.T) {
 	t.Parallel()
 	var list []RecordedLoss
 	for _, l := range []RecordedLoss{lossAt(1, ByRule, 0), lossAt(2, ByRetention, 1), lossAt(3, ByRule, time.Second), lossAt(4, ByRule, time.Hour)} {
-		list = withLoss(list, l)
+		list = withLoss(list, l, nil)
 	}
 	var got []string
 	for _, l := range list {
@@ -64,8 +64,18 @@ func TestAFullListOfLossesKeepsAllEvents(t *testing.T) {
 	t.Parallel()
 	const count = 3 * maxRecordedLosses
 	var list []RecordedLoss
+	number := uint64(count)
+	seen := map[uint64]uint64{} // the count of events that a number has stood for
 	for p := range event.Position(count) {
-		list = withLoss(list, lossAt(p+1, []Cause{ByPurge, ByFilter}[p%2], time.Duration(p)*time.Hour))
+		l := lossAt(p+1, []Cause{ByPurge, ByFilter}[p%2], time.Duration(p)*time.Hour)
+		l.Reader = uint64(min(p, count/2))
+		list = withLoss(list, l, func() uint64 { number++; return number })
+		for _, l := range list {
+			if was, known := seen[l.Number]; known && was != l.Events {
+				t.Fatalf("loss %d has grown from %d to %d events, and keeps its number", l.Number, was, l.Events)
+			}
+			seen[l.Number] = l.Events
+		}
 	}
 	var sum Lost
 	for _, l := range list {

@@ -188,7 +188,7 @@ func announceSkipped(tx *core.Tx, g *progress, o *tallyOp, events uint64) error 
 	}
 	skipped := core.Lost{Events: events}
 	skipped.Positions.Add(o.from, o.last)
-	if err := recordLoss(tx, &config, core.ByFilter, false, skipped); err != nil {
+	if err := recordLoss(tx, s.id, &config, core.ByFilter, false, skipped); err != nil {
 		return err
 	}
 	data := new(jsonwrite.Object).String("subscription", config.Name).String("generation", strconv.FormatUint(o.generation, 10)).

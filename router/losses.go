@@ -197,10 +197,12 @@ func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 		}
 		counted, pending = "events", min(uint64(len(list)), l.Events)
 		lost = stillNeeded(lost, list, end, g.cursor)
-		expectLateAcks(tx, sub.generation, g, l.To)
+		if g.expectLateAcks(tx, l.To) {
+			putProgress(tx, sub.generation, &g)
+		}
 		tx.Note(noteDeleted{sub.generation})
 	}
-	if err := recordLoss(tx, &config, d.By, letters, lost); err != nil {
+	if err := recordLoss(tx, sub.id, &config, d.By, letters, lost); err != nil {
 		return err
 	}
 	data := new(jsonwrite.Object).String("subscription", config.Name).String("generation", strconv.FormatUint(sub.generation, 10)).

@@ -1,7 +1,6 @@
 package router
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/edri-io/edri/core"
@@ -20,8 +19,8 @@ func alarmsOnLoss(config *event.Subscription) bool {
 	return config.MaxHoldAge == event.DefaultMaxHoldAge && config.MaxHoldBytes == event.DefaultMaxHoldBytes
 }
 
-func recordLoss(tx *core.Tx, config *event.Subscription, by core.Cause, dead bool, lost core.Lost) error {
-	return tx.RecordLoss(config.Name, core.RecordedLoss{Lost: lost, By: by, Dead: dead, Alarm: alarmsOnLoss(config)})
+func recordLoss(tx *core.Tx, id uint64, config *event.Subscription, by core.Cause, dead bool, lost core.Lost) error {
+	return tx.RecordLoss(config.Name, core.RecordedLoss{Lost: lost, Reader: id, By: by, Dead: dead, Alarm: alarmsOnLoss(config)})
 }
 
 // stillNeeded drops from a loss the events that the subscription has finished since the loss was counted. The list has
@@ -36,13 +35,15 @@ func stillNeeded(counted core.Lost, pending []event.Position, end, cursor event.
 	return lost
 }
 
-// expectLateAcks notes that events up to a position are recorded as lost. A member may already have such an event, and
-// its acknowledgement then retracts the loss.
-func expectLateAcks(tx *core.Tx, generation uint64, g progress, to event.Position) {
-	if tx.Feature() >= feature.RecordedLosses && to > g.lastLost {
-		g.name, g.lastLost = bytes.Clone(g.name), to
-		putProgress(tx, generation, &g)
+// expectLateAcks notes that events up to a position are recorded as lost, and reports whether g has changed. An
+// acknowledgement of such an event retracts its loss. A member may already have the event. Or retention has kept the
+// event for another reader, and a seek brings it back.
+func (g *progress) expectLateAcks(tx *core.Tx, to event.Position) bool {
+	if tx.Feature() < feature.RecordedLosses || to <= g.lastLost {
+		return false
 	}
+	g.lastLost = to
+	return true
 }
 
 // releasedEvents returns the events that a release takes from a subscription. They are the given pending events, and
@@ -74,7 +75,7 @@ func lastLostOf(v *core.View, s *Subscription, to event.Position, most int) ([]e
 			return nil, err
 		}
 		for _, l := range list.Losses {
-			if l.Number > s.ID && l.By != core.ByFilter {
+			if l.Reader == s.ID && l.By != core.ByFilter {
 				lost.AddAll(l.Positions.Within(0, to))
 			}
 		}

@@ -123,6 +123,38 @@ func TestALossOutlastsASeekAndADeletion(t *testing.T) {
 	h.wantRecorded()
 }
 
+func TestANewSubscriptionInheritsNoLoss(t *testing.T) {
+	t.Parallel()
+	h := newRecordingHall(t)
+	h.publishTypes("order", "order")
+	for _, p := range []event.Position{1, 2} {
+		h.subscribe("s", nil)
+		h.Apply(h.planPurge(p).Commit(0))
+		h.wantLostUpTo(2, p)
+		h.Must(deleteSubscription("s"))
+	}
+	h.wantRecorded("s purge false 1 [{1 1}]", "s purge false 1 [{2 2}]")
+}
+
+// Retention keeps the events that a subscription has given up for as long as another reader holds them.
+func TestAnEventThatIsHandledAfterASeekIsNotLost(t *testing.T) {
+	t.Parallel()
+	h := newRecordingHall(t)
+	h.publishTypes("order", "order")
+	g := h.subscribe("s", of("order"))
+	both := core.Lost{Events: 2, Positions: core.Ranges{{From: 1, To: 2}}}
+	for range 2 {
+		h.lead(ops.Release, appendReleased(encodeRelease(g, 3, maxRelease), both, nil))
+		h.wantRecorded("s retention true 2 [{1 2}]")
+		g = h.Must(seekTo("s", atFirst())).GetSubscriptionChanged().GetGeneration()
+	}
+	h.advance(g, 0, 2, 1, 2)
+	h.Must(ack("s", g, 2))
+	h.wantLostUpTo(2, 1)
+	h.Must(ack("s", g, 1))
+	h.wantRecorded()
+}
+
 func deleteSubscription(name string) *edriv1.Op {
 	return &edriv1.Op{Op: &edriv1.Op_DeleteSubscription{DeleteSubscription: &edriv1.DeleteSubscription{Name: name}}}
 }

@@ -61,6 +61,7 @@ func (m *Machine) lose(tx *core.Tx, o *releaseOp, g *progress, before event.Posi
 				return err
 			}
 		}
+		g.expectLateAcks(tx, end-1)
 		tx.Note(noteLost{generation, from, end - 1})
 	}
 	g.cursor = max(g.cursor, end-1)
@@ -114,7 +115,7 @@ func (m *Machine) announceLost(tx *core.Tx, o *releaseOp, g *progress, to event.
 	if err != nil {
 		return err
 	}
-	if err := recordLoss(tx, &config, core.ByRetention, false, o.releasedEvents(pending, g.cursor, to)); err != nil {
+	if err := recordLoss(tx, s.id, &config, core.ByRetention, false, o.releasedEvents(pending, g.cursor, to)); err != nil {
 		return err
 	}
 	return announce(tx, &config, lostType, lostData(config.Name, o.generation, g, to, len(pending)))

@@ -28,7 +28,7 @@ type progress struct {
 	// lastOldDead is the position of the last dead letter that a backward seek left beyond the cursor. It is 0 if there
 	// was none, or if the cursor has passed it.
 	lastOldDead event.Position
-	// lastLost is the newest position that a purge or a rule has deleted while the subscription needed it, or 0.
+	// lastLost is the newest position that the subscription has lost to a purge or to retention, or 0. A seek keeps it.
 	lastLost event.Position
 }
 

@@ -45,7 +45,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	id := tx.Incarnation()
 	s = subscription{actor: []byte(tx.Principal()), generation: id, id: id, linked: o.linked, config: config}
 	s.meaning.converts = tx.Feature() >= feature.WhereConverts
-	if err := begin(tx, o.name, &s, cursor); err != nil {
+	if err := begin(tx, o.name, &s, cursor, 0); err != nil {
 		return nil, err
 	}
 	if err := auditConfig(tx, "created", o.name, config); err != nil {
@@ -202,6 +202,10 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	}
 	// Copy the fields, because they point into a row that is about to change.
 	s.actor, s.note, s.config = bytes.Clone(s.actor), bytes.Clone(s.note), bytes.Clone(s.config)
+	before, _, err := getProgress(tx, s.generation)
+	if err != nil {
+		return nil, err
+	}
 	if err := end(tx, s.generation); err != nil {
 		return nil, err
 	}
@@ -209,7 +213,7 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	if err := putKeyAfterSeek(tx, s.generation); err != nil {
 		return nil, err
 	}
-	if err := begin(tx, o.name, &s, cursor); err != nil {
+	if err := begin(tx, o.name, &s, cursor, before.lastLost); err != nil {
 		return nil, err
 	}
 	_, err = tellTarget(tx, o.name)
@@ -217,13 +221,13 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 }
 
 // begin stores a subscription with fresh progress that starts at the given cursor, after its creation or a seek.
-func begin(tx *core.Tx, name []byte, s *subscription, cursor event.Position) error {
+func begin(tx *core.Tx, name []byte, s *subscription, cursor, lastLost event.Position) error {
 	putSubscription(tx, name, s)
 	lastOldDead, err := lastDead(tx, s.id, cursor)
 	if err != nil {
 		return err
 	}
-	g := progress{name: name, cursor: cursor, trimmed: cursor + 1, lastOldDead: lastOldDead}
+	g := progress{name: name, cursor: cursor, trimmed: cursor + 1, lastOldDead: lastOldDead, lastLost: lastLost}
 	if err := movePin(tx, s.generation, &g); err != nil {
 		return err
 	}
