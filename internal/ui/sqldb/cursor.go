@@ -49,7 +49,8 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 	var hints []hint
 	steps := strings.Split(plan, ",")
 	for i, arg := range args {
-		name, operator, _ := strings.Cut(steps[i], " ")
+		step, keyed := strings.CutSuffix(steps[i], keyedRead)
+		name, operator, _ := strings.Cut(step, " ")
 		value := goValue(arg)
 		switch {
 		case name == filterColumn && arg.Type() != sqlite3.TEXT:
@@ -80,6 +81,9 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 			chosen.conditions = append(chosen.conditions, condition{name, operator, t})
 		default:
 			chosen.conditions = append(chosen.conditions, condition{name, operator, value})
+			if keyed {
+				hints = c.addOwnHint(hints, name, value)
+			}
 		}
 	}
 	c.filter = chosen.filter

@@ -29,6 +29,7 @@ func sortsAmong(times form, text string) bool {
 
 // warnOfValues runs after the statement, when the sources have their examples.
 func (s *statement) warnOfValues() {
+	s.warnOfJulianClocks() // before the other warnings call julianday on examples
 	s.warnOfJSONColumns()
 	s.warnOfPathConditions()
 	for _, c := range s.uses.Comparisons {
@@ -145,11 +146,7 @@ func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
 	case a.kind == numeralKind && s.db.zone.mayDiffer(c.Relation, a, b):
 		s.warn(warnings.SQLMixedTypes, "numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
 	case a.kind == timeKind && s.db.zone.mayDiffer(c.Relation, a, b):
-		function := "datetime"
-		if !s.db.zone.isUTC() { // its clock may repeat an hour
-			function = "unixepoch"
-		}
-		s.warn(warnings.SQLTimeForm, "%v is compared as text with a time of another form, %v; put each into %s(..., 'subsec')", a, b, function)
+		s.warn(warnings.SQLTimeForm, "%v is compared as text with a time of another form, %v; put each into datetime(..., 'subsec')", a, b)
 	}
 }
 
@@ -175,6 +172,8 @@ func (z zone) mayDiffer(relation flow.Relation, a, b example) bool {
 		return a.decimals != b.decimals
 	case a.kind == numeralKind:
 		return a.width != b.width || a.width == 0 || relation == flow.Less && a.decimals < b.decimals
+	case equality && !a.from.constant && !b.from.constant && z.writes(a) && z.writes(b): // each moment has one such text
+		return false
 	case b.isDate() && showsClock(a):
 		return equality && a.midnight
 	case a.isDate() && showsClock(b):

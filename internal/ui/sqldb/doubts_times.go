@@ -2,7 +2,6 @@ package sqldb
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -29,68 +28,6 @@ func (s *statement) warnOfJulianDays(call *flow.Origin) {
 	for _, e := range s.examplesOf(args[0]) {
 		if !e.from.invented && 1 < e.number() && e.number() < julianDayOfYear0 {
 			s.warn(warnings.SQLTimeForm, "%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
-		}
-	}
-}
-
-// dayFields matches a format of strftime whose result depends on the day or the hour.
-var dayFields = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`%[deFGgHIjklmpPRTUuVWwY]`) })
-
-// warnOfOtherDays judges a call that cuts a time to its day or its hour. Others, such as datetime(x), keep the whole moment.
-func (s *statement) warnOfOtherDays(call *flow.Origin) {
-	cuts := call.Name == "date" || call.Name == "time"
-	for _, in := range slices.Concat(call.Args...) {
-		text, _ := in.Value.(string)
-		modifier := strings.ToLower(text)
-		if modifier == "localtime" || modifier == "utc" || call.Name == "strftime" && isWholeMoment(text) {
-			return
-		}
-		cuts = cuts || call.Name == "strftime" && dayFields().MatchString(text) || strings.HasPrefix(modifier, "start of") || strings.HasPrefix(modifier, "weekday")
-	}
-	if cuts {
-		s.warnOfOtherDay(call, map[*flow.Origin]bool{})
-	}
-}
-
-// isWholeMoment reports whether a format of strftime ends with seconds and the Z of UTC.
-func isWholeMoment(format string) bool {
-	return strings.HasSuffix(format, "%SZ") || strings.HasSuffix(format, "%fZ") || strings.HasSuffix(format, "%TZ")
-}
-
-// momentFunctions keep the whole moment of their first argument.
-var momentFunctions = []string{"datetime", "unixepoch", "julianday"}
-
-// warnOfDayBounds judges a call such as datetime(x) where it is compared with the start of a day.
-func (s *statement) warnOfDayBounds(times, bounds flow.Operand) {
-	for _, in := range times {
-		if slices.Contains(momentFunctions, in.Name) && s.startsDay(bounds) {
-			s.warnOfOtherDay(in.Origin, map[*flow.Origin]bool{})
-		}
-	}
-}
-
-// startsDay reports whether an operand is a date, or a constant midnight without an offset. It looks into one of momentFunctions.
-func (s *statement) startsDay(o flow.Operand) bool {
-	if len(o) == 1 && slices.Contains(momentFunctions, o[0].Name) && len(o[0].Args) > 0 {
-		o = o[0].Args[0]
-	}
-	return slices.ContainsFunc(s.examplesOf(o), func(e example) bool { return e.isDate() || e.from.constant && e.midnight && e.zone == "" })
-}
-
-// warnOfOtherDay looks for a value that a date function, or a date function inside it, moves to another day.
-func (s *statement) warnOfOtherDay(call *flow.Origin, seen map[*flow.Origin]bool) {
-	if s.db.cfg.Zone != nil || seen[call] {
-		return
-	}
-	seen[call] = true
-	for _, in := range slices.Concat(call.Args...) {
-		if slices.Contains(dateFunctions, in.Name) {
-			s.warnOfOtherDay(in.Origin, seen)
-		}
-		for _, e := range s.sourceOf(in.Origin).examples {
-			if e.otherDay && !e.from.constant {
-				s.warn(warnings.SQLTimeZone, "days and hours are in UTC, where %v is on another day; add --zone with your time zone, or --zone UTC", e)
-			}
 		}
 	}
 }

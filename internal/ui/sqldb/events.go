@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/format/eventrow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/internal/ui/rights"
 )
 
 // timeOrStamp is the hidden column with an event's time, or else its stamp. A column wins over an alias of the same
@@ -24,7 +25,7 @@ const timeOrStamp = "_time"
 func eventsTable() *table[event.Recorded] {
 	type row = event.Recorded
 	return &table[row]{
-		name: "events", ordered: true, size: 1e7, read: readEvents,
+		name: "events", ordered: true, size: 1e7, read: readEvents, keeps: keepsEvents,
 		rowID: func(e *row) int64 { return int64(e.Position) },
 		bytes: func(e *row) int { return len(e.Data) },
 		columns: []column[row]{
@@ -55,6 +56,16 @@ func eventsTable() *table[event.Recorded] {
 	}
 }
 
+// keepsEvents leaves a stream to the node if only a read of that stream tells of its deleted events or of missing rights,
+// or if a file records the streams that the statement reads.
+func keepsEvents(s *statement, column, name string) bool {
+	if column != "stream" {
+		return true
+	}
+	isRecorded := s.db.cfg.Path != "" && s.words.writes()
+	return !isRecorded && event.CheckUnreserved(name, "") == nil && rights.Readable(s.db.identity, client.Query{Stream: name}) != ""
+}
+
 func timeOrStampOf(e *event.Recorded) any {
 	if e.Time.IsZero() {
 		return e.Stamp
@@ -78,6 +89,7 @@ type eventRead struct {
 	// continues is true if position or stamp has a lower bound, as in a read model's statement.
 	continues bool
 	empty     bool // no event can match
+	whole     bool // no gap is allowed
 }
 
 func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error] {
@@ -95,6 +107,10 @@ func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error]
 func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 	last := s.db.last
 	r := eventRead{Query: client.Query{Where: chosen.filter, Reverse: chosen.reverse, To: last, MinPosition: last, Epoch: s.db.epoch}}
+	if chosen.whole {
+		r.From = 1
+		r.whole = true
+	}
 	if err := s.addSearch(chosen.filter); err != nil {
 		return r, err
 	}

@@ -38,7 +38,7 @@ type form struct {
 	separator byte   // between a date and its clock
 	zone      string // of a time
 	midnight  bool
-	otherDay  bool // the time is on another day in UTC
+	crosses   boundaries // that lie between the time's own date and its date in UTC
 	// zeroFraction is true for a numeral such as 7.00.
 	zeroFraction bool
 }
@@ -86,28 +86,11 @@ func formOfTime(text string) form {
 		f.midnight = f.midnight && (text[f.width] <= '0' || text[f.width] == ':')
 	}
 	f.zone = text[f.width:]
-	f.otherDay = leavesItsDay(clock, f.zone)
+	f.crosses = boundariesCrossed(text[:day], clock, f.zone)
 	if f.zone == "" && f.width > len(time.DateTime) && !strings.HasSuffix(text, "0") {
 		f.width = len(time.DateTime) // such fractions sort rightly, whatever their length
 	}
 	return f
-}
-
-// leavesItsDay reports whether a time of day with an offset such as +01:00 is on another day in UTC.
-func leavesItsDay(clock, offset string) bool {
-	const short = len("10:00")
-	if len(offset) != 1+short || len(clock) < short {
-		return false
-	}
-	minutes := func(text string) int {
-		hour, _ := strconv.Atoi(text[:2]) // a damaged time counts as 0
-		minute, _ := strconv.Atoi(text[3:short])
-		return hour*60 + minute
-	}
-	if offset[0] == '-' {
-		return minutes(clock)+minutes(offset[1:]) >= 24*60
-	}
-	return offset[0] == '+' && minutes(clock) < minutes(offset[1:])
 }
 
 func countDigits(text string) (n int) {
@@ -272,7 +255,9 @@ func (s *source) keep(e example) {
 		return
 	}
 	full := len(s.examples) >= maxForms
-	known := slices.ContainsFunc(s.examples, func(old example) bool { return old.kind == e.kind && (full || old.form == e.form) })
+	known := slices.ContainsFunc(s.examples, func(old example) bool {
+		return old.form == e.form || full && old.kind == e.kind && e.crosses&^old.crosses == 0
+	})
 	for i := range s.bounds {
 		b := &s.bounds[i]
 		if b.kind != e.kind {

@@ -53,6 +53,9 @@ func (s *statement) readWhole(r eventRead, emit func(event.Recorded) bool) error
 
 func (s *statement) partsOf(r eventRead) []part {
 	whole := part{r.Query, s.refuseGap}
+	if r.whole {
+		whole.gap = errors.New
+	}
 	if s.unseen == 0 {
 		return []part{whole}
 	}

@@ -68,6 +68,57 @@ func TestAJoinOnTheDataReadsTheHistoryAFewTimes(t *testing.T) {
 	}
 }
 
+// addNamedOrders appends orders that have their number as their stream and subject, and the events of addOrders.
+func (f *fixture) addNamedOrders(count int) {
+	f.addOrders(count)
+	var ops []client.Op
+	for n := range count {
+		name := fmt.Sprint(n)
+		ops = append(ops, client.AppendOp(name, event.ExpectAny, event.Event{ID: name, Source: "/shop", Type: "named", Subject: name}))
+	}
+	for batch := range slices.Chunk(ops, 500) {
+		must(f.client.Commit(f.t.Context(), batch...))
+	}
+}
+
+func TestAJoinOnAnIndexedNameReadsTheHistoryAFewTimes(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	const orders = 500
+	f.addNamedOrders(orders)
+	for _, column := range []string{"subject", "stream"} {
+		for _, field := range []string{"p.data->>'order'", "(p.data->>'code')"} {
+			join := "select count(*) from events o join events p on " + field + " = o." + column + " where o.type = 'named' and p.type = 'paid'"
+			for _, script := range []string{
+				join,
+				"drop view if exists v; create view v as " + join + "; select * from v",
+				"select count(o.id) from events p left join events o on o." + column + " = " + field + " where p.type = 'paid'",
+				"select count(p.id) from events o left join events p on p.type = 'paid' and o." + column + " = " + field + " where o.type = 'named'",
+				"select count(*) from events p where type = 'paid' and exists (select 1 from events where type = 'named' and " + column + " = " + field + ")",
+				"select count(*) from events where type = 'named' and " + column + " in (select " + field + " from events p where type = 'paid')",
+			} {
+				f.want(script, "450")
+				if reads, rows := f.db.current.reads, f.db.Rows(); reads > 15 || rows > 4*3*orders {
+					t.Fatalf("%s\ngot %d reads with %d rows, want at most 15 reads and 4 times the history", script, reads, rows)
+				}
+			}
+		}
+	}
+}
+
+func TestAJoinOnStreamsStillFailsOnlyAtItsOwnDeletedEvents(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	f.addNamedOrders(40)
+	must(f.client.PurgeStreams(t.Context(), "35"))
+	const join = "select count(*) from generate_series(0, %d) cross join events on stream = %s"
+	f.want(fmt.Sprintf(join, 34, "value || ''"), "35")
+	f.wantCode(fmt.Sprintf(join, 39, "value || ''"), event.CodeCompacted)
+	f.want(fmt.Sprintf(join, 39, "value + 0"), "39")
+	f.db.cfg.AllowGaps = true
+	f.want(fmt.Sprintf(join, 34, "value || ''"), "35")
+}
+
 func TestAShortJoinDoesNotKeepALongHistory(t *testing.T) {
 	slow.Test(t)
 	f := setup(t, Config{})
@@ -120,7 +171,7 @@ func TestRandomJoinsGiveTheRowsOfPlainTables(t *testing.T) {
 		insert into names values ('A', 'a  ', 7), ('7', '7 ', 7.5), (null, '', 1)`)
 	g := generator{rand.New(rand.NewPCG(1, 2))}
 	operand := func(table string) string {
-		column := table + "." + g.pick("data->>'v'", "data->>'v'", "data->>'n'", "id", "subject", "revision", "source")
+		column := table + "." + g.pick("data->>'v'", "data->>'v'", "data->>'n'", "id", "subject", "stream", "revision", "source")
 		return g.pick(column, column, column, "cast("+column+g.pick(" as text)", " as numeric)", " as blob)"), "lower("+column+")", column+" + 0", "coalesce("+column+", "+g.pick("7", "o.stream", "p.stream")+")")
 	}
 	term := func() string {

@@ -18,10 +18,15 @@ import (
 // It cannot know the size of that read, or how many repeats will follow. So it first reads as usual. Before each further
 // read, it may try to keep all rows, but it gives up at a multiple of the rows that its reads have cost so far. A short
 // join on a long history is never much slower for that.
+//
+// An = on an indexed name, such as subject, is its own hint. The node's index answers the first reads, and kept rows the
+// rest. A number cannot use that index, because SQLite may find 7 equal to '7', '07' and '7.0'.
 
 const (
 	// readCostRows is the least cost of a read. The node sends a whole batch, even if SQLite stops at the first row.
 	readCostRows = 1000
+	// indexedCostRows is the cost of a read for which the node looks a name up.
+	indexedCostRows = 100
 	// scannedPerSent is about how many events a node examines in the time that one takes to arrive.
 	scannedPerSent = 32
 	// keepFactor limits an attempt to keep rows, as a multiple of the earlier cost.
@@ -92,6 +97,19 @@ type hint struct {
 	query   *keyQuery
 	columns map[int]int // by the query's parameter, from 0
 	key     string
+	// own is the column of a condition that is its own hint. Such a hint has no query.
+	own string
+	// indexed is true if the node can look that condition up.
+	indexed bool
+}
+
+// addOwnHint takes a condition "column = value".
+func (c *cursor[R]) addOwnHint(hints []hint, column string, value any) []hint {
+	name, indexed := value.(string)
+	if indexed && (c.table.keeps == nil || !c.table.keeps(c.statement, column, name)) {
+		return hints
+	}
+	return append(hints, hint{key: c.table.db.zone.keyOf(value), own: column, indexed: indexed})
 }
 
 // addHint takes the text of keyFunction for one column: the numbers of a query and of its parameter, and the key.
@@ -108,14 +126,14 @@ func (s *statement) addHint(hints []hint, column int, text string) ([]hint, erro
 	i := slices.IndexFunc(hints, func(h hint) bool { return h.query == &s.keyQueries[n] })
 	if i < 0 {
 		i = len(hints)
-		hints = append(hints, hint{&s.keyQueries[n], map[int]int{}, parts[3]})
+		hints = append(hints, hint{query: &s.keyQueries[n], columns: map[int]int{}, key: parts[3]})
 	}
 	hints[i].columns[parameter] = column
 	return hints, nil
 }
 
 // lacksColumns is true if some names of the hint's side belong to another table, or are computed by a subquery.
-func (h hint) lacksColumns() bool { return len(h.columns) < h.query.parameters }
+func (h hint) lacksColumns() bool { return h.query != nil && len(h.columns) < h.query.parameters }
 
 // repeatedRead stands for the reads that differ only in their keys, their ranges, and their conditions without an index.
 type repeatedRead[R any] struct {
@@ -128,15 +146,14 @@ type repeatedRead[R any] struct {
 
 // lookUp returns at least the selected rows that have the hints' keys, in the order of a read.
 func (c *cursor[R]) lookUp(chosen selection, hints []hint) iter.Seq2[R, error] {
-	r := c.repeatedReadOf(chosen, hints)
-	if r.kept == nil && r.cost >= r.tried/2 && r.cost > 0 {
-		c.keep(r, selection{r.common, chosen.filter, chosen.reverse}, hints)
+	whole := slices.ContainsFunc(hints, func(h hint) bool { return h.indexed && h.own == "stream" })
+	r := c.repeatedReadOf(chosen, hints, whole)
+	cost, least := c.costs(chosen, hints)
+	if r.kept == nil && r.cost >= max(r.tried/2, least) {
+		c.keep(r, selection{r.common, chosen.filter, chosen.reverse, whole}, hints)
 	}
 	if r.kept == nil {
-		r.cost += readCostRows
-		if slices.ContainsFunc(chosen.conditions, c.table.lacksIndex) {
-			r.cost += int(c.table.db.last / scannedPerSent)
-		}
+		r.cost += cost
 		return c.read(chosen, &r.cost)
 	}
 	var key string
@@ -152,15 +169,32 @@ func (c *cursor[R]) lookUp(chosen selection, hints []hint) iter.Seq2[R, error] {
 	}
 }
 
+// costs returns the cost of a read without its rows, and the least cost of reads that is worth an attempt to keep rows.
+func (c *cursor[R]) costs(chosen selection, hints []hint) (cost, least int) {
+	scan := int(c.table.db.last / scannedPerSent)
+	scans := slices.ContainsFunc(chosen.conditions, c.table.lacksIndex)
+	indexed := slices.ContainsFunc(hints, func(h hint) bool { return h.indexed })
+	switch {
+	case indexed && (scans || chosen.filter != ""): // only the attempt examines all events
+		return indexedCostRows, readCostRows + scan/keepFactor
+	case indexed:
+		return indexedCostRows, readCostRows
+	case scans:
+		return readCostRows + scan, readCostRows
+	}
+	return readCostRows, readCostRows
+}
+
 // repeatedReadOf adds a read to the reads like it. It drops their kept rows if those may lack a row of this read.
-func (c *cursor[R]) repeatedReadOf(chosen selection, hints []hint) *repeatedRead[R] {
+func (c *cursor[R]) repeatedReadOf(chosen selection, hints []hint, whole bool) *repeatedRead[R] {
 	s := c.statement
-	name := fmt.Appendf(nil, "%s %q %t", c.table.name, chosen.filter, chosen.reverse)
+	name := fmt.Appendf(nil, "%s %q %t %t", c.table.name, chosen.filter, chosen.reverse, whole)
 	for _, h := range hints {
-		name = fmt.Appendf(name, " %v %s", h.columns, h.query.sql)
+		name = fmt.Appendf(name, " %s %v %v", h.own, h.columns, h.query)
 	}
 	for _, cond := range chosen.conditions {
-		if cond.operator == "glob" || cond.operator == "=" && !c.table.lacksIndex(cond) {
+		isHint := slices.ContainsFunc(hints, func(h hint) bool { return h.own == cond.column })
+		if cond.operator == "glob" || cond.operator == "=" && !isHint && !c.table.lacksIndex(cond) {
 			name = fmt.Appendf(name, " %s %#v", cond.column, cond.value)
 		}
 	}
@@ -193,6 +227,9 @@ func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
 	r.tried = math.MaxInt // unless the limit is the only obstacle
 	queries := make([]*sqlite3.Stmt, len(hints))
 	for i, h := range hints {
+		if h.query == nil {
+			continue
+		}
 		stmt, _, err := s.db.conn.Prepare(h.query.sql)
 		if err != nil {
 			return
@@ -225,19 +262,27 @@ func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
 
 // keyOf returns the keys of a row, or "" if one of them is null.
 func (c *cursor[R]) keyOf(row *R, hints []hint, queries []*sqlite3.Stmt) (keys string, _ error) {
-	z := c.table.db.zone
 	for i, h := range hints {
-		args := make([]any, h.query.parameters)
-		for parameter := range args {
-			column := h.columns[parameter]
-			args[parameter] = z.sqlValue(c.table.columns[column].value(row))
-			c.sources[column].meet(args[parameter]) // a warning may tell why no row matches
-		}
-		value, err := selectValue(queries[i], args...)
+		value, err := c.sideOf(row, h, queries[i])
 		if value == nil || err != nil {
 			return "", err
 		}
-		keys += z.keyOf(value) + "\x00"
+		keys += c.table.db.zone.keyOf(value) + "\x00"
 	}
 	return keys, nil
+}
+
+// sideOf returns a row's value for the side of a hint.
+func (c *cursor[R]) sideOf(row *R, h hint, query *sqlite3.Stmt) (any, error) {
+	valueOf := func(column int) any { return c.table.db.zone.sqlValue(c.table.columns[column].value(row)) }
+	if h.query == nil {
+		return valueOf(c.table.indexOf(h.own)), nil
+	}
+	args := make([]any, h.query.parameters)
+	for parameter := range args {
+		column := h.columns[parameter]
+		args[parameter] = valueOf(column)
+		c.sources[column].meet(args[parameter]) // a warning may tell why no row matches
+	}
+	return selectValue(query, args...)
 }

@@ -47,13 +47,7 @@ func (s *statement) analyze(sql string) (string, error) {
 	s.sources = sources{live: map[string]*source{}, stored: map[[3]int]*storedColumn{}, computed: map[*flow.Origin]*source{}}
 	s.withViews = s.wordsWithViews()
 	s.walksJSON = s.withViews.has("json_each", "json_tree")
-	s.uses = flow.Analyze(code, s.withViews.count("order"))
-	if collated := s.collateSorts(s.collateArms(s.collateTimes(sql))); collated != sql {
-		if code, err := s.db.bytecode(collated); err == nil {
-			sql = collated
-			s.uses = flow.Analyze(code, s.withViews.count("order"))
-		}
-	}
+	sql, s.uses = s.collate(sql, s.usesOf(code))
 	for _, c := range s.uses.Comparisons {
 		s.watch(c.Left, c.Right)
 		s.noteConstants(c, c.Left, c.Right)
@@ -67,7 +61,11 @@ func (s *statement) analyze(sql string) (string, error) {
 	s.watch(s.uses.Rows...)
 	s.watch(s.uses.Conditions)
 	s.clusterColumns(s.nullTests())
-	return s.speedUpJoins(sql), nil
+	return s.speedUpJoins(s.adaptToZone(sql)), nil
+}
+
+func (s *statement) usesOf(code []flow.Instruction) flow.Uses {
+	return flow.Analyze(code, s.withViews.count("order"))
 }
 
 // wordsWithViews returns the tokens of the statement and of the views that it reads.

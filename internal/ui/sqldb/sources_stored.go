@@ -49,7 +49,7 @@ func (s *statement) storedColumn(o *flow.Origin) *storedColumn {
 	c.isEventTime = name == "time" && slices.Contains(ofTable, "stamp")
 	c.query = fmt.Sprintf("select %s as v from %s.%s", quote(name), quote(schema), quote(table))
 	s.db.feed(&c.source, fmt.Sprintf("%s where %s is not null limit %d", c.query, quote(name), firstRows))
-	c.ownTimes = len(c.examples) > 0 && !slices.ContainsFunc(c.examples, func(e example) bool { return !e.isOwnTime() })
+	c.ownTimes = len(c.examples) > 0 && !slices.ContainsFunc(c.examples, func(e example) bool { return !s.db.zone.writes(e) })
 	return c
 }
 

@@ -65,6 +65,8 @@ type statement struct {
 
 	searches []*search
 
+	julian julianClocks
+
 	keyQueries []keyQuery     // by the numbers in the hints
 	repeated   map[string]any // each is a *repeatedRead
 	keptBytes  int

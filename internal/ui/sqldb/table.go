@@ -39,6 +39,9 @@ const wideRead = "edri_wide"
 // boundedRead follows the conditions of a plan, once for each condition that a fence must not hold back (joins.go).
 const boundedRead = "edri_bound"
 
+// keyedRead ends a condition of a plan that serves as its own hint: an = on an indexed name that may differ for each read.
+const keyedRead = " edri_keyed"
+
 // table is a virtual table whose rows come from the cluster.
 type table[R any] struct {
 	db      *DB
@@ -54,6 +57,8 @@ type table[R any] struct {
 	// shares has the conditions that read wants, such as "type =", with a guess at the share of the rows that remain.
 	// "stamp range" stands for <, <=, > and >=.
 	shares map[string]float64
+	// keeps reports whether kept rows may answer an = on an indexed column in place of the node. Nil: never.
+	keeps func(s *statement, column, name string) bool
 	// read returns at least the selected rows.
 	read func(*statement, selection) iter.Seq2[R, error]
 }
@@ -69,6 +74,8 @@ type selection struct {
 	conditions []condition
 	filter     string
 	reverse    bool
+	// whole makes a read fail if any event that it selects may be deleted, as a read of one stream does.
+	whole bool
 }
 
 // condition compares a column with an int64, a float64, a string or a []byte; a time column with a time.Time.
@@ -117,6 +124,7 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 	wide := true
 	filter := t.indexOf(filterColumn)
 	needsFilter := filter >= 0 && info.ColumnsUsed&(1<<filter) != 0
+	hinted := slices.ContainsFunc(info.Constraint, func(c sqlite3.IndexConstraint) bool { return c.Usable && c.Op == sqlite3.INDEX_CONSTRAINT_MATCH })
 	for i, c := range info.Constraint {
 		if !c.Usable || c.Column < 0 {
 			continue
@@ -158,6 +166,9 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 			varies := err != nil && !info.In(i, -1)
 			if varies && share <= narrowShare {
 				wide = false
+			}
+			if (varies || info.In(i, -1) && !hinted) && share <= narrowShare && column.declared == textType {
+				plan[len(plan)-1] += keyedRead
 			}
 			if share < 1 && !(varies && t.lacksIndex(condition{column: column.name, operator: operator})) {
 				bounds = append(bounds, boundedRead)

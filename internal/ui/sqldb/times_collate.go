@@ -16,14 +16,29 @@ const maxTrials = 200
 
 const collateClause = " collate " + timeOrTextCollation + " "
 
-// storesCollation reports whether an instruction writes the collation to the file's schema, where other programs would fail on it.
-func storesCollation(in flow.Instruction) bool { return strings.Contains(in.P4, collateClause) }
+// storesCollation reports whether an instruction writes the collation to the file's schema, where other programs would
+// fail on it. A database in a zone has no file.
+func (s *statement) storesCollation(in flow.Instruction) bool {
+	return s.db.zone.isUTC() && strings.Contains(in.P4, collateClause)
+}
 
-// collateTimes returns the statement's SQL with these additions. Bytecode does not tell an operator's place in the
+// collate returns a statement's SQL with these additions, and the uses of that SQL.
+func (s *statement) collate(sql string, uses flow.Uses) (string, flow.Uses) {
+	for _, add := range []func(string, flow.Uses) string{s.collateTimes, s.collateArms, s.collateSorts} {
+		if collated := add(sql, uses); collated != sql {
+			if code, err := s.db.bytecode(collated); err == nil {
+				sql, uses = collated, s.usesOf(code)
+			}
+		}
+	}
+	return sql, uses
+}
+
+// collateTimes adds the collation to operators. Bytecode does not tell an operator's place in the
 // text, so it tries each operator, and looks at which comparison gets the collation.
-func (s *statement) collateTimes(sql string) string {
+func (s *statement) collateTimes(sql string, uses flow.Uses) string {
 	wanted := map[[2]string]bool{}
-	for _, c := range s.uses.Comparisons {
+	for _, c := range uses.Comparisons {
 		if c.Collation == "" && c.Relation != flow.Matched {
 			for _, pair := range s.unlikeTimes(c) {
 				wanted[pair] = true
@@ -37,11 +52,11 @@ func (s *statement) collateTimes(sql string) string {
 		return c.Collation == timeOrTextCollation && slices.ContainsFunc(s.unlikeTimes(c), func(pair [2]string) bool { return wanted[pair] })
 	}
 	collated := sql
-	places := s.words.comparisons()
+	statements, _ := split(sql)
+	places := statements[0].comparisons()
 	for _, at := range slices.Backward(places[:min(len(places), maxTrials)]) {
-		at -= s.words[0].at
 		code, err := s.db.bytecode(sql[:at] + collateClause + sql[at:])
-		if err == nil && !slices.ContainsFunc(code, storesCollation) && slices.ContainsFunc(flow.Analyze(code, 0).Comparisons, isWanted) {
+		if err == nil && !slices.ContainsFunc(code, s.storesCollation) && slices.ContainsFunc(flow.Analyze(code, 0).Comparisons, isWanted) {
 			collated = collated[:at] + collateClause + collated[at:]
 		}
 	}
@@ -49,7 +64,7 @@ func (s *statement) collateTimes(sql string) string {
 }
 
 // collateArms adds the collation to the result columns in which union, intersect or except would match a time as text.
-func (s *statement) collateArms(sql string) string {
+func (s *statement) collateArms(sql string, uses flow.Uses) string {
 	countWrong := func(uses flow.Uses) (n int) {
 		for _, c := range uses.Comparisons {
 			if c.Relation == flow.Matched && c.Collation == "" && len(s.unlikeTimes(c)) > 0 {
@@ -58,7 +73,7 @@ func (s *statement) collateArms(sql string) string {
 		}
 		return n
 	}
-	wrong := countWrong(s.uses)
+	wrong := countWrong(uses)
 	if wrong == 0 {
 		return sql
 	}
@@ -73,7 +88,7 @@ func (s *statement) collateArms(sql string) string {
 	for _, end := range slices.Backward(ends[:min(len(ends), maxTrials)]) {
 		trial := sql[:end.at] + collateClause + sql[end.at:]
 		code, err := s.db.bytecode(trial)
-		if err != nil || slices.ContainsFunc(code, storesCollation) {
+		if err != nil || slices.ContainsFunc(code, s.storesCollation) {
 			continue
 		}
 		if left := countWrong(flow.Analyze(code, 0)); left < wrong {
@@ -83,39 +98,76 @@ func (s *statement) collateArms(sql string) string {
 	return sql
 }
 
-// collateSorts adds the collation where a statement sorts by timeOrStamp, because SQLite drops the collation of a hidden
-// column. Its texts sort rightly without it, except in an hour that the zone's clock repeats.
-func (s *statement) collateSorts(sql string) string {
-	if s.db.zone.isUTC() {
-		return sql
+// collateSorts adds the collation to the terms of "order by", min and max that would sort a zone's times as text.
+// That is right, except in an hour that the clock repeats.
+func (s *statement) collateSorts(sql string, uses flow.Uses) string {
+	count := func(uses flow.Uses, collation string) (n int) {
+		for _, c := range uses.Comparisons {
+			if c.Relation == flow.Sorted && c.Collation == collation && slices.ContainsFunc(c.Left, s.mayRepeat) {
+				n++
+			}
+		}
+		return n
 	}
 	statements, _ := split(sql)
-	ts := statements[0]
-	for i, t := range slices.Backward(ts) {
-		before := i - 1
-		if ts.get(before).is(".") {
-			before -= 2
+	ends := statements[0].sortTerms()
+	for _, end := range slices.Backward(ends[:min(len(ends), maxTrials)]) {
+		if count(uses, "") == 0 {
+			break
 		}
-		isSorted := ts.get(before).is("by") || ts.get(before).is("(") && ts.get(before-1).is("min", "max")
-		if t.is(timeOrStamp) && isSorted && !ts.get(i+1).is("collate") {
-			sql = sql[:ts[:i+1].end()] + collateClause + sql[ts[:i+1].end():]
+		trial := sql[:end] + collateClause + sql[end:]
+		code, err := s.db.bytecode(trial)
+		if err != nil {
+			continue
+		}
+		if after := s.usesOf(code); count(after, "") < count(uses, "") && count(after, timeOrTextCollation) > count(uses, timeOrTextCollation) {
+			sql, uses = trial, after
 		}
 	}
 	return sql
 }
 
+// sortTerms returns the offsets at which a term of "order by", or an argument of min or max, may end.
+func (ts tokens) sortTerms() (ends []int) {
+	sorts := []bool{false} // for each open parenthesis
+	for i := range len(ts) + 1 {
+		t, top := ts.get(i), len(sorts)-1
+		endsTerm := i == len(ts) || t.is(",", ")", "asc", "desc", "nulls", "limit", "rows", "range", "groups", "on", "returning")
+		if sorts[top] && endsTerm && !ts.get(i-2).is("collate") {
+			ends = append(ends, ts[:i].end())
+		}
+		switch {
+		case t.is("("):
+			sorts = append(sorts, ts.get(i-1).is("min", "max"))
+		case t.is(")") && top > 0:
+			sorts = sorts[:top]
+		case t.is("order"):
+			sorts[top] = true
+		}
+	}
+	return ends
+}
+
+// mayRepeat reports whether an input shows the clock of a zone, and so may have a time with an offset among its times.
+func (s *statement) mayRepeat(in flow.Input) bool {
+	return !s.db.zone.isUTC() && (in.Name == "datetime" || s.hasOwnTimes(in))
+}
+
 // unlikeTimes returns the names of the inputs where a comparison has a time in timeLayout, and a value that may have another form.
+// In a zone, a time of the same form may be in the other pass of a repeated hour.
 func (s *statement) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
 	add := func(times, others flow.Operand, datesFit bool) {
 		for _, own := range times {
-			if !s.hasOwnTimes(own) {
+			repeats := c.Relation == flow.Less && s.mayRepeat(own)
+			if !repeats && !s.hasOwnTimes(own) {
 				continue
 			}
 			for _, other := range others {
 				text, _ := other.Value.(string)
 				f := formOf(text)
 				isDate := f.isDate() || other.Name == "date" || other.Name == "current_date"
-				fits := s.hasOwnTimes(other) || datesFit && isDate || other.Kind == flow.Constant && (f.kind != timeKind || f.isOwnTime())
+				sameForm := s.hasOwnTimes(other) || f.isOwnTime()
+				fits := sameForm && !repeats || datesFit && isDate || other.Kind == flow.Constant && f.kind != timeKind
 				if !fits {
 					pairs = append(pairs, [2]string{s.nameOf(own), s.nameOf(other)})
 				}

@@ -52,6 +52,11 @@ func (z zone) format(t time.Time) string {
 	return t.In(z.Location).Format(timeLayout) + z.suffixAt(t)
 }
 
+// writes reports whether an example has the form of a time column.
+func (z zone) writes(e example) bool {
+	return e.isOwnTime() || !z.isUTC() && e.kind == timeKind && hasOffset(e.text()) && z.asOwnTime(e.text()) == e.text()
+}
+
 func (z zone) parse(text string) (time.Time, error) {
 	t, err := readTime(text)
 	if err != nil || z.isUTC() || hasOffset(text) {

@@ -18,8 +18,8 @@ import (
 // calendar replaces SQLite's date functions in a zone other than UTC. It only converts between moments and the zone's
 // clock. SQLite's own functions still read, change and format the times, on a connection of their own.
 //
-// Hours, minutes, seconds and Unix times measure the time that has passed. Days, months, years, Julian days and
-// timediff count on the clock, so a day may have 23 or 25 hours.
+// Hours, minutes, seconds, Unix times and the differences of times (zone_differences.go) measure the time that has
+// passed. Days, months, years and Julian days count on the clock, so a day may have 23 or 25 hours.
 type calendar struct {
 	zone       zone
 	conn       *sqlite3.Conn
@@ -52,14 +52,14 @@ func (db *DB) registerCalendar(ctx context.Context) error {
 				args[i] = goValue(v)
 			}
 			c.err = nil
-			result := c.evaluate(builtIn, args, db.current.began)
+			result := c.evaluate(builtIn, args, db.current)
 			if err := errors.Join(c.err, setResult(ctx, result)); err != nil {
 				ctx.ResultError(err)
 			}
 		})
 	}
 	const anyCount = -1
-	for _, name := range []string{"date", "time", "datetime", "julianday", "unixepoch", "strftime"} {
+	for _, name := range []string{"date", "time", "datetime", "julianday", "unixepoch", "strftime", daysFunction} {
 		err = errors.Join(err, replace(name, anyCount, name))
 	}
 	return errors.Join(err, replace("timediff", 2, "timediff"),
@@ -77,10 +77,14 @@ func (c *calendar) close() (err error) {
 }
 
 // evaluate returns the result of a date function.
-func (c *calendar) evaluate(name string, args []any, now time.Time) any {
+func (c *calendar) evaluate(name string, args []any, s *statement) any {
+	now := s.began
 	switch {
 	case name == "timediff":
-		return c.call(name, c.read(args[:1], now).args[0], c.read(args[1:], now).args[0])
+		first, second := onOneClock(c.read(args[:1], now), c.read(args[1:], now))
+		return c.call(name, first[0], second[0])
+	case name == daysFunction:
+		return c.daysBetween(args, now)
 	case name == "strftime" && len(args) > 0:
 		r := c.read(args[1:], now)
 		return c.call(name, slices.Concat([]any{r.withUnixTime(args[0])}, r.args, r.precision)...)
@@ -90,6 +94,9 @@ func (c *calendar) evaluate(name string, args []any, now time.Time) any {
 	r := c.read(args, now)
 	if name == "unixepoch" {
 		return c.call(name, r.inUTC()...)
+	}
+	if name == "julianday" {
+		s.julian.meet(r)
 	}
 	result := c.call(name, slices.Concat(r.args, r.precision)...)
 	if text, ok := result.(string); ok && name == "datetime" && r.isExact() {
@@ -124,6 +131,7 @@ type reading struct {
 	// exact is the moment of args[0], if that was converted from a moment. The clock alone may be ambiguous.
 	exact     time.Time
 	converted bool
+	isDay     bool  // it has no time of day: the value is a date, or a modifier "start of" has cut it
 	precision []any // the modifier 'subsec', or nothing
 }
 
@@ -155,6 +163,7 @@ func (c *calendar) read(args []any, now time.Time) *reading {
 		r.set(c.moment(value))
 	default:
 		r.args = []any{value}
+		r.isDay = formOf(text).isDate()
 	}
 	for _, modifier := range modifiers {
 		r.modify(modifier)
@@ -180,6 +189,7 @@ func (r *reading) modify(modifier any) {
 		r.set(r.calendar.moment(append(r.inUTC(), modifier)...))
 	default:
 		r.args = append(r.args, modifier)
+		r.isDay = r.isDay || strings.HasPrefix(text, "start of")
 	}
 }
 
@@ -188,6 +198,7 @@ func (r *reading) set(t time.Time, ok bool) {
 	r.args = []any{nil}
 	r.exact = t
 	r.converted = ok
+	r.isDay = false
 	if ok {
 		r.args[0] = r.zone.clockAt(t).Format(timeLayout)
 	}

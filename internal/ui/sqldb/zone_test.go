@@ -122,7 +122,56 @@ func TestTheRepeatedHourKeepsItsOrder(t *testing.T) {
 		"2026-10-25 02:45:00 9900 02", "2026-10-25 02:15:00+01:00 11700 02", "2026-10-25 03:00:00 14400 03")
 	f.want("select position from events where _time > '2026-10-25 02:50'", "2", "3")
 	f.want("select max(e._time) from events e where position < 3", "2026-10-25 02:15:00+01:00")
-	f.wantWarning("create table copy as select _time t from events; select t from copy order by t", "another form")
+}
+
+func TestTimesCompareAndSortAsMomentsInTheRepeatedHour(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, inZone("Europe/Berlin"))
+	f.addAt("2026-10-20T12:00:00Z", "2026-10-25T00:21:00Z", "2026-10-25T00:55:00Z", "2026-10-25T01:05:00Z", "2026-10-25T01:30:00Z")
+	for _, x := range []string{"datetime(data->>'at')", "_time"} {
+		for question, want := range map[string]string{
+			"select p from t order by x":                                                                 "1 2 3 4 5",
+			"select p from t group by x order by x desc limit 2":                                         "5 4",
+			"select rank() over (order by x) from t order by p":                                          "1 2 3 4 5",
+			"select p from (select p, max(x) from t where p < 5)":                                        "4",
+			"select p from t where x > datetime('2026-10-24T01:11Z', '+24 hours')":                       "5",
+			"select p from t where x between '2026-10-25 02:50:00' and '2026-10-25 03:00:00' order by p": "3 4 5",
+			"select count(*) from t a, t b where a.x < b.x and a.p < b.p":                                "10",
+		} {
+			for _, script := range disguises(x, question) {
+				f.want(script, strings.Fields(want)...)
+			}
+		}
+	}
+	f.want("select position from events order by datetime(data->>'at', 'subsec') desc, 1 limit 2", "5", "4")
+	f.want("select count(*) from events where datetime(data->>'at') > datetime(_time, '+30 minutes')", "0")
+	f.want(`create view latest as select max(_time) from events where datetime(data->>'at') < datetime('2026-10-25T01:10Z');
+		select "max(_time)" from latest`, "2026-10-25 02:05:00+01:00")
+}
+
+func TestADifferenceOfTimesIsTheTimeThatHasPassed(t *testing.T) {
+	f := setup(t, inZone("Europe/Berlin"))
+	f.addAt("2026-10-25T00:55:00Z", "2026-10-25T01:05:00Z")
+	const pair = " from events a, events b where a.position < b.position"
+	const minutes = "select round((julianday(b.data->>'at') - julianday(a._time)) * 1440)" + pair
+	f.want(minutes, "10")
+	f.want("create view v as "+minutes+"; select * from v", "10")
+	f.want("select timediff(b._time, a._time)"+pair, "+0000-00-00 00:10:00.000")
+	for expression, want := range map[string]string{
+		"round(24 * (julianday('2026-03-29 12:00') - julianday('2026-03-29 12:00', '-1 day')))": "23",
+		"julianday(date('2026-10-26T10:00Z')) - julianday('2026-10-24T10:00Z', 'start of day')": "2",
+		"julianday('2026-10-25 12:00') - julianday('2026-10-25')":                               "0.5",
+		"1 - julianday('2026-01-01') - julianday('2026-01-01') < -1e6":                          "1",
+		"julianday('2026-01-01') - julianday('2026-01-01') * 0 > 1e6":                           "1",
+		"julianday() - julianday('now'), julianday(null) - julianday()":                         "0 <nil>",
+	} {
+		f.want("select "+expression, want)
+	}
+	f.want("select max(julianday(date(_time))) - min(julianday(date(_time))) from events", "0")
+	f.wantWarning("select 1 from events order by julianday(_time)", "counts on the clock")
+	f.addAt("2026-12-01T12:00:00Z")
+	f.want("select position from events where position != 2 order by julianday(_time)", "1", "3")
+	f.wantWarning("select max(julianday(_time)) - min(julianday(_time)) from events where position != 2", "counts on the clock")
 }
 
 func TestClocksOfOtherZonesChangeToo(t *testing.T) {
@@ -164,4 +213,27 @@ func TestADayThatAnOffsetChangesWarnsWithoutAZone(t *testing.T) {
 		"2026-02-28 23:30:00 1772321400 2026-02-28")
 	f.want(`select strftime('%FT%TZ', x), date(x, 'utc'), unixepoch(x) < unixepoch('2026-03-01T00:00Z')
 		from (select data->>'early' x from events where position = 2)`, "2026-02-28T23:30:00Z 2026-02-28 1")
+}
+
+func TestOnlyADayThatChangesTheResultWarns(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	uses := []string{"date(x)", "strftime('%Y-%m', x, '-14 days')", "strftime('%G-%V', x)", "strftime('%Y-%m', datetime(x))", "date(x, 'start of month')", "strftime('%Y', x)"}
+	for _, c := range []struct {
+		at      string
+		changed int // the number of uses that the values so far change
+	}{
+		{"2025-04-15T00:30:00+02:00", 2}, {"2025-04-14T00:30:00+02:00", 3}, {"2025-05-01T00:30:00+02:00", 5}, {"2025-12-31T23:30:00-02:00", 6},
+	} {
+		f.addAt(c.at)
+		for i, use := range uses {
+			script := "select count(" + use + ") > 0 from (select data->>'at' x from events)"
+			if i < c.changed {
+				f.wantWarning(script, "add --zone")
+			} else {
+				f.want(script, "1")
+			}
+		}
+	}
+	f.want("select strftime('%Y-%m', data->>'at') from events where position = 1", "2025-04")
 }
