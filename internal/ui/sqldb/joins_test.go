@@ -2,9 +2,11 @@ package sqldb
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -115,8 +117,19 @@ func TestAJoinOnStreamsStillFailsOnlyAtItsOwnDeletedEvents(t *testing.T) {
 	f.want(fmt.Sprintf(join, 34, "value || ''"), "35")
 	f.wantCode(fmt.Sprintf(join, 39, "value || ''"), event.CodeCompacted)
 	f.want(fmt.Sprintf(join, 39, "value + 0"), "39")
+	f.wantCode(`select count(*) from generate_series(0, 39) cross join events
+		on subject = value || '' and position > iif(value < 30, :last - 1 - value % 2, 1)`, event.CodeCompacted)
 	f.db.cfg.AllowGaps = true
 	f.want(fmt.Sprintf(join, 34, "value || ''"), "35")
+}
+
+func TestEqualNumbersHaveOneKey(t *testing.T) {
+	z := zone{time.UTC}
+	for text, number := range map[string]any{"07": int64(7), " 7.": 7.0, "1e3": int64(1000), "1e999": math.Inf(1), "-Inf": math.Inf(-1)} {
+		if a, b := z.keyOf(text), z.keyOf(number); a != b {
+			t.Errorf("%q has the key %s, and %v has %s", text, a, number, b)
+		}
+	}
 }
 
 func TestAShortJoinDoesNotKeepALongHistory(t *testing.T) {

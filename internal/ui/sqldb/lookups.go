@@ -74,13 +74,13 @@ func (z zone) keyOf(value any) string {
 		return "x" + string(v)
 	case string:
 		text := strings.TrimSpace(v)
-		if formOf(text).kind != numeralKind {
+		f, err := strconv.ParseFloat(text, 64) // an overflow gives infinity, as it does in SQLite
+		if errors.Is(err, strconv.ErrSyntax) {
 			return "'" + strings.ToLower(z.asOwnTime(strings.ToUpper(text)))
 		}
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return z.keyOf(n)
 		}
-		f, _ := strconv.ParseFloat(text, 64) // an overflow gives infinity
 		return z.keyOf(f)
 	}
 	return ""
@@ -146,7 +146,9 @@ type repeatedRead[R any] struct {
 
 // lookUp returns at least the selected rows that have the hints' keys, in the order of a read.
 func (c *cursor[R]) lookUp(chosen selection, hints []hint) iter.Seq2[R, error] {
-	whole := slices.ContainsFunc(hints, func(h hint) bool { return h.indexed && h.own == "stream" })
+	// The node checks a read for deleted events if it has a stream or a start. Kept rows may have neither.
+	hasStart := slices.ContainsFunc(chosen.conditions, condition.isStart)
+	whole := slices.ContainsFunc(hints, func(h hint) bool { return h.indexed && (h.own == "stream" || hasStart) })
 	r := c.repeatedReadOf(chosen, hints, whole)
 	cost, least := c.costs(chosen, hints)
 	if r.kept == nil && r.cost >= max(r.tried/2, least) {

@@ -94,6 +94,11 @@ func (c condition) text() (text string, ok bool) {
 	return text, ok
 }
 
+// isStart reports whether a condition gives a read of events its first position or stamp.
+func (c condition) isStart() bool {
+	return (c.column == "position" || c.column == "stamp") && c.operator[0] != '<'
+}
+
 func (t *table[R]) register(db *DB) error {
 	t.db = db
 	var parts []string
