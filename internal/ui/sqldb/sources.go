@@ -37,8 +37,11 @@ func (db *DB) bytecode(sql string) (code []flow.Instruction, err error) {
 
 // analyze finds the statement's uses of values, and prepares their sources. It returns the SQL to run.
 func (s *statement) analyze(sql string) (string, error) {
-	if !s.words.has("select", "update", "delete") || s.words[0].is("explain", "pragma") {
+	if s.words[0].is("explain", "pragma") {
 		return sql, nil
+	}
+	if !s.words.has("select", "update", "delete") {
+		return s.joinDifferences(sql), nil
 	}
 	code, err := s.db.bytecode(sql)
 	if err != nil {

@@ -22,6 +22,20 @@ func (s *statement) storesCollation(in flow.Instruction) bool {
 	return s.db.zone.isUTC() && strings.Contains(in.P4, collateClause)
 }
 
+// displaces reports whether an addition in a zone takes the place of a collation for words. SQLite passes a written
+// collation on, for example from the condition of a "case" to a comparison of its result.
+func (s *statement) displaces(before, after flow.Uses) bool {
+	count := func(uses flow.Uses) (n int) {
+		for _, c := range uses.Comparisons {
+			if c.Collation == "nocase" || c.Collation == "rtrim" {
+				n++
+			}
+		}
+		return n
+	}
+	return !s.db.zone.isUTC() && count(after) < count(before)
+}
+
 // collate returns a statement's SQL with these additions, and the uses of that SQL.
 func (s *statement) collate(sql string, uses flow.Uses) (string, flow.Uses) {
 	for _, add := range []func(string, flow.Uses) string{s.collateTimes, s.collateArms, s.collateSorts} {
@@ -56,7 +70,10 @@ func (s *statement) collateTimes(sql string, uses flow.Uses) string {
 	places := statements[0].comparisons()
 	for _, at := range slices.Backward(places[:min(len(places), maxTrials)]) {
 		code, err := s.db.bytecode(sql[:at] + collateClause + sql[at:])
-		if err == nil && !slices.ContainsFunc(code, s.storesCollation) && slices.ContainsFunc(flow.Analyze(code, 0).Comparisons, isWanted) {
+		if err != nil || slices.ContainsFunc(code, s.storesCollation) {
+			continue
+		}
+		if after := s.usesOf(code); slices.ContainsFunc(after.Comparisons, isWanted) && !s.displaces(uses, after) {
 			collated = collated[:at] + collateClause + collated[at:]
 		}
 	}
@@ -109,22 +126,25 @@ func (s *statement) collateSorts(sql string, uses flow.Uses) string {
 		}
 		return n
 	}
+	if count(uses, "") == 0 {
+		return sql
+	}
+	collated := sql
 	statements, _ := split(sql)
 	ends := statements[0].sortTerms()
 	for _, end := range slices.Backward(ends[:min(len(ends), maxTrials)]) {
-		if count(uses, "") == 0 {
-			break
-		}
-		trial := sql[:end] + collateClause + sql[end:]
-		code, err := s.db.bytecode(trial)
+		// Each term is tried alone, because equal calls of max share one comparison.
+		code, err := s.db.bytecode(sql[:end] + collateClause + sql[end:])
 		if err != nil {
 			continue
 		}
-		if after := s.usesOf(code); count(after, "") < count(uses, "") && count(after, timeOrTextCollation) > count(uses, timeOrTextCollation) {
-			sql, uses = trial, after
+		after := s.usesOf(code)
+		gains := count(after, timeOrTextCollation) > count(uses, timeOrTextCollation)
+		if gains && count(after, timeCollation) >= count(uses, timeCollation) && !s.displaces(uses, after) {
+			collated = collated[:end] + collateClause + collated[end:]
 		}
 	}
-	return sql
+	return collated
 }
 
 // sortTerms returns the offsets at which a term of "order by", or an argument of min or max, may end.

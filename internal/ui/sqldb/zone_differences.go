@@ -18,8 +18,20 @@ const (
 	minusMarker  = "minus"
 )
 
-// joinDifferences returns the SQL with these calls.
-func joinDifferences(sql string) string {
+// joinDifferences returns the SQL with these calls. It leaves SQL alone that uses the text of a difference as a column's name.
+func (s *statement) joinDifferences(sql string) string {
+	if s.db.zone.isUTC() {
+		return sql
+	}
+	if joined := withDaysFunction(sql); joined != sql {
+		if _, err := s.db.bytecode(joined); err == nil {
+			return joined
+		}
+	}
+	return sql
+}
+
+func withDaysFunction(sql string) string {
 	statements, _ := split(sql)
 	ts := statements[0]
 	isCall := func(i int) bool { return ts.get(i).is("julianday") && ts.get(i+1).is("(") }
@@ -31,7 +43,11 @@ func joinDifferences(sql string) string {
 		return sql[ts[open+1].at:ts[:end].end()]
 	}
 	for first := range ts {
-		if !isCall(first) || ts.get(first-1).is("-") || bindsTighter(ts.get(first-1)) {
+		before := ts.get(first - 1)
+		if before.is("+") { // it may be a sign
+			before = ts.get(first - 2)
+		}
+		if !isCall(first) || before.is("-") || bindsTighter(before) {
 			continue
 		}
 		minus := ts.closing(first+1) + 1
@@ -40,7 +56,7 @@ func joinDifferences(sql string) string {
 		}
 		if end := ts.closing(minus + 2); !bindsTighter(ts.get(end + 1)) {
 			call := daysFunction + "(" + arguments(first+1, minus-1) + ", '" + minusMarker + "', " + arguments(minus+2, end)
-			return joinDifferences(sql[:ts[first].at] + call + sql[ts[end].at:])
+			return withDaysFunction(sql[:ts[first].at] + call + sql[ts[end].at:])
 		}
 	}
 	return sql

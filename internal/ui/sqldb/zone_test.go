@@ -134,6 +134,8 @@ func TestTimesCompareAndSortAsMomentsInTheRepeatedHour(t *testing.T) {
 			"select p from t group by x order by x desc limit 2":                                         "5 4",
 			"select rank() over (order by x) from t order by p":                                          "1 2 3 4 5",
 			"select p from (select p, max(x) from t where p < 5)":                                        "4",
+			"select max(x) like '%+01:00' from t where p < 5 having max(x) is not null":                  "1",
+			"select p from t group by p having max(x) is not null order by max(x)":                       "1 2 3 4 5",
 			"select p from t where x > datetime('2026-10-24T01:11Z', '+24 hours')":                       "5",
 			"select p from t where x between '2026-10-25 02:50:00' and '2026-10-25 03:00:00' order by p": "3 4 5",
 			"select count(*) from t a, t b where a.x < b.x and a.p < b.p":                                "10",
@@ -163,15 +165,32 @@ func TestADifferenceOfTimesIsTheTimeThatHasPassed(t *testing.T) {
 		"julianday('2026-10-25 12:00') - julianday('2026-10-25')":                               "0.5",
 		"1 - julianday('2026-01-01') - julianday('2026-01-01') < -1e6":                          "1",
 		"julianday('2026-01-01') - julianday('2026-01-01') * 0 > 1e6":                           "1",
+		"2 * +julianday('2026-01-01') - julianday('2026-01-01') > 1e6":                          "1",
 		"julianday() - julianday('now'), julianday(null) - julianday()":                         "0 <nil>",
 	} {
 		f.want("select "+expression, want)
 	}
+	const hours = "round(24 * (julianday('2026-10-26 00:00') - julianday(start)))"
+	f.want("create table d(start, hours as ("+hours+")); insert into d values ('2026-10-25 00:00'); select hours from d", "25")
+	f.want("values ("+strings.Replace(hours, "start", "'2026-10-25 00:00'", 1)+")", "25")
 	f.want("select max(julianday(date(_time))) - min(julianday(date(_time))) from events", "0")
 	f.wantWarning("select 1 from events order by julianday(_time)", "counts on the clock")
 	f.addAt("2026-12-01T12:00:00Z")
 	f.want("select position from events where position != 2 order by julianday(_time)", "1", "3")
 	f.wantWarning("select max(julianday(_time)) - min(julianday(_time)) from events where position != 2", "counts on the clock")
+}
+
+func TestAZoneChangesNoNameAndNoOtherCollation(t *testing.T) {
+	f := setup(t, inZone("Europe/Berlin"))
+	f.addAt("2026-10-24T00:55:00Z", "2026-10-24T12:55:00Z")
+	const span = "julianday(max(_time)) - julianday(min(_time))"
+	for _, kind := range []string{"table", "temp table", "view"} {
+		name := strings.ReplaceAll(kind, " ", "_") + "_1"
+		f.want(`create `+kind+` `+name+` as select max(_time), `+span+`, e.position collate nocase from events e;
+			select "max(_time)", "`+span+`", position > 0 from `+name, "2026-10-24 14:55:00 0.5 1")
+	}
+	f.want(`select "`+span+`" from (select `+span+` from events)`, "0.5")
+	f.want("select count(*) from events where iif(datetime(_time) > datetime('2026-01-01'), 'A', '') = 'a' collate nocase", "2")
 }
 
 func TestClocksOfOtherZonesChangeToo(t *testing.T) {

@@ -8,39 +8,44 @@ import (
 )
 
 // adaptToZone returns a statement's SQL with the differences joined. The select of a new view also gets its collations,
-// since the statements that read the view cannot change its text.
+// since the statements that read the view cannot change its text. No addition becomes a part of a new column's name.
 func (s *statement) adaptToZone(sql string) string {
-	if s.db.zone.isUTC() {
-		return sql
+	start := s.words.definition()
+	if s.db.zone.isUTC() || start < 0 {
+		return s.joinDifferences(sql)
 	}
-	statements, _ := split(sql)
-	ts := statements[0]
-	as := slices.IndexFunc(ts, func(t token) bool { return t.is("as") })
-	if !ts[0].is("create") || as < 0 || !ts[1:min(3, as)].has("view") {
-		return joinDifferences(sql)
-	}
-	head, query := sql[:ts[:as].end()], sql[ts[as+1].at:]
+	head, query := s.script[s.words[0].at:s.words[start].at], s.script[s.words[start].at:s.words.end()]
 	code, err := s.db.bytecode(query)
 	if err != nil { // a view may name a table that does not exist yet
-		return joinDifferences(sql)
+		return s.joinDifferences(sql)
 	}
 	adapted, _ := s.collate(query, s.usesOf(code))
-	adapted = joinDifferences(adapted)
-	if adapted != query && !ts[as-1].is(")") {
-		head += s.columnList(query)
+	adapted = s.joinDifferences(adapted)
+	if names := s.columnList(query); names != s.columnList(adapted) {
+		adapted = "with edri_rows(" + names + ") as (" + adapted + ") select * from edri_rows"
 	}
-	return head + " as " + adapted
+	return head + adapted
 }
 
-// columnList returns the names of a query's columns in parentheses, so that no addition becomes a part of a name.
-func (s *statement) columnList(query string) string {
-	columns, err := s.describe(query)
-	if err != nil {
-		return ""
+// definition returns the index at which the select of a new view or table begins, or -1.
+func (ts tokens) definition() int {
+	kind := ts.get(1)
+	if kind.is("temp", "temporary") {
+		kind = ts.get(2)
 	}
+	as := slices.IndexFunc(ts, func(t token) bool { return t.is("as") })
+	if !ts[0].is("create") || !kind.is("view", "table") || !ts.get(as+1).is("select", "with", "values") {
+		return -1
+	}
+	return as + 1
+}
+
+// columnList returns the names that a view or a table takes from a query.
+func (s *statement) columnList(query string) string {
+	columns, _ := s.describe("select * from (" + query + ")") // the query has been compiled before
 	var names []string
 	for _, c := range columns {
 		names = append(names, sqlite3.QuoteIdentifier(c.Name))
 	}
-	return "(" + strings.Join(names, ", ") + ")"
+	return strings.Join(names, ", ")
 }
