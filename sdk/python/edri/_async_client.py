@@ -7,12 +7,12 @@ import base64
 import os
 import secrets
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ._asyncio import OnLoop, PerLoop
 from ._batch import Batcher
-from ._caller import AsyncTunnel, OnRestart
+from ._caller import AsyncTunnel
 from ._calls import EventCalls
 from ._calls_define import DefiningCalls
 from ._calls_keys import KeyCalls
@@ -99,7 +99,7 @@ class AsyncClient(Calls):
         key: str = "",
         kept: bool = False,
         timeout: Seconds | None = 30,
-        on_restart: OnRestart | None = None,
+        on_restart: Callable[[int], object] | None = None,
     ) -> AsyncTunnel:
         """Opens a tunnel with an event. It returns before a handler attaches, which must be within timeout.
 
@@ -112,7 +112,9 @@ class AsyncClient(Calls):
         request = opening(event, self._source, stream, kept, timeout)
         return await open_tunnel(self._transport, request, key, 0, on_restart)
 
-    async def attach_tunnel(self, key: str, *, after: int = 0, on_restart: OnRestart | None = None) -> AsyncTunnel:
+    async def attach_tunnel(
+        self, key: str, *, after: int = 0, on_restart: Callable[[int], object] | None = None
+    ) -> AsyncTunnel:
         """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after.
 
         on_restart: As for open_tunnel.
@@ -140,7 +142,7 @@ def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: Seco
 
 
 async def open_tunnel(
-    transport: Transport, request: Message, key: str, after: int, on_restart: OnRestart | None
+    transport: Transport, request: Message, key: str, after: int, on_restart: Callable[[int], object] | None
 ) -> AsyncTunnel:
     key, ticket = key or secrets.token_hex(16), base64.b64encode(os.urandom(16)).decode()
     opened = await transport.ask("Tunnels/Open", {**request, "key": key, "ticket": ticket}, Tries(transport.timeout))

@@ -8,7 +8,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Sequ
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._async_client import Calls, opening
-from ._blocking import OnRestart, Tunnel, consume
+from ._blocking import Tunnel, consume
 from ._effects import Handler
 from ._io import Blocking, finish, iterate
 from ._options import checked
@@ -179,11 +179,11 @@ class Client:
         consume(self._transport, runner, concurrency, in_seconds(timeout), stop or threading.Event())
 
     def open_tunnel(
-        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: Seconds | None = 30, on_restart: OnRestart | None = None
+        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: Seconds | None = 30, on_restart: Callable[[int], object] | None = None
     ) -> Tunnel:
         """Opens a tunnel with an event. See AsyncClient.open_tunnel."""
         return Tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0, on_restart)
 
-    def attach_tunnel(self, key: str, *, after: int = 0, on_restart: OnRestart | None = None) -> Tunnel:
+    def attach_tunnel(self, key: str, *, after: int = 0, on_restart: Callable[[int], object] | None = None) -> Tunnel:
         """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after."""
         return Tunnel(self._transport, {}, key, after, on_restart)

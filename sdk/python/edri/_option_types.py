@@ -155,7 +155,6 @@ _BY_ANNOTATION: dict[str, Rule] = {
     "Delivery": having("event", "pass the handler's Delivery"),
     "Handler": _function,
     "M": _function,
-    "OnRestart": _function,
     "Queue": having("at_once", "pass the result of app.queue(name, ...)"),
     "RetryPolicy": having("attempts", "pass an edri.RetryPolicy"),
     "Target": having("push", "pass an edri.Target"),

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import base64
 from collections import deque
-from collections.abc import Sequence
 from typing import Any
 
 from ._effects import Delivery
 from ._errors import Error
 from ._json import from_json
 from ._ops import Append, CheckStream, Delete, Put
+from ._options import checked
 from ._parts import MAX_LINE_BYTES, Outbox, encode_line
-from ._rules import integer
 from ._tunnel import End, decode_file, encode_message
 from ._values import Message
 from ._writes import worker_effects
@@ -67,8 +66,9 @@ class HandlerTunnel(End):
             self._output_ended = True
             self._outbox.send("end", {"id": self._id})
 
+    @checked
     async def commit(
-        self, *effects: Append | CheckStream | Put | Delete, replies: Sequence[Any] = (), through: int | None = None
+        self, *effects: Append | CheckStream | Put | Delete, replies: object = (), through: int | None = None
     ) -> None:
         """Queues a commit of effects. If the cluster refuses it, the attempt fails.
 
@@ -116,10 +116,9 @@ class HandlerTunnel(End):
     def _covered(self, through: int | None) -> int:
         """Returns the last message that a commit covers."""
         if through is not None:
-            number: int = integer(through, "through")
-            if not 0 <= number <= self._read:
-                raise ValueError(f"through is {number}, but the last message that was received is {self._read}")
-            return number
+            if not 0 <= through <= self._read:
+                raise ValueError(f"through is {through}, but the last message that was received is {self._read}")
+            return through
         if self._strict and self._read_before > self._committed[0]:
             self._refusal = Error(
                 "invalid",
