@@ -15,8 +15,8 @@ const maxLossAlarms = 20
 
 // lossAlarms returns the alarms about events that retention has deleted too early. They are read from the replicated
 // state. So every node has them, also without a leader and while the cluster is paused.
-func (n *Node) lossAlarms() (alarms []string) {
-	v := n.View()
+func lossAlarms(view func() *core.View) (alarms []string) {
+	v := view()
 	defer v.Close()
 	for list, err := range v.RecordedLosses(core.LossQuery{OnlyAlarms: true}) {
 		switch {

@@ -92,7 +92,7 @@ func (n *Node) Status() (Status, error) {
 	if s.Paused {
 		s.Alarms = append(s.Alarms, errPaused.Message)
 	}
-	s.Alarms = append(s.Alarms, n.lossAlarms()...)
+	s.Alarms = append(s.Alarms, lossAlarms(n.View)...)
 	s.Scrub, s.WindowAge = n.repair.scrub.status(), n.windowAge()
 	if err := n.Ready(); err != nil {
 		s.NotReady = err.Error()
