@@ -116,7 +116,7 @@ func TestOperationsWithinOthersNeedTheirOwnRights(t *testing.T) {
 			name, both := string(field.Name())+" with "+first, []string{sampleOp(operations.ByName(protoreflect.Name(first))), sampleOp(field)}
 			switch field.Number() {
 			case ops.ClaimRequest, ops.AttachTunnel: // they need the right to consume, as settle does
-			case ops.Receive, ops.WithdrawRequest: // they are for links, not for workers
+			case ops.Receive, ops.WithdrawRequest, ops.DismissLinkLosses: // they are for links, not for workers
 				if code, answer := g.commit(access.Worker, both...); code != "permission_denied" && !strings.Contains(answer, "must stand first") {
 					t.Errorf("%s: the answer is %s, want a refusal", name, answer)
 				}
