@@ -11,7 +11,7 @@ import ssl
 import sys
 import time
 from collections import deque
-from collections.abc import AsyncGenerator, Awaitable, Generator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 from contextlib import AbstractAsyncContextManager, suppress
 from typing import Any, Protocol, TypeVar, cast
 
@@ -37,6 +37,10 @@ class Connection(Protocol):
     def is_open(self) -> bool: ...
 
     def close(self) -> None: ...
+
+
+Receiver = Callable[[Connection, float], Awaitable["bytes | None"]]
+"""Stands in for Connection.receive. It may return None before the timeout, and is then called again."""
 
 
 class IO(Protocol):

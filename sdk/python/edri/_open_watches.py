@@ -7,15 +7,12 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 from ._errors import Error
-from ._io import Connection
+from ._io import Connection, Receiver
 from ._process import this_process
 from ._tries import Tries
-
-if TYPE_CHECKING:
-    from ._transport import Receiver
 
 T = TypeVar("T")
 

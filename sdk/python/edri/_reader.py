@@ -17,9 +17,10 @@ from ._defaults import Following
 from ._epochs import stream_name
 from ._errors import Error
 from ._http import Response
+from ._io import Receiver
 from ._json import from_json
 from ._older_nodes import skip_older_node
-from ._transport import Attempt, Receiver, Transport, Tries
+from ._transport import Attempt, Transport, Tries
 from ._values import Batch, Message, Recorded
 from ._warnings import warn
 

@@ -15,7 +15,7 @@ from ._distance import Chooser, least_patience
 from ._epochs import Epochs
 from ._errors import Error, LevelTooLow, OutcomeUnknown
 from ._http import Response, request
-from ._io import IO, UNLIMITED, Connection
+from ._io import IO, UNLIMITED, Connection, Receiver
 from ._node_monitor import stop_watching, watching
 from ._open_watches import OpenWatches
 from ._plain import to_plain
@@ -25,8 +25,6 @@ from ._tries import RETRYABLE, Tries as Tries
 from ._values import Message
 
 T = TypeVar("T")
-Receiver = Callable[[Connection, float], Awaitable["bytes | None"]]
-"""Stands in for Connection.receive. It may return None before the timeout, and is then called again."""
 
 logger = logging.getLogger("edri")
 
