@@ -7,6 +7,7 @@
 //	Events         commits, reads and tails; lists of streams and producers
 //	Commits        several commits of one session in one request
 //	Subscriptions  subscriptions, their deliveries and their dead letters
+//	Losses         the events that subscriptions and links have lost
 //	Requests       requests and their responses
 //	Tunnels        tunnels, and the stream of their packets
 //	TunnelOutput   the stored replies of a kept tunnel, for its retried handler
