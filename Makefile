@@ -243,6 +243,8 @@ soak: ## Run the long campaigns: older releases, faults, damage, simulated clust
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./internal/ui/sqldb ./cmd/edri
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./workflows/internal/simulator
+	$(GO) test -count=20 -timeout 3h -run ARefusedStart ./consensus
+	$(GO) test -count=20 -timeout 3h -run ACloneStops ./consensus
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run TheArchiveRestores ./consensus -sim.seeds 5000
