@@ -171,6 +171,7 @@ type linkPage struct {
 	linkRow
 	Settings explain.Facts
 	Picture  linkPicture
+	Losses   []lossCard
 }
 
 func loadLink(v *visit) (any, error) {
@@ -180,5 +181,5 @@ func loadLink(v *visit) (any, error) {
 	}
 	v.Title = l.Name
 	row := newLinkRow(l)
-	return linkPage{row, explain.LinkSettings(l), drawLinks([]linkRow{row})}, nil
+	return linkPage{row, explain.LinkSettings(l), drawLinks([]linkRow{row}), v.losses("link", l.Name)}, nil
 }

@@ -14,8 +14,8 @@ type lossCard struct {
 	Text, Dismiss string
 }
 
-// Losses returns the losses of a subscription or link. It ignores errors, because older nodes have no such list.
-func (v *visit) Losses(kind, name string) (cards []lossCard) {
+// losses returns the losses of a subscription or link. It ignores errors, because older nodes have no such list.
+func (v *visit) losses(kind, name string) (cards []lossCard) {
 	for l, err := range v.client.Losses(v.ctx, client.LossQuery{Kind: kind, Name: name}) {
 		if err == nil {
 			dismiss := shell.Edri("losses dismiss", kind, name, strconv.FormatUint(l.Number, 10))

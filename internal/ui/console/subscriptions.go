@@ -70,6 +70,7 @@ type subscriptionPage struct {
 	subscriptionState
 	Settings explain.Facts
 	Waiting  []pendingRow
+	Losses   []lossCard
 	// Blocker is the oldest pending event if it fails or stops the subscription. BlockerType is its type.
 	Blocker     *pendingRow
 	BlockerType string
@@ -104,6 +105,7 @@ func loadSubscription(v *visit) (any, error) {
 	v.Title = s.Name
 	p := &subscriptionPage{subscriptionState: newSubscriptionState(s), Settings: explain.SubscriptionSettings(s)}
 	p.Settings = slices.DeleteFunc(p.Settings, func(f explain.Fact) bool { return f.Name == "warning" || f.Name == "target error" }) // these are alarms
+	p.Losses = v.losses("subscription", s.Name)
 	if s.Backlog != nil {
 		for _, e := range s.Backlog.Pending {
 			p.Waiting = append(p.Waiting, pendingRow{e, explain.PendingState(e)})
