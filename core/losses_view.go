@@ -18,9 +18,9 @@ type LossList struct {
 
 // LossQuery selects recorded losses. The zero value selects all.
 type LossQuery struct {
-	Object     Object
-	Name       string
-	OnlyAlarms bool
+	Object     Object // Subscriptions or Links; empty for both
+	Name       string // of one subscription or link; empty for all
+	OnlyAlarms bool   // leaves out the losses that raise no alarm
 	After      []byte // the Place of the last list that the caller has
 }
 
