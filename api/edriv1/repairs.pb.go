@@ -29,6 +29,7 @@ type PreviewRepairRequest struct {
 	//
 	//	*PreviewRepairRequest_Retry
 	//	*PreviewRepairRequest_Reset_
+	//	*PreviewRepairRequest_Bulk
 	Repair        isPreviewRepairRequest_Repair `protobuf_oneof:"repair"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -89,6 +90,15 @@ func (x *PreviewRepairRequest) GetReset_() *ResetRun {
 	return nil
 }
 
+func (x *PreviewRepairRequest) GetBulk() *StartBulkRepair {
+	if x != nil {
+		if x, ok := x.Repair.(*PreviewRepairRequest_Bulk); ok {
+			return x.Bulk
+		}
+	}
+	return nil
+}
+
 type isPreviewRepairRequest_Repair interface {
 	isPreviewRepairRequest_Repair()
 }
@@ -102,9 +112,16 @@ type PreviewRepairRequest_Reset_ struct {
 	Reset_ *ResetRun `protobuf:"bytes,2,opt,name=reset,proto3,oneof"`
 }
 
+type PreviewRepairRequest_Bulk struct {
+	// The answer then has only the field bulk.
+	Bulk *StartBulkRepair `protobuf:"bytes,3,opt,name=bulk,proto3,oneof"`
+}
+
 func (*PreviewRepairRequest_Retry) isPreviewRepairRequest_Repair() {}
 
 func (*PreviewRepairRequest_Reset_) isPreviewRepairRequest_Repair() {}
+
+func (*PreviewRepairRequest_Bulk) isPreviewRepairRequest_Repair() {}
 
 type RepairPreview struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -117,7 +134,8 @@ type RepairPreview struct {
 	// All risks, accepted or not.
 	Risks []*RepairRisk `protobuf:"bytes,4,rep,name=risks,proto3" json:"risks,omitempty"`
 	// False if the node is too old to know risks. It then ignores accept and strict.
-	ChecksRisks   bool `protobuf:"varint,5,opt,name=checks_risks,json=checksRisks,proto3" json:"checks_risks,omitempty"`
+	ChecksRisks   bool         `protobuf:"varint,5,opt,name=checks_risks,json=checksRisks,proto3" json:"checks_risks,omitempty"`
+	Bulk          *BulkPreview `protobuf:"bytes,6,opt,name=bulk,proto3" json:"bulk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -187,6 +205,278 @@ func (x *RepairPreview) GetChecksRisks() bool {
 	return false
 }
 
+func (x *RepairPreview) GetBulk() *BulkPreview {
+	if x != nil {
+		return x.Bulk
+	}
+	return nil
+}
+
+// BulkPreview tells what a bulk repair would do.
+type BulkPreview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The runs that it selects.
+	Runs uint64 `protobuf:"varint,1,opt,name=runs,proto3" json:"runs,omitempty"`
+	// Limits the repair to these runs. Absent if the cluster's feature level allows no cut-off.
+	Cutoff *BulkCutoff `protobuf:"bytes,2,opt,name=cutoff,proto3" json:"cutoff,omitempty"`
+	// Only of a dismissal: the work that the runs have left undone. Each count is a number of runs.
+	Unfinished []*UnfinishedWork `protobuf:"bytes,3,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
+	// The other fields are only of a retry. The leader checks runs for a few seconds, and counts those.
+	Checked uint64 `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
+	// Each checked run continues from its failure, starts over, or needs a repair of its own.
+	Continuing   uint64 `protobuf:"varint,5,opt,name=continuing,proto3" json:"continuing,omitempty"`
+	StartingOver uint64 `protobuf:"varint,6,opt,name=starting_over,json=startingOver,proto3" json:"starting_over,omitempty"`
+	Refused      uint64 `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
+	// Why one of the refused runs needs a repair of its own, for people.
+	Refusal string `protobuf:"bytes,8,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// The runs that would continue or start over, but have a risk that the request does not accept.
+	Skipped uint64 `protobuf:"varint,9,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The runs that would repeat work after their compensations have run.
+	Compensated uint64 `protobuf:"varint,10,opt,name=compensated,proto3" json:"compensated,omitempty"`
+	// The steps that have run as these compensations, as far as they are known.
+	Compensations []string        `protobuf:"bytes,11,rep,name=compensations,proto3" json:"compensations,omitempty"`
+	Steps         []*RepeatedStep `protobuf:"bytes,12,rep,name=steps,proto3" json:"steps,omitempty"`
+	Risks         []*BulkRisk     `protobuf:"bytes,13,rep,name=risks,proto3" json:"risks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BulkPreview) Reset() {
+	*x = BulkPreview{}
+	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BulkPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BulkPreview) ProtoMessage() {}
+
+func (x *BulkPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BulkPreview.ProtoReflect.Descriptor instead.
+func (*BulkPreview) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *BulkPreview) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetCutoff() *BulkCutoff {
+	if x != nil {
+		return x.Cutoff
+	}
+	return nil
+}
+
+func (x *BulkPreview) GetUnfinished() []*UnfinishedWork {
+	if x != nil {
+		return x.Unfinished
+	}
+	return nil
+}
+
+func (x *BulkPreview) GetChecked() uint64 {
+	if x != nil {
+		return x.Checked
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetContinuing() uint64 {
+	if x != nil {
+		return x.Continuing
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetStartingOver() uint64 {
+	if x != nil {
+		return x.StartingOver
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetRefused() uint64 {
+	if x != nil {
+		return x.Refused
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *BulkPreview) GetSkipped() uint64 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetCompensated() uint64 {
+	if x != nil {
+		return x.Compensated
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetCompensations() []string {
+	if x != nil {
+		return x.Compensations
+	}
+	return nil
+}
+
+func (x *BulkPreview) GetSteps() []*RepeatedStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *BulkPreview) GetRisks() []*BulkRisk {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+// RepeatedStep counts the runs in which a step would run again.
+type RepeatedStep struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Runs  uint64                 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	// The step gets a new effect id, so a service would do its work again.
+	NewId         bool `protobuf:"varint,3,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepeatedStep) Reset() {
+	*x = RepeatedStep{}
+	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepeatedStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepeatedStep) ProtoMessage() {}
+
+func (x *RepeatedStep) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepeatedStep.ProtoReflect.Descriptor instead.
+func (*RepeatedStep) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RepeatedStep) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RepeatedStep) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+func (x *RepeatedStep) GetNewId() bool {
+	if x != nil {
+		return x.NewId
+	}
+	return false
+}
+
+// BulkRisk counts the runs that have one kind of risk, accepted or not.
+type BulkRisk struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Example       *RepairRisk            `protobuf:"bytes,1,opt,name=example,proto3" json:"example,omitempty"`
+	Runs          uint64                 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BulkRisk) Reset() {
+	*x = BulkRisk{}
+	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BulkRisk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BulkRisk) ProtoMessage() {}
+
+func (x *BulkRisk) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BulkRisk.ProtoReflect.Descriptor instead.
+func (*BulkRisk) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *BulkRisk) GetExample() *RepairRisk {
+	if x != nil {
+		return x.Example
+	}
+	return nil
+}
+
+func (x *BulkRisk) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
 // What could go wrong in a repair.
 type RepairRisk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -202,7 +492,7 @@ type RepairRisk struct {
 
 func (x *RepairRisk) Reset() {
 	*x = RepairRisk{}
-	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	mi := &file_edriv1_repairs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -214,7 +504,7 @@ func (x *RepairRisk) String() string {
 func (*RepairRisk) ProtoMessage() {}
 
 func (x *RepairRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	mi := &file_edriv1_repairs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -227,7 +517,7 @@ func (x *RepairRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairRisk.ProtoReflect.Descriptor instead.
 func (*RepairRisk) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{2}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RepairRisk) GetKind() string {
@@ -266,7 +556,7 @@ type UndecidedWork struct {
 
 func (x *UndecidedWork) Reset() {
 	*x = UndecidedWork{}
-	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -278,7 +568,7 @@ func (x *UndecidedWork) String() string {
 func (*UndecidedWork) ProtoMessage() {}
 
 func (x *UndecidedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -291,7 +581,7 @@ func (x *UndecidedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndecidedWork.ProtoReflect.Descriptor instead.
 func (*UndecidedWork) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{3}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UndecidedWork) GetName() string {
@@ -325,7 +615,7 @@ type ListFailuresRequest struct {
 
 func (x *ListFailuresRequest) Reset() {
 	*x = ListFailuresRequest{}
-	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -337,7 +627,7 @@ func (x *ListFailuresRequest) String() string {
 func (*ListFailuresRequest) ProtoMessage() {}
 
 func (x *ListFailuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -350,7 +640,7 @@ func (x *ListFailuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailuresRequest.ProtoReflect.Descriptor instead.
 func (*ListFailuresRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListFailuresRequest) GetWorkflow() string {
@@ -380,7 +670,7 @@ type ListFailuresResponse struct {
 
 func (x *ListFailuresResponse) Reset() {
 	*x = ListFailuresResponse{}
-	mi := &file_edriv1_repairs_proto_msgTypes[5]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +682,7 @@ func (x *ListFailuresResponse) String() string {
 func (*ListFailuresResponse) ProtoMessage() {}
 
 func (x *ListFailuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[5]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +695,7 @@ func (x *ListFailuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailuresResponse.ProtoReflect.Descriptor instead.
 func (*ListFailuresResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListFailuresResponse) GetGroups() []*FailureGroup {
@@ -463,7 +753,7 @@ type ForgottenFailures struct {
 
 func (x *ForgottenFailures) Reset() {
 	*x = ForgottenFailures{}
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +765,7 @@ func (x *ForgottenFailures) String() string {
 func (*ForgottenFailures) ProtoMessage() {}
 
 func (x *ForgottenFailures) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +778,7 @@ func (x *ForgottenFailures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgottenFailures.ProtoReflect.Descriptor instead.
 func (*ForgottenFailures) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForgottenFailures) GetWorkflow() string {
@@ -526,7 +816,7 @@ type FailureCount struct {
 
 func (x *FailureCount) Reset() {
 	*x = FailureCount{}
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +828,7 @@ func (x *FailureCount) String() string {
 func (*FailureCount) ProtoMessage() {}
 
 func (x *FailureCount) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +841,7 @@ func (x *FailureCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureCount.ProtoReflect.Descriptor instead.
 func (*FailureCount) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FailureCount) GetWorkflow() string {
@@ -600,14 +890,17 @@ type FailureGroup struct {
 	// When the example failed, in nanoseconds since 1970; 0: its step is being retried.
 	Time int64 `protobuf:"varint,9,opt,name=time,proto3" json:"time,omitempty"`
 	// A few errors of other runs, if their texts differ from the example's.
-	OtherErrors   []string `protobuf:"bytes,10,rep,name=other_errors,json=otherErrors,proto3" json:"other_errors,omitempty"`
+	OtherErrors []string `protobuf:"bytes,10,rep,name=other_errors,json=otherErrors,proto3" json:"other_errors,omitempty"`
+	// The steps at which its runs have failed, the most frequent first. After many failures, or a change of the
+	// leader, the counts may need several calls to add up to runs.
+	Steps         []*FailedStep `protobuf:"bytes,21,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FailureGroup) Reset() {
 	*x = FailureGroup{}
-	mi := &file_edriv1_repairs_proto_msgTypes[8]
+	mi := &file_edriv1_repairs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +912,7 @@ func (x *FailureGroup) String() string {
 func (*FailureGroup) ProtoMessage() {}
 
 func (x *FailureGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[8]
+	mi := &file_edriv1_repairs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +925,7 @@ func (x *FailureGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureGroup.ProtoReflect.Descriptor instead.
 func (*FailureGroup) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FailureGroup) GetId() string {
@@ -712,6 +1005,76 @@ func (x *FailureGroup) GetOtherErrors() []string {
 	return nil
 }
 
+func (x *FailureGroup) GetSteps() []*FailedStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// FailedStep counts the runs of a group that have failed at one step, request or child.
+type FailedStep struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty: the runs have failed outside of any step.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Runs uint64 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	// These runs have run their compensations.
+	Compensated   bool `protobuf:"varint,3,opt,name=compensated,proto3" json:"compensated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailedStep) Reset() {
+	*x = FailedStep{}
+	mi := &file_edriv1_repairs_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailedStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailedStep) ProtoMessage() {}
+
+func (x *FailedStep) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailedStep.ProtoReflect.Descriptor instead.
+func (*FailedStep) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *FailedStep) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *FailedStep) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+func (x *FailedStep) GetCompensated() bool {
+	if x != nil {
+		return x.Compensated
+	}
+	return false
+}
+
 type BulkRepair struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Number   uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -736,13 +1099,14 @@ type BulkRepair struct {
 	Accept []string `protobuf:"bytes,14,rep,name=accept,proto3" json:"accept,omitempty"`
 	// The refused runs that it has skipped for a risk. A run may count for several kinds.
 	Skipped       []*SkippedRuns `protobuf:"bytes,15,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	Cutoff        *BulkCutoff    `protobuf:"bytes,16,opt,name=cutoff,proto3" json:"cutoff,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BulkRepair) Reset() {
 	*x = BulkRepair{}
-	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	mi := &file_edriv1_repairs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +1118,7 @@ func (x *BulkRepair) String() string {
 func (*BulkRepair) ProtoMessage() {}
 
 func (x *BulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	mi := &file_edriv1_repairs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +1131,7 @@ func (x *BulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepair.ProtoReflect.Descriptor instead.
 func (*BulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BulkRepair) GetNumber() uint64 {
@@ -875,6 +1239,13 @@ func (x *BulkRepair) GetSkipped() []*SkippedRuns {
 	return nil
 }
 
+func (x *BulkRepair) GetCutoff() *BulkCutoff {
+	if x != nil {
+		return x.Cutoff
+	}
+	return nil
+}
+
 // The runs that a bulk repair has skipped for one kind of risk.
 type SkippedRuns struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -889,7 +1260,7 @@ type SkippedRuns struct {
 
 func (x *SkippedRuns) Reset() {
 	*x = SkippedRuns{}
-	mi := &file_edriv1_repairs_proto_msgTypes[10]
+	mi := &file_edriv1_repairs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +1272,7 @@ func (x *SkippedRuns) String() string {
 func (*SkippedRuns) ProtoMessage() {}
 
 func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[10]
+	mi := &file_edriv1_repairs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +1285,7 @@ func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRuns.ProtoReflect.Descriptor instead.
 func (*SkippedRuns) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SkippedRuns) GetKind() string {
@@ -949,17 +1320,45 @@ var File_edriv1_repairs_proto protoreflect.FileDescriptor
 
 const file_edriv1_repairs_proto_rawDesc = "" +
 	"\n" +
-	"\x14edriv1/repairs.proto\x12\aedri.v1\x1a\x15edriv1/workflow.proto\"v\n" +
+	"\x14edriv1/repairs.proto\x12\aedri.v1\x1a\x15edriv1/workflow.proto\"\xa6\x01\n" +
 	"\x14PreviewRepairRequest\x12)\n" +
 	"\x05retry\x18\x01 \x01(\v2\x11.edri.v1.RetryRunH\x00R\x05retry\x12)\n" +
-	"\x05reset\x18\x02 \x01(\v2\x11.edri.v1.ResetRunH\x00R\x05resetB\b\n" +
-	"\x06repair\"\xc9\x01\n" +
+	"\x05reset\x18\x02 \x01(\v2\x11.edri.v1.ResetRunH\x00R\x05reset\x12.\n" +
+	"\x04bulk\x18\x03 \x01(\v2\x18.edri.v1.StartBulkRepairH\x00R\x04bulkB\b\n" +
+	"\x06repair\"\xf3\x01\n" +
 	"\rRepairPreview\x12\x18\n" +
 	"\arepeats\x18\x01 \x03(\tR\arepeats\x124\n" +
 	"\tundecided\x18\x02 \x03(\v2\x16.edri.v1.UndecidedWorkR\tundecided\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12)\n" +
 	"\x05risks\x18\x04 \x03(\v2\x13.edri.v1.RepairRiskR\x05risks\x12!\n" +
-	"\fchecks_risks\x18\x05 \x01(\bR\vchecksRisks\"D\n" +
+	"\fchecks_risks\x18\x05 \x01(\bR\vchecksRisks\x12(\n" +
+	"\x04bulk\x18\x06 \x01(\v2\x14.edri.v1.BulkPreviewR\x04bulk\"\xd2\x03\n" +
+	"\vBulkPreview\x12\x12\n" +
+	"\x04runs\x18\x01 \x01(\x04R\x04runs\x12+\n" +
+	"\x06cutoff\x18\x02 \x01(\v2\x13.edri.v1.BulkCutoffR\x06cutoff\x127\n" +
+	"\n" +
+	"unfinished\x18\x03 \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
+	"unfinished\x12\x18\n" +
+	"\achecked\x18\x04 \x01(\x04R\achecked\x12\x1e\n" +
+	"\n" +
+	"continuing\x18\x05 \x01(\x04R\n" +
+	"continuing\x12#\n" +
+	"\rstarting_over\x18\x06 \x01(\x04R\fstartingOver\x12\x18\n" +
+	"\arefused\x18\a \x01(\x04R\arefused\x12\x18\n" +
+	"\arefusal\x18\b \x01(\tR\arefusal\x12\x18\n" +
+	"\askipped\x18\t \x01(\x04R\askipped\x12 \n" +
+	"\vcompensated\x18\n" +
+	" \x01(\x04R\vcompensated\x12$\n" +
+	"\rcompensations\x18\v \x03(\tR\rcompensations\x12+\n" +
+	"\x05steps\x18\f \x03(\v2\x15.edri.v1.RepeatedStepR\x05steps\x12'\n" +
+	"\x05risks\x18\r \x03(\v2\x11.edri.v1.BulkRiskR\x05risks\"M\n" +
+	"\fRepeatedStep\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\x12\x15\n" +
+	"\x06new_id\x18\x03 \x01(\bR\x05newId\"M\n" +
+	"\bBulkRisk\x12-\n" +
+	"\aexample\x18\x01 \x01(\v2\x13.edri.v1.RepairRiskR\aexample\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\"D\n" +
 	"\n" +
 	"RepairRisk\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
@@ -988,7 +1387,7 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
 	"\x04runs\x18\x03 \x01(\x04R\x04runs\x12\x18\n" +
-	"\aalarmed\x18\x04 \x01(\x04R\aalarmed\"\xc4\x02\n" +
+	"\aalarmed\x18\x04 \x01(\x04R\aalarmed\"\xef\x02\n" +
 	"\fFailureGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bworkflow\x18\x02 \x01(\tR\bworkflow\x12\x14\n" +
@@ -1004,7 +1403,13 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"unfinished\x12\x12\n" +
 	"\x04time\x18\t \x01(\x03R\x04time\x12!\n" +
 	"\fother_errors\x18\n" +
-	" \x03(\tR\votherErrors\"\xb0\x03\n" +
+	" \x03(\tR\votherErrors\x12)\n" +
+	"\x05steps\x18\x15 \x03(\v2\x13.edri.v1.FailedStepR\x05steps\"V\n" +
+	"\n" +
+	"FailedStep\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\x12 \n" +
+	"\vcompensated\x18\x03 \x01(\bR\vcompensated\"\xdd\x03\n" +
 	"\n" +
 	"BulkRepair\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1a\n" +
@@ -1025,7 +1430,8 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"refused_id\x18\f \x01(\tR\trefusedId\x12%\n" +
 	"\x0erefused_number\x18\r \x01(\x04R\rrefusedNumber\x12\x16\n" +
 	"\x06accept\x18\x0e \x03(\tR\x06accept\x12.\n" +
-	"\askipped\x18\x0f \x03(\v2\x14.edri.v1.SkippedRunsR\askipped\"]\n" +
+	"\askipped\x18\x0f \x03(\v2\x14.edri.v1.SkippedRunsR\askipped\x12+\n" +
+	"\x06cutoff\x18\x10 \x01(\v2\x13.edri.v1.BulkCutoffR\x06cutoff\"]\n" +
 	"\vSkippedRuns\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\x04R\x04runs\x12\x0e\n" +
@@ -1047,43 +1453,58 @@ func file_edriv1_repairs_proto_rawDescGZIP() []byte {
 	return file_edriv1_repairs_proto_rawDescData
 }
 
-var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_edriv1_repairs_proto_goTypes = []any{
 	(*PreviewRepairRequest)(nil), // 0: edri.v1.PreviewRepairRequest
 	(*RepairPreview)(nil),        // 1: edri.v1.RepairPreview
-	(*RepairRisk)(nil),           // 2: edri.v1.RepairRisk
-	(*UndecidedWork)(nil),        // 3: edri.v1.UndecidedWork
-	(*ListFailuresRequest)(nil),  // 4: edri.v1.ListFailuresRequest
-	(*ListFailuresResponse)(nil), // 5: edri.v1.ListFailuresResponse
-	(*ForgottenFailures)(nil),    // 6: edri.v1.ForgottenFailures
-	(*FailureCount)(nil),         // 7: edri.v1.FailureCount
-	(*FailureGroup)(nil),         // 8: edri.v1.FailureGroup
-	(*BulkRepair)(nil),           // 9: edri.v1.BulkRepair
-	(*SkippedRuns)(nil),          // 10: edri.v1.SkippedRuns
-	(*RetryRun)(nil),             // 11: edri.v1.RetryRun
-	(*ResetRun)(nil),             // 12: edri.v1.ResetRun
-	(*UnfinishedWork)(nil),       // 13: edri.v1.UnfinishedWork
+	(*BulkPreview)(nil),          // 2: edri.v1.BulkPreview
+	(*RepeatedStep)(nil),         // 3: edri.v1.RepeatedStep
+	(*BulkRisk)(nil),             // 4: edri.v1.BulkRisk
+	(*RepairRisk)(nil),           // 5: edri.v1.RepairRisk
+	(*UndecidedWork)(nil),        // 6: edri.v1.UndecidedWork
+	(*ListFailuresRequest)(nil),  // 7: edri.v1.ListFailuresRequest
+	(*ListFailuresResponse)(nil), // 8: edri.v1.ListFailuresResponse
+	(*ForgottenFailures)(nil),    // 9: edri.v1.ForgottenFailures
+	(*FailureCount)(nil),         // 10: edri.v1.FailureCount
+	(*FailureGroup)(nil),         // 11: edri.v1.FailureGroup
+	(*FailedStep)(nil),           // 12: edri.v1.FailedStep
+	(*BulkRepair)(nil),           // 13: edri.v1.BulkRepair
+	(*SkippedRuns)(nil),          // 14: edri.v1.SkippedRuns
+	(*RetryRun)(nil),             // 15: edri.v1.RetryRun
+	(*ResetRun)(nil),             // 16: edri.v1.ResetRun
+	(*StartBulkRepair)(nil),      // 17: edri.v1.StartBulkRepair
+	(*BulkCutoff)(nil),           // 18: edri.v1.BulkCutoff
+	(*UnfinishedWork)(nil),       // 19: edri.v1.UnfinishedWork
 }
 var file_edriv1_repairs_proto_depIdxs = []int32{
-	11, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
-	12, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
-	3,  // 2: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
-	2,  // 3: edri.v1.RepairPreview.risks:type_name -> edri.v1.RepairRisk
-	8,  // 4: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
-	7,  // 5: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
-	9,  // 6: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
-	6,  // 7: edri.v1.ListFailuresResponse.forgotten:type_name -> edri.v1.ForgottenFailures
-	13, // 8: edri.v1.FailureGroup.unfinished:type_name -> edri.v1.UnfinishedWork
-	10, // 9: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
-	0,  // 10: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
-	4,  // 11: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
-	1,  // 12: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
-	5,  // 13: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
-	12, // [12:14] is the sub-list for method output_type
-	10, // [10:12] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	15, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
+	16, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
+	17, // 2: edri.v1.PreviewRepairRequest.bulk:type_name -> edri.v1.StartBulkRepair
+	6,  // 3: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
+	5,  // 4: edri.v1.RepairPreview.risks:type_name -> edri.v1.RepairRisk
+	2,  // 5: edri.v1.RepairPreview.bulk:type_name -> edri.v1.BulkPreview
+	18, // 6: edri.v1.BulkPreview.cutoff:type_name -> edri.v1.BulkCutoff
+	19, // 7: edri.v1.BulkPreview.unfinished:type_name -> edri.v1.UnfinishedWork
+	3,  // 8: edri.v1.BulkPreview.steps:type_name -> edri.v1.RepeatedStep
+	4,  // 9: edri.v1.BulkPreview.risks:type_name -> edri.v1.BulkRisk
+	5,  // 10: edri.v1.BulkRisk.example:type_name -> edri.v1.RepairRisk
+	11, // 11: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
+	10, // 12: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
+	13, // 13: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
+	9,  // 14: edri.v1.ListFailuresResponse.forgotten:type_name -> edri.v1.ForgottenFailures
+	19, // 15: edri.v1.FailureGroup.unfinished:type_name -> edri.v1.UnfinishedWork
+	12, // 16: edri.v1.FailureGroup.steps:type_name -> edri.v1.FailedStep
+	14, // 17: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
+	18, // 18: edri.v1.BulkRepair.cutoff:type_name -> edri.v1.BulkCutoff
+	0,  // 19: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
+	7,  // 20: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
+	1,  // 21: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
+	8,  // 22: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
+	21, // [21:23] is the sub-list for method output_type
+	19, // [19:21] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_repairs_proto_init() }
@@ -1095,6 +1516,7 @@ func file_edriv1_repairs_proto_init() {
 	file_edriv1_repairs_proto_msgTypes[0].OneofWrappers = []any{
 		(*PreviewRepairRequest_Retry)(nil),
 		(*PreviewRepairRequest_Reset_)(nil),
+		(*PreviewRepairRequest_Bulk)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1102,7 +1524,7 @@ func file_edriv1_repairs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_repairs_proto_rawDesc), len(file_edriv1_repairs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

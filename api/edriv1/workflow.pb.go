@@ -349,7 +349,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -1942,7 +1942,9 @@ type StartBulkRepair struct {
 	Dismiss bool   `protobuf:"varint,3,opt,name=dismiss,proto3" json:"dismiss,omitempty"`
 	Note    string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
 	// The kinds of risks that it takes: see RepairRisk. It skips a run with any other. From feature level 6 on.
-	Accept        []string `protobuf:"bytes,5,rep,name=accept,proto3" json:"accept,omitempty"`
+	Accept []string `protobuf:"bytes,5,rep,name=accept,proto3" json:"accept,omitempty"`
+	// Leaves out the runs that have failed after this point. From feature level 7 on.
+	Cutoff        *BulkCutoff `protobuf:"bytes,6,opt,name=cutoff,proto3" json:"cutoff,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2012,6 +2014,68 @@ func (x *StartBulkRepair) GetAccept() []string {
 	return nil
 }
 
+func (x *StartBulkRepair) GetCutoff() *BulkCutoff {
+	if x != nil {
+		return x.Cutoff
+	}
+	return nil
+}
+
+// BulkCutoff is a point in the cluster's history. BulkPreview has the one that selects the previewed runs.
+type BulkCutoff struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The last stamp that is included, in nanoseconds since 1970.
+	Stamp int64 `protobuf:"varint,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	// The last position that is included, among the events with exactly that stamp; 0: all of them.
+	Position      uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BulkCutoff) Reset() {
+	*x = BulkCutoff{}
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BulkCutoff) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BulkCutoff) ProtoMessage() {}
+
+func (x *BulkCutoff) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BulkCutoff.ProtoReflect.Descriptor instead.
+func (*BulkCutoff) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *BulkCutoff) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *BulkCutoff) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
 type BulkRepairStarted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -2021,7 +2085,7 @@ type BulkRepairStarted struct {
 
 func (x *BulkRepairStarted) Reset() {
 	*x = BulkRepairStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2097,7 @@ func (x *BulkRepairStarted) String() string {
 func (*BulkRepairStarted) ProtoMessage() {}
 
 func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2110,7 @@ func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepairStarted.ProtoReflect.Descriptor instead.
 func (*BulkRepairStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BulkRepairStarted) GetNumber() uint64 {
@@ -2067,7 +2131,7 @@ type StopBulkRepair struct {
 
 func (x *StopBulkRepair) Reset() {
 	*x = StopBulkRepair{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2143,7 @@ func (x *StopBulkRepair) String() string {
 func (*StopBulkRepair) ProtoMessage() {}
 
 func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2156,7 @@ func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopBulkRepair.ProtoReflect.Descriptor instead.
 func (*StopBulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StopBulkRepair) GetWorkflow() string {
@@ -2159,7 +2223,7 @@ type AdvanceRun struct {
 
 func (x *AdvanceRun) Reset() {
 	*x = AdvanceRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2171,7 +2235,7 @@ func (x *AdvanceRun) String() string {
 func (*AdvanceRun) ProtoMessage() {}
 
 func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2248,7 @@ func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRun.ProtoReflect.Descriptor instead.
 func (*AdvanceRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AdvanceRun) GetId() string {
@@ -2341,7 +2405,7 @@ type UnfinishedWork struct {
 
 func (x *UnfinishedWork) Reset() {
 	*x = UnfinishedWork{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2417,7 @@ func (x *UnfinishedWork) String() string {
 func (*UnfinishedWork) ProtoMessage() {}
 
 func (x *UnfinishedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2430,7 @@ func (x *UnfinishedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnfinishedWork.ProtoReflect.Descriptor instead.
 func (*UnfinishedWork) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnfinishedWork) GetKind() string {
@@ -2400,7 +2464,7 @@ type UnreadSignals struct {
 
 func (x *UnreadSignals) Reset() {
 	*x = UnreadSignals{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2476,7 @@ func (x *UnreadSignals) String() string {
 func (*UnreadSignals) ProtoMessage() {}
 
 func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2489,7 @@ func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadSignals.ProtoReflect.Descriptor instead.
 func (*UnreadSignals) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UnreadSignals) GetName() string {
@@ -2452,7 +2516,7 @@ type RunBlock struct {
 
 func (x *RunBlock) Reset() {
 	*x = RunBlock{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2464,7 +2528,7 @@ func (x *RunBlock) String() string {
 func (*RunBlock) ProtoMessage() {}
 
 func (x *RunBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2477,7 +2541,7 @@ func (x *RunBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBlock.ProtoReflect.Descriptor instead.
 func (*RunBlock) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RunBlock) GetReason() string {
@@ -2530,7 +2594,7 @@ type RunRecord struct {
 
 func (x *RunRecord) Reset() {
 	*x = RunRecord{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2606,7 @@ func (x *RunRecord) String() string {
 func (*RunRecord) ProtoMessage() {}
 
 func (x *RunRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2619,7 @@ func (x *RunRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRecord.ProtoReflect.Descriptor instead.
 func (*RunRecord) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RunRecord) GetEntry() uint64 {
@@ -2838,7 +2902,7 @@ type AskPermit struct {
 
 func (x *AskPermit) Reset() {
 	*x = AskPermit{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2914,7 @@ func (x *AskPermit) String() string {
 func (*AskPermit) ProtoMessage() {}
 
 func (x *AskPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2927,7 @@ func (x *AskPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskPermit.ProtoReflect.Descriptor instead.
 func (*AskPermit) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AskPermit) GetSeq() uint64 {
@@ -2910,7 +2974,7 @@ type RunSend struct {
 
 func (x *RunSend) Reset() {
 	*x = RunSend{}
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +2986,7 @@ func (x *RunSend) String() string {
 func (*RunSend) ProtoMessage() {}
 
 func (x *RunSend) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +2999,7 @@ func (x *RunSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend.ProtoReflect.Descriptor instead.
 func (*RunSend) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RunSend) GetSeq() uint64 {
@@ -3011,7 +3075,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3087,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3100,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -3067,7 +3131,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3143,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3156,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -3149,7 +3213,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3225,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3238,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -3233,7 +3297,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3245,7 +3309,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3322,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -3299,7 +3363,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3311,7 +3375,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3324,7 +3388,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -3352,7 +3416,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[34]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3428,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[34]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3441,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -3421,7 +3485,7 @@ type EndRun struct {
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[35]
+	mi := &file_edriv1_workflow_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3497,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[35]
+	mi := &file_edriv1_workflow_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3510,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -3516,7 +3580,7 @@ type WorkflowDefined struct {
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[36]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3528,7 +3592,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[36]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3605,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -3571,7 +3635,7 @@ type RunStarted struct {
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[37]
+	mi := &file_edriv1_workflow_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3647,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[37]
+	mi := &file_edriv1_workflow_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3660,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -3630,7 +3694,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[38]
+	mi := &file_edriv1_workflow_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3642,7 +3706,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[38]
+	mi := &file_edriv1_workflow_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3655,7 +3719,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -3678,7 +3742,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[39]
+	mi := &file_edriv1_workflow_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3690,7 +3754,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[39]
+	mi := &file_edriv1_workflow_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +3767,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -3739,7 +3803,7 @@ type RunSend_Later struct {
 
 func (x *RunSend_Later) Reset() {
 	*x = RunSend_Later{}
-	mi := &file_edriv1_workflow_proto_msgTypes[41]
+	mi := &file_edriv1_workflow_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3751,7 +3815,7 @@ func (x *RunSend_Later) String() string {
 func (*RunSend_Later) ProtoMessage() {}
 
 func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[41]
+	mi := &file_edriv1_workflow_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3764,7 +3828,7 @@ func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend_Later.ProtoReflect.Descriptor instead.
 func (*RunSend_Later) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29, 0}
 }
 
 func (x *RunSend_Later) GetStream() string {
@@ -3949,13 +4013,18 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"DismissRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
-	"\x04note\x18\x03 \x01(\tR\x04note\"\x89\x01\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\"\xb6\x01\n" +
 	"\x0fStartBulkRepair\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x18\n" +
 	"\adismiss\x18\x03 \x01(\bR\adismiss\x12\x12\n" +
 	"\x04note\x18\x04 \x01(\tR\x04note\x12\x16\n" +
-	"\x06accept\x18\x05 \x03(\tR\x06accept\"+\n" +
+	"\x06accept\x18\x05 \x03(\tR\x06accept\x12+\n" +
+	"\x06cutoff\x18\x06 \x01(\v2\x13.edri.v1.BulkCutoffR\x06cutoff\">\n" +
+	"\n" +
+	"BulkCutoff\x12\x14\n" +
+	"\x05stamp\x18\x01 \x01(\x03R\x05stamp\x12\x1a\n" +
+	"\bposition\x18\x02 \x01(\x04R\bposition\"+\n" +
 	"\x11BulkRepairStarted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"D\n" +
 	"\x0eStopBulkRepair\x12\x1a\n" +
@@ -4130,7 +4199,7 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_edriv1_workflow_proto_goTypes = []any{
 	(RunStatus)(0),                   // 0: edri.v1.RunStatus
 	(WorkflowAttribute_Type)(0),      // 1: edri.v1.WorkflowAttribute.Type
@@ -4158,34 +4227,35 @@ var file_edriv1_workflow_proto_goTypes = []any{
 	(*DismissForgottenFailures)(nil), // 23: edri.v1.DismissForgottenFailures
 	(*DismissRun)(nil),               // 24: edri.v1.DismissRun
 	(*StartBulkRepair)(nil),          // 25: edri.v1.StartBulkRepair
-	(*BulkRepairStarted)(nil),        // 26: edri.v1.BulkRepairStarted
-	(*StopBulkRepair)(nil),           // 27: edri.v1.StopBulkRepair
-	(*AdvanceRun)(nil),               // 28: edri.v1.AdvanceRun
-	(*UnfinishedWork)(nil),           // 29: edri.v1.UnfinishedWork
-	(*UnreadSignals)(nil),            // 30: edri.v1.UnreadSignals
-	(*RunBlock)(nil),                 // 31: edri.v1.RunBlock
-	(*RunRecord)(nil),                // 32: edri.v1.RunRecord
-	(*AskPermit)(nil),                // 33: edri.v1.AskPermit
-	(*RunSend)(nil),                  // 34: edri.v1.RunSend
-	(*SetRunTimer)(nil),              // 35: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),           // 36: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),            // 37: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),            // 38: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),           // 39: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),             // 40: edri.v1.FinishUpdate
-	(*EndRun)(nil),                   // 41: edri.v1.EndRun
-	(*WorkflowDefined)(nil),          // 42: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),               // 43: edri.v1.RunStarted
-	(*RunChanged)(nil),               // 44: edri.v1.RunChanged
-	(*RunAdvanced)(nil),              // 45: edri.v1.RunAdvanced
-	nil,                              // 46: edri.v1.RetryRun.ResultsEntry
-	(*RunSend_Later)(nil),            // 47: edri.v1.RunSend.Later
-	(*DeclaredQueue)(nil),            // 48: edri.v1.DeclaredQueue
-	(*CloudEvent)(nil),               // 49: edri.v1.CloudEvent
+	(*BulkCutoff)(nil),               // 26: edri.v1.BulkCutoff
+	(*BulkRepairStarted)(nil),        // 27: edri.v1.BulkRepairStarted
+	(*StopBulkRepair)(nil),           // 28: edri.v1.StopBulkRepair
+	(*AdvanceRun)(nil),               // 29: edri.v1.AdvanceRun
+	(*UnfinishedWork)(nil),           // 30: edri.v1.UnfinishedWork
+	(*UnreadSignals)(nil),            // 31: edri.v1.UnreadSignals
+	(*RunBlock)(nil),                 // 32: edri.v1.RunBlock
+	(*RunRecord)(nil),                // 33: edri.v1.RunRecord
+	(*AskPermit)(nil),                // 34: edri.v1.AskPermit
+	(*RunSend)(nil),                  // 35: edri.v1.RunSend
+	(*SetRunTimer)(nil),              // 36: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),           // 37: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),            // 38: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),            // 39: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),           // 40: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),             // 41: edri.v1.FinishUpdate
+	(*EndRun)(nil),                   // 42: edri.v1.EndRun
+	(*WorkflowDefined)(nil),          // 43: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),               // 44: edri.v1.RunStarted
+	(*RunChanged)(nil),               // 45: edri.v1.RunChanged
+	(*RunAdvanced)(nil),              // 46: edri.v1.RunAdvanced
+	nil,                              // 47: edri.v1.RetryRun.ResultsEntry
+	(*RunSend_Later)(nil),            // 48: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),            // 49: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),               // 50: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	7,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	48, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	49, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
 	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
 	10, // 3: edri.v1.AnswerChanges.answers:type_name -> edri.v1.ChangeAnswer
 	2,  // 4: edri.v1.ChangeAnswer.work:type_name -> edri.v1.ChangeAnswer.Work
@@ -4193,38 +4263,39 @@ var file_edriv1_workflow_proto_depIdxs = []int32{
 	4,  // 6: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
 	12, // 7: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
 	12, // 8: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	46, // 9: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
+	47, // 9: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
 	12, // 10: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	32, // 11: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	31, // 12: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
-	12, // 13: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	30, // 14: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
-	29, // 15: edri.v1.AdvanceRun.unfinished:type_name -> edri.v1.UnfinishedWork
-	35, // 16: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	36, // 17: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	37, // 18: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	38, // 19: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	39, // 20: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	40, // 21: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	41, // 22: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	33, // 23: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
-	34, // 24: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
-	48, // 25: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
-	47, // 26: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
-	11, // 27: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
-	13, // 28: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
-	49, // 29: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
-	11, // 30: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
-	5,  // 31: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
-	0,  // 32: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
-	11, // 33: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
-	12, // 34: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	49, // 35: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	26, // 11: edri.v1.StartBulkRepair.cutoff:type_name -> edri.v1.BulkCutoff
+	33, // 12: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	32, // 13: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	12, // 14: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
+	31, // 15: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
+	30, // 16: edri.v1.AdvanceRun.unfinished:type_name -> edri.v1.UnfinishedWork
+	36, // 17: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	37, // 18: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	38, // 19: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	39, // 20: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	40, // 21: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	41, // 22: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	42, // 23: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	34, // 24: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	35, // 25: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	49, // 26: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	48, // 27: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	11, // 28: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
+	13, // 29: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
+	50, // 30: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	11, // 31: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
+	5,  // 32: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
+	0,  // 33: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
+	11, // 34: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
+	12, // 35: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
+	50, // 36: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflow_proto_init() }
@@ -4234,7 +4305,7 @@ func file_edriv1_workflow_proto_init() {
 	}
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_queue_proto_init()
-	file_edriv1_workflow_proto_msgTypes[26].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[27].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
 		(*RunRecord_SendRequest)(nil),
@@ -4250,7 +4321,7 @@ func file_edriv1_workflow_proto_init() {
 		(*RunRecord_DropPermit)(nil),
 		(*RunRecord_Send)(nil),
 	}
-	file_edriv1_workflow_proto_msgTypes[28].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[29].OneofWrappers = []any{
 		(*RunSend_AppendLater)(nil),
 		(*RunSend_StartRun)(nil),
 		(*RunSend_SignalRun)(nil),
@@ -4261,7 +4332,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
