@@ -95,7 +95,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	}
 	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	m.identify(o, input, with.ID)
-	data := mustMarshal(ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose})
+	data := mustMarshal(ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose, Compensation: o.compensates()})
 	m.emitOpen(o, KindChildStarted, data, StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.settles()})
 	return child
 }

@@ -77,6 +77,9 @@ func appendStep(b []byte, r *StepRecord) []byte {
 		b = append(b, `,"suspect":`...)
 		b = appendText(b, r.Suspect)
 	}
+	if r.Compensation {
+		b = append(b, `,"compensation":true`...)
+	}
 	return append(b, '}')
 }
 

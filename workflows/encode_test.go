@@ -20,6 +20,8 @@ func TestRecordsAreWrittenAsTheirStructs(t *testing.T) {
 			RetryIn: rapid.SampledFrom([]string{"", "1.5s", "2ms"}).Draw(t, "retry"),
 			Blocks:  rapid.Bool().Draw(t, "blocks"),
 			Asked:   rapid.Uint64().Draw(t, "asked"),
+
+			Compensation: rapid.Bool().Draw(t, "compensation"),
 		}
 		if rapid.Bool().Draw(t, "result") {
 			r.Result, _ = json.Marshal(rapid.String().Draw(t, "text"))

@@ -106,6 +106,9 @@ func (m *machine) undoAll() (failed []error) {
 // hasCompensated reports whether a compensation has asked for any work.
 func (m *machine) hasCompensated() bool { return m.undoing && m.seq > m.beforeUndo }
 
+// compensates reports whether the code asked for the operation after the compensations had begun.
+func (o *op) compensates() bool { return o.m.undoing && o.seq > o.m.beforeUndo }
+
 // finish ends the run.
 func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 	if m.holdEnd(func() { m.finish(result, err, next) }) {

@@ -207,6 +207,8 @@ type StepRecord struct {
 	// Suspect is set if the step may have crashed its worker. It says, for example, whether the step runs alone.
 	// docs/workflows-reference.md explains the values.
 	Suspect string `json:"suspect,omitempty"`
+	// Compensation is true if the run made this call after its compensations had begun.
+	Compensation bool `json:"compensation,omitempty"`
 }
 
 // StepResolved is the result or the error that a person gave a step. It has no effect if the step
@@ -242,6 +244,8 @@ type RequestRecord struct {
 	Name    string `json:"name"` // the event's type
 	Attempt int    `json:"attempt"`
 	Timeout string `json:"timeout"`
+	// Compensation is true if the run made this call after its compensations had begun.
+	Compensation bool `json:"compensation,omitempty"`
 }
 
 // AwaitRecord is the data of a KindEventAwaited event, which records that the run waits for an event.
@@ -260,6 +264,8 @@ type ChildRecord struct {
 	ID      string      `json:"id"`
 	Type    string      `json:"type"`
 	OnClose ClosePolicy `json:"on_close"`
+	// Compensation is true if the run made this call after its compensations had begun.
+	Compensation bool `json:"compensation,omitempty"`
 }
 
 // UpdateRecord is the answer to an update.

@@ -120,7 +120,7 @@ func (m *machine) send(o *op) {
 		o.resolve(nil, refusal(err))
 		return
 	}
-	data := mustMarshal(RequestRecord{Seq: o.seq, Name: r.typ, Attempt: o.attempt, Timeout: r.options.Timeout.String()})
+	data := mustMarshal(RequestRecord{Seq: o.seq, Name: r.typ, Attempt: o.attempt, Timeout: r.options.Timeout.String(), Compensation: o.compensates()})
 	m.emitOpen(o, KindRequestSent, data, SendRequest{Seq: o.seq, Stream: r.options.Stream, Event: e, Timeout: r.options.Timeout})
 }
 

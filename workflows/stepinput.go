@@ -6,6 +6,7 @@ import "unicode/utf8"
 // step's input, if RecordInput or RecordInputs is set. So the input has no event of its own, and the
 // history's permissions and erasure apply to the input.
 func (o *op) stepData(r *StepRecord) []byte {
+	r.Compensation = o.compensates()
 	data := appendStep(nil, r)
 	if o.inputRecorded || !o.step.options.RecordInput && !o.m.def.options.RecordInputs {
 		return data

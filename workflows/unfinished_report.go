@@ -69,7 +69,7 @@ func (m *machine) noteChildFailure(o *op, status Status, err *Error) {
 // noteStepFailure counts the failure of a step as unfinished work, until the workflow's code reads the error.
 func (m *machine) noteStepFailure(o *op, err error) {
 	kind := unfinished.StepFailureUnread
-	if m.undoing && o.seq > m.beforeUndo {
+	if o.compensates() {
 		kind = unfinished.CompensationFailed
 	}
 	m.noteFailure(o, kind, err)
