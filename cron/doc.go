@@ -96,7 +96,7 @@
 //
 // # Expressions
 //
-// See expr.go and wall.go. robfig/cron panics on some texts, tries every second of five
+// See expr.go, wall.go and package crontab. robfig/cron panics on some texts, tries every second of five
 // years on others, and misses or doubles fires where a zone's offset changes. It is
 // asked about a calendar without zones only, and the answer is mapped here.
 package cron

@@ -1,13 +1,13 @@
 package cron
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	robfig "github.com/robfig/cron/v3"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/crontab"
 )
 
 const (
@@ -27,24 +27,18 @@ type expression struct {
 	everyHour bool
 }
 
-var parser = robfig.NewParser(robfig.SecondOptional | robfig.Minute | robfig.Hour | robfig.Dom | robfig.Month | robfig.Dow | robfig.Descriptor)
-
 // parseExpression reads an expression of 5 or 6 fields or a descriptor such as @daily.
 // field is its name in errors, which are *event.Error.
 func parseExpression(field, text string) (*expression, error) {
 	if err := checkExpression(field, text); err != nil {
 		return nil, err
 	}
-	schedule, err := parseGuarded(plain(text))
+	spec, err := crontab.Parse(text)
 	if err != nil {
 		if problem, _, found := strings.Cut(err.Error(), ": strconv.Atoi"); found {
 			return nil, event.Errorf(event.CodeInvalid, "%s %q: %s; L, W and # are not supported", field, text, problem)
 		}
 		return nil, event.Errorf(event.CodeInvalid, "%s %q: %v", field, text, err)
-	}
-	spec, ok := schedule.(*robfig.SpecSchedule)
-	if !ok {
-		return nil, event.Errorf(event.CodeInvalid, "%s %q: is no cron expression", field, text)
 	}
 	spec.Location = time.UTC
 	x := &expression{spec: spec, everyHour: covers(spec.Hour, allDay.Hour)}
@@ -73,16 +67,6 @@ func checkExpression(field, text string) error {
 	return event.CheckName(field, strings.ReplaceAll(text, "\t", " "))
 }
 
-// parseGuarded turns a panic of the parser, of which there were, into an error.
-func parseGuarded(text string) (schedule robfig.Schedule, err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("is not understood: %v", r)
-		}
-	}()
-	return parser.Parse(text)
-}
-
 // emptyField names a field that has no value: robfig would try every second of five
 // years to find one.
 func (x *expression) emptyField() string {
@@ -93,18 +77,15 @@ func (x *expression) emptyField() string {
 		{"second", x.spec.Second}, {"minute", x.spec.Minute}, {"hour", x.spec.Hour},
 		{"day of month", x.spec.Dom}, {"month", x.spec.Month}, {"day of week", x.spec.Dow},
 	} {
-		if f.bits&^star == 0 {
+		if f.bits&^crontab.Star == 0 {
 			return f.name
 		}
 	}
 	return ""
 }
 
-// star is robfig's mark of a field that is not restricted.
-const star = 1 << 63
-
 // covers reports whether a field has all values of another.
-func covers(field, other uint64) bool { return other&^field&^star == 0 }
+func covers(field, other uint64) bool { return other&^field&^crontab.Star == 0 }
 
 // allDay has all times of a day.
 var allDay = robfig.SpecSchedule{Second: 1<<60 - 1, Minute: 1<<60 - 1, Hour: 1<<24 - 1}
@@ -127,7 +108,7 @@ func (x *expression) matches(wall time.Time) bool {
 	day := s.Dom>>wall.Day()&1 == 1
 	week := s.Dow>>int(wall.Weekday())&1 == 1
 	matches := day || week
-	if s.Dom&star != 0 || s.Dow&star != 0 {
+	if s.Dom&crontab.Star != 0 || s.Dow&crontab.Star != 0 {
 		matches = day && week
 	}
 	return matches && s.Month>>int(wall.Month())&1 == 1 && s.Hour>>wall.Hour()&1 == 1 &&

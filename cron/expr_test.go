@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	robfig "github.com/robfig/cron/v3"
+	"github.com/edri-io/edri/internal/format/crontab"
 
 	"github.com/edri-io/edri/event"
 )
@@ -174,8 +174,8 @@ func FuzzExpression(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if known, err := parseGuarded(text); err == nil {
-			if old := known.(*robfig.SpecSchedule); old.Dow != x.spec.Dow || old.Second != x.spec.Second || old.Minute != x.spec.Minute {
+		if old, err := crontab.ParseStrictly(text); err == nil {
+			if old.Dow != x.spec.Dow || old.Second != x.spec.Second || old.Minute != x.spec.Minute {
 				t.Errorf("%q does not mean what it did", text)
 			}
 		}

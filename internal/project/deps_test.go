@@ -190,7 +190,7 @@ var external = map[string][]string{
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects"},
 	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
-	"github.com/robfig/cron/v3":              {"cron"},
+	"github.com/robfig/cron/v3":              {"cron", "internal/format/crontab"},
 	"github.com/tidwall/btree":               {"store", "log"},
 	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "cmd/internal/importer"},
 	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/worker/host"},
