@@ -33,6 +33,23 @@ func (u sceneUser) useMenus() {
 	tab.await(allInSight("#menu .pill"))
 }
 
+// useTimeline chooses a step. Its details are beside the timeline, which stays in place. On a phone they are below.
+func (u sceneUser) useTimeline() {
+	tab := u.tab
+	box := func(selector string) string { return find(selector) + ".getBoundingClientRect()" }
+	tab.open("run?id=catalogue")
+	tab.ask(`(scrollTo(0, 40), ` + find(".timeline") + `.scrollTop = 900)`)
+	tab.click("#item-30 a")
+	tab.await(find("#item-30[aria-current]"))
+	tab.await(box("#chosen") + ".left >= " + box("#timeline") + ".right && scrollY === 40 && " + find(".timeline") + ".scrollTop === 900")
+
+	tab.resize(360)
+	defer tab.resize(1280)
+	tab.click("#item-31 a")
+	tab.await(find("#item-31[aria-current]"))
+	tab.await(box("#chosen") + ".top >= " + box("#timeline") + ".bottom && " + box("#chosen") + ".top < innerHeight / 2")
+}
+
 func init() { consolePages = append(consolePages, consolePage{Name: "prefix", Act: useUnderPrefix}) }
 
 // useUnderPrefix logs in and acts behind a proxy that removes a prefix, and tells the node nothing about it.

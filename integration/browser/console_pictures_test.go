@@ -39,7 +39,7 @@ func TestTakePictures(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(dir, name+".png"), shrink(t, picture), 0o644))
 	}
 	awaitWithin(t, 5*time.Minute, "the charts fill", func() bool {
-		return tab.ask(`document.querySelectorAll(".chart:first-child rect").length >= 18 && `+find(".alarm")+" !== null") == "true"
+		return tab.ask(`document.querySelectorAll(".chart:first-child rect").length >= 18 && `+find("#concerns")+" !== null") == "true"
 	})
 	take("overview", "light", 860)
 

@@ -46,7 +46,7 @@ func init() {
 		Act: func(t *testing.T, c *consoleCluster, tab *consoleTab) {
 			scene.Mended.Store(true)
 			for _, use := range []func(sceneUser){
-				sceneUser.useMenus, sceneUser.useSubscriptions, sceneUser.useRun, sceneUser.useRuns, sceneUser.useQueues, sceneUser.useKeys,
+				sceneUser.useMenus, sceneUser.useTimeline, sceneUser.useSubscriptions, sceneUser.useRun, sceneUser.useRuns, sceneUser.useQueues, sceneUser.useKeys,
 				sceneUser.useSchedules, sceneUser.useLinksAndTunnels, sceneUser.useAccess,
 			} {
 				t.Run("", func(t *testing.T) {

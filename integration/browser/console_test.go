@@ -187,6 +187,8 @@ func killLeader(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	tab.visit("")
 	tab.awaitText("h1", "1 node does not answer")
 	tab.awaitText("#nodes", "no answer")
+	tab.awaitText("#concerns li", "no answer")
+	tab.await(find(".chart") + "?.getBoundingClientRect().top < innerHeight") // the scene's many alarms leave room
 	tab.checkClean("node-down")
 	must(t, leader.Start())
 	tab.await("!" + find("#nodes .bad, #nodes .warn"))

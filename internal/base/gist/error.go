@@ -18,5 +18,8 @@ func Error(text string) string {
 	if typ == "error" {
 		return message
 	}
+	if exception, ok := Exception(message); ok && typ == "edri.panic" {
+		return exception
+	}
 	return typ + ": " + message
 }

@@ -7,6 +7,7 @@
 //	session.go    who calls: the cookie, the ticket, logging in and out
 //	visit.go      one request, and its user's rights
 //	page.go       the table of pages; sections.go has the navigation
+//	concerns.go   what needs a person, for the overview and the navigation's badges
 //	action.go     the table of actions and their dialogs; once.go makes a repeated click harmless
 //	problem.go    an error's picture
 //	memo.go       results that are too costly for every request

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/format/runoutput"
 )
 
 // consoleSource is the default source of the events that a person appends.
@@ -58,7 +59,7 @@ var eventFilters = []eventFilter{
 const hideOwn = "hide_own"
 
 // selection is the search of the page, in the API's parameters. Unless the reader chooses, it hides
-// edri's own events. But a search by a name finds all events with that name.
+// edri's own events and the output of runs. But a search by a name finds all events with that name.
 func (v *visit) selection() url.Values {
 	s := url.Values{}
 	named := false
@@ -72,8 +73,24 @@ func (v *visit) selection() url.Values {
 	}
 	if own := v.query.Get("own"); own == "hide" || own == "" && !named {
 		s.Set(hideOwn, "true")
+		setPairs(s, []any{"where", v.withoutOutput(s.Get("where"))})
 	}
 	return s
+}
+
+// notOutput is the condition that leaves out the output of runs. For the API, that output is not edri's own.
+const notOutput = `not (source = "` + runoutput.Source + `" and stream prefix "` + runoutput.StreamPrefix + `")`
+
+// withoutOutput adds notOutput to a condition, if the cluster has any output.
+func (v *visit) withoutOutput(where string) string {
+	streams, _, _ := v.client.StreamPage(v.ctx, runoutput.StreamPrefix, "", 1) // the user may lack the right, and then sees no output
+	switch {
+	case len(streams) == 0:
+		return where
+	case strings.TrimSpace(where) == "":
+		return notOutput
+	}
+	return "(" + where + ") and " + notOutput
 }
 
 func queryOf(s url.Values) (q client.Query, err error) {
@@ -133,7 +150,7 @@ func loadEvents(v *visit) (any, error) {
 	p.describe(v.query, s)
 	p.Err = p.search(v, s)
 	if event.CodeOf(p.Err) == event.CodeInvalid && s.Has(hideOwn) { // a node of an earlier release cannot hide them
-		s.Del(hideOwn)
+		setPairs(s, []any{hideOwn, "", "where", v.query.Get("where")})
 		p = eventsPage{Cursor: p.Cursor}
 		p.describe(v.query, s)
 		p.Err = p.search(v, s)
@@ -152,8 +169,9 @@ func (p *eventsPage) search(v *visit, s url.Values) error {
 		return err
 	}
 	q.Reverse = !v.OldestFirst()
-	if _, err := filter.ParseWhere(q.Where, time.Now()); err != nil {
-		p.Mistake = newMistake("where", q.Where, err)
+	where := v.query.Get("where") // as the reader wrote it
+	if _, err := filter.ParseWhere(where, time.Now()); err != nil {
+		p.Mistake = newMistake("where", where, err)
 		return nil
 	}
 	groupBy := strings.TrimSpace(v.query.Get("group"))
@@ -167,7 +185,7 @@ func (p *eventsPage) search(v *visit, s url.Values) error {
 		rounds = max(rounds, 1)
 	}
 	// The hits of these conditions may be far apart, so only a search finds a page of them.
-	lists := q.Where != "" || q.Actor != "" || q.EventID != ""
+	lists := where != "" || q.Actor != "" || q.EventID != ""
 	name := fmt.Sprintf("%s %t %q", s.Encode(), q.Reverse, v.query.Get("again"))
 	p.Count, err = v.runSearch(fmt.Sprintf("count %s %t %s", name, counts.ownTime, groupBy), &search{query: q, tally: counts, lists: lists}, rounds)
 	if err != nil {

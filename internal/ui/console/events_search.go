@@ -100,7 +100,7 @@ func (v *visit) limitToSpan(q *client.Query, span event.Position) (beyond, last 
 // latestEvents returns the user's newest events. It returns edri's own if they fill the searched span,
 // or if a node of an earlier release cannot hide them.
 func (v *visit) latestEvents(n int) ([]eventRow, error) {
-	found, err := v.searchEvents(client.Query{Reverse: true, HideOwn: true}, n, firstSpan)
+	found, err := v.searchEvents(client.Query{Reverse: true, HideOwn: true, Where: v.withoutOutput("")}, n, firstSpan)
 	if event.CodeOf(err) == event.CodeInvalid || len(found.Rows) == 0 && found.StoppedAt != 0 {
 		found, err = v.searchEvents(client.Query{Reverse: true}, n, firstSpan)
 	}

@@ -95,6 +95,7 @@ func TestAnIncidentIsSeenAndRepaired(t *testing.T) {
 	if page := oncall.get("run?id=order-13"); strings.Contains(page.Body, "runs.dismiss") {
 		t.Error("the page of a dismissed run offers to dismiss it")
 	}
+	h.expectRows(h.get("runs?filter=order-13"), `failed, dismissed`, "failed, dismissed")
 	oncall.pressOn("failures", "runs.dismiss", "13 runs of pay")
 	h.await("failures", "Nothing fails")
 	h.await("run?id=order-0", "Dismissed by token/oncall")

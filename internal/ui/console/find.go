@@ -29,11 +29,14 @@ func loadFind(v *visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	byAttribute, unfinished := v.findByAttribute(text, found)
+	found = append(found, byAttribute...)
 	isNumber := errorOf(parsePosition(text)) == nil
 	if len(found) == 1 && !isNumber {
 		return nil, redirect(found[0].Link)
 	}
 	p := v.findParts(text, found)
+	p.Unfinished = append(unfinished, p.Unfinished...)
 	var meant []match
 	for _, m := range p.Matches {
 		// A number is a position, and may also be the end of a name such as order-17.

@@ -83,15 +83,20 @@ func (v *visit) findParts(text string, found []match) findPage {
 	for i, s := range searches {
 		for _, m := range s.found {
 			m.Kind = cmp.Or(m.Kind, kinds[i].name)
-			if !hasLink(p.Matches, m.Link) {
+			if !slices.ContainsFunc(p.Matches, m.isSame) {
 				p.Matches = append(p.Matches, m)
 			}
 		}
 		if s.cut {
-			p.Unfinished = append(p.Unfinished, match{Kind: kinds[i].name, Link: kinds[i].list})
+			p.Unfinished = append(p.Unfinished, match{Name: kinds[i].name + "s", Link: kinds[i].list})
 		}
 	}
 	return p
+}
+
+// isSame reports whether two matches are about one thing. A link may name a run with or without its number.
+func (m match) isSame(other match) bool {
+	return m.Link == other.Link || m.Kind == "run" && other.Kind == "run" && m.Name == other.Name
 }
 
 func hasLink(list []match, link string) bool {
@@ -136,7 +141,7 @@ func (s *partSearch) runs() error {
 	page, err := firstRuns(s.visit, idContains(s.text), client.ListOptions{Page: pageSize})
 	s.cut = page.Cursor != ""
 	for _, r := range page.Runs {
-		s.offer(match{Name: r.ID, Link: link("run", "id", r.ID), About: r.Type + ", " + newRunRow(r).State.Text})
+		s.offer(match{Name: r.ID, Link: link("run", "id", r.ID), About: aboutRun(r)})
 	}
 	return err
 }

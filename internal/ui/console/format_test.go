@@ -34,15 +34,6 @@ func TestFiguresAreShort(t *testing.T) {
 	}
 }
 
-func TestFailuresCountForTheBadgeOfRuns(t *testing.T) {
-	t.Parallel()
-	for _, s := range sections {
-		if got := s.hasAlarm("failure"); got != (s.Path == "runs") {
-			t.Errorf("the badge of %s counts failures: %t", s.Name, got)
-		}
-	}
-}
-
 func TestAShellReadsTheWordsOfACommandUnchanged(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -42,10 +42,10 @@ func TestRunsHaveARangeAnOrderAndCountsThatFollow(t *testing.T) {
 	h.must(h.client.TerminateRun(t.Context(), client.RunID{ID: "o-2"}, ""))
 	started := func(id string) string { return h.run(id).Started.UTC().Format(time.RFC3339Nano) }
 	for _, c := range []struct{ query, rows, counts string }{
-		{"since=1d", "o-3 o-2 o-1 o-0", "4 all 0 unresolved 3 running"},
-		{"until=1d", "", "0 all 0 unresolved 0 running"},
-		{"order=oldest&since=" + started("o-1") + "&until=" + started("o-2"), "o-1 o-2", "2 all 0 unresolved 1 running"},
-		{"status=running&filter=" + url.QueryEscape(`id = "o-2" or id = "o-0"`), "o-0", "2 all 0 unresolved 1 running"},
+		{"since=1d", "o-3 o-2 o-1 o-0", "4 all 3 running"},
+		{"until=1d", "", "0 all 0 running"},
+		{"order=oldest&since=" + started("o-1") + "&until=" + started("o-2"), "o-1 o-2", "2 all 1 running"},
+		{"status=running&filter=" + url.QueryEscape(`id = "o-2" or id = "o-0"`), "o-0", "2 all 1 running"},
 		{"since=soon", "", "is neither a time"},
 	} {
 		page := h.get("runs?" + c.query)

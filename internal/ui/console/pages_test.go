@@ -262,7 +262,7 @@ func TestOverviewLeadsToThePlaceOfAnAlarm(t *testing.T) {
 	})
 	page := h.await("", `Subscription "invoices" has 1 dead letter`)
 	h.expect(page, http.StatusOK, "1 thing needs you", "redrive")
-	if got := h.attribute(page, `class="button" href="([^"]*)">Show`); got != "/console/subscription?name=invoices" {
+	if got := h.attribute(page, `href="([^"]*)"><b>invoices`); got != "/console/subscription?name=invoices" {
 		t.Errorf("the alarm leads to %s", got)
 	}
 	if page := h.as("operator").get(""); strings.Contains(page.Body, "invoices") {

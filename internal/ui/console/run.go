@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -36,14 +37,6 @@ type runHead struct {
 
 // IsOpen reports whether the run has not ended.
 func (h *runHead) IsOpen() bool { return h.Status == workflows.Running }
-
-// Dismissal says who has dismissed the run's failure, and why; empty: nobody has.
-func (h *runHead) Dismissal() string {
-	if by, found := strings.CutPrefix(h.Note, "dismissed by "); found && !h.IsOpen() {
-		return by
-	}
-	return ""
-}
 
 // HasWorker reports whether a worker may answer for the run.
 func (h *runHead) HasWorker() bool { return h.Workers == nil || *h.Workers > 0 }
@@ -131,6 +124,21 @@ type timelineRow struct {
 	Detail string // the state in full
 	Took   time.Duration
 	Bars   []bar
+	// BeginsUndo is true for the first of a series of compensations.
+	BeginsUndo bool
+}
+
+// Title comes before the item's name in the heading of its details.
+func (r *timelineRow) Title() string {
+	switch {
+	case r.Undoes:
+		return "Compensation"
+	case r.Kind == kindCode:
+		return "The code of"
+	case r.Kind == "pause" && r.Name != "":
+		return "Pause:"
+	}
+	return sentence(r.Kind)
 }
 
 // Open reports whether the item is a step that a person can complete.
@@ -149,11 +157,8 @@ func loadRun(v *visit) (any, error) {
 	p := &runPage{runHead: h, NoWorker: explain.LacksWorker(h.Run), WantsInput: explain.WaitsForInput(h.Run)}
 	for _, name := range slices.Sorted(maps.Keys(h.Attributes)) {
 		value, _ := json.Marshal(h.Attributes[name]) // it was JSON
-		text, isText := h.Attributes[name].(string)
-		if isText {
-			value = []byte(explain.FilterText(text))
-		}
-		p.Attributes = append(p.Attributes, runAttribute{name, cmp.Or(text, string(value)), name + " = " + string(value)})
+		text, _ := h.Attributes[name].(string)
+		p.Attributes = append(p.Attributes, runAttribute{name, cmp.Or(text, string(value)), attributeFilter(name, h.Attributes[name])})
 	}
 	p.Line, p.LineErr = explain.ReadTimeline(v.ctx, v.client, h.Run)
 	if p.LineErr != nil {
@@ -167,6 +172,7 @@ func loadRun(v *visit) (any, error) {
 	advice := explain.AdviseRetry(v.ctx, v.client, h.Run)
 	p.MayRetry, p.Waits = advice.Possible || len(advice.Risks) > 0, t.Waits(h.Run)
 	v.Still = p.LineErr == nil && (h.Next != 0 || h.Status == workflows.Completed)
+	p.addCodeError()
 	chosen, err := numberOf(v.query, "item")
 	p.show(int(min(chosen, uint64(len(t.Items)))))
 	return p, err
@@ -179,7 +185,7 @@ func (p *runPage) show(chosen int) {
 		return
 	}
 	if chosen == 0 {
-		chosen = 1 + mostTelling(t)
+		chosen = 1 + p.mostTelling()
 	}
 	p.From = (chosen - 1) / itemsShown * itemsShown
 	p.To = min(p.From+itemsShown, len(t.Items))
@@ -196,28 +202,6 @@ func (p *runPage) show(chosen int) {
 	}
 }
 
-// mostTelling returns the index of the item that blocks the run, or else fails, or else lasts, or else is last.
-func mostTelling(t *explain.Timeline) (index int) {
-	best := 0
-	for i := range t.Items {
-		rank := 1
-		switch item := &t.Items[i]; {
-		case item.Blocks:
-			rank = 5
-		case item.Failed() && (item.End.IsZero() || t.Over):
-			rank = 4
-		case item.End.IsZero() && item.Kind != "pause":
-			rank = 3
-		case item.Kind == "step":
-			rank = 2
-		}
-		if rank >= best {
-			index, best = i, rank
-		}
-	}
-	return index
-}
-
 func (p *runPage) row(i int) timelineRow {
 	t := p.Line
 	item := &t.Items[i]
@@ -225,12 +209,29 @@ func (p *runPage) row(i int) timelineRow {
 	if item.BacksOff() && !t.Over { // the page says elsewhere when the next attempt is due
 		row.Detail = item.State
 	}
+	if item.Err != nil { // the details show it below
+		row.Detail = strings.Replace(row.Detail, ": "+gist.Error(item.Err.Error()), "", 1)
+	}
+	if item.Kind == "pause" && item.End.IsZero() && p.Paused {
+		row.Detail, row.Pill = p.State.Text, p.State
+	}
 	if r := item.Restart; r != nil {
 		row.Detail = r.String()
 		row.Pill = status{Text: short(30, row.Detail)}
 	}
+	row.BeginsUndo = item.Undoes && !endsWithUndo(t.Items[p.From:i])
 	row.Bars = p.Axis.bars(item, row.Pill.Tone)
 	return row
+}
+
+// endsWithUndo reports whether no ordinary step follows the last compensation among the items.
+func endsWithUndo(items []explain.Item) bool {
+	for _, item := range slices.Backward(items) {
+		if item.Kind == "step" || item.Undoes {
+			return item.Undoes
+		}
+	}
+	return false
 }
 
 // itemStatus returns the first words of an item's state, with their tone.

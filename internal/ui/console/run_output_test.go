@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -47,4 +48,28 @@ func TestARunShowsTheOutputOfItsNewestAttempt(t *testing.T) {
 			t.Errorf("%s on the workflow: status %d, shows the output: %v, want %v", verb, page.Status, got, sees)
 		}
 	}
+}
+
+func TestARunsOutputIsNotAmongYourEvents(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	h.append("output/report", "report.made", `{"n":1}`) // the prefix is not reserved
+	chat := workflows.Define("chat", 1, workflows.NewStep("answer", func(ctx context.Context, _ any) (any, error) {
+		return nil, workflows.Output(ctx, "a word")
+	}).Do)
+	h.workOn(chat)
+	run, err := chat.Start(t.Context(), h.client, nil, workflows.StartOptions{ID: "c"})
+	h.must(err)
+	_, err = run.Result(t.Context())
+	h.must(err)
+	const rows = `report\.made|output\.done`
+	page := h.get("events")
+	h.expect(page, http.StatusOK, "1 event")
+	for _, r := range []reply{page, h.follow(page, "Download"), h.get(""), h.get("events?where=" + url.QueryEscape(`data.n = 1 or exists data.step`))} {
+		h.expectRows(r, rows, "report.made")
+		h.expectRows(r, `output\.part`, "")
+	}
+	h.expectRows(h.follow(page, "With edri's own"), rows, "output.done report.made")
+	h.expectRows(h.get("events?stream=output/c"), rows, "output.done")
 }

@@ -19,9 +19,12 @@ func init() {
 	addPage(page{Path: "workflows", Template: "runs_workflows", Section: "runs", Load: loadWorkflows})
 }
 
-// runStatuses are the states by which runs are counted, in the order of the page.
+// statusUnpaused selects the runs that show as running. In a filter, the status running includes the paused runs.
+const statusUnpaused = "unpaused"
+
+// runStatuses are the states by which runs are counted, in the order of the page. Each run is in one of them.
 var runStatuses = []status{
-	{"running", "busy"}, {"paused", "bad"}, {"completed", "good"}, {"failed", "bad"},
+	{statusUnpaused, "busy"}, {"paused", "bad"}, {"completed", "good"}, {"failed", "bad"},
 	{"timed_out", "bad"}, {"canceled", ""}, {"terminated", ""}, {"continued", ""},
 }
 
@@ -41,14 +44,38 @@ func newRunRow(r client.Run) runRow {
 		}
 	}
 	switch {
+	case r.Paused && r.PausedBy != "" && r.Fault == "" && r.Failing == nil: // by a person
+		row.State = status{"paused", "warn"}
 	case r.Paused:
 		row.State = status{"paused", "bad"}
 	case r.Queued:
-		row.State = status{"queued", "busy"}
+		row.State = status{"running, queued", "busy"}
 	case r.Failing != nil:
-		row.State = status{"failing", "warn"}
+		row.State = status{"running, failing", "warn"}
+	case r.Status == workflows.Running:
+		row.State.Tone = "busy"
+	case row.State.Tone == "bad" && r.Next != 0: // only an unresolved failure is red
+		row.State = status{Text: row.State.Text + ", retried"}
+	case row.State.Tone == "bad" && row.Dismissal() != "":
+		row.State = status{Text: row.State.Text + ", dismissed"}
 	}
 	return row
+}
+
+// Dismissal says who has dismissed the run's failure, and why; empty: nobody has.
+func (r runRow) Dismissal() string {
+	if by, found := strings.CutPrefix(r.Note, "dismissed by "); found && r.Status != workflows.Running {
+		return by
+	}
+	return ""
+}
+
+// Label returns the name under which the pages count the runs in a state.
+func (s status) Label() string {
+	if s.Text == statusUnpaused {
+		return string(workflows.Running)
+	}
+	return s.Words()
 }
 
 // Ref names the run in the arguments of an action.
@@ -82,6 +109,8 @@ func countRuns(v *visit, filter string) (runCounts, error) {
 			counts.byKey[[2]string{workflow, string(c.Status)}] += c.Runs
 			if c.Paused {
 				counts.byKey[[2]string{workflow, "paused"}] += c.Runs
+			} else if c.Status == workflows.Running {
+				counts.byKey[[2]string{workflow, statusUnpaused}] += c.Runs
 			}
 		}
 	}
@@ -151,7 +180,7 @@ func (p workflowsPage) listing() listing[client.WorkflowVersions] {
 	l := listing[client.WorkflowVersions]{noun: "workflow", timeLabel: "Runs started"}
 	l.columns = append(l.columns, byValue("name", func(w client.WorkflowVersions) string { return w.Workflow }), byRuns("all", ""))
 	for _, s := range p.Statuses {
-		l.columns = append(l.columns, byRuns(s.Text, s.Text))
+		l.columns = append(l.columns, byRuns(s.Label(), s.Text))
 	}
 	return l
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
-	"github.com/edri-io/edri/workflows"
 )
 
 // statusUnresolved selects the runs with unresolved failures, whatever their status.
@@ -47,11 +46,7 @@ func loadRuns(v *visit) (_ any, err error) {
 		return nil, err
 	}
 	for _, r := range page.Runs {
-		row := newRunRow(r)
-		if r.Status == workflows.Failed && r.Next != 0 { // it needs nobody any more
-			row.State = status{Text: "failed, retried"}
-		}
-		list.Rows = append(list.Rows, row)
+		list.Rows = append(list.Rows, newRunRow(r))
 		list.Controls = list.Controls || v.May(core.Control, core.Workflows, r.Type)
 	}
 	list.Next = page.Cursor
@@ -79,12 +74,20 @@ func countUnresolved(v *visit) (runCounts, error) {
 		return countRemembered(v, runsFilter(v.query, statusUnresolved))
 	}
 	f, err := v.client.Failures(v.ctx, "")
+	if err == nil {
+		v.health()
+		v.knownHealth.Failures = f // so that the badge in the navigation has the same number
+	}
+	return unresolvedOf(f), err
+}
+
+func unresolvedOf(f client.Failures) runCounts {
 	counts := runCounts{map[[2]string]uint64{}, f.Complete}
 	for _, n := range f.Counts {
 		counts.byKey[[2]string{}] += n.Runs
 		counts.byKey[[2]string{n.Workflow, ""}] += n.Runs
 	}
-	return counts, err
+	return counts
 }
 
 // narrowsRuns reports whether a search selects by more than workflow and status.
@@ -104,15 +107,18 @@ func runsFilter(query url.Values, status string) string {
 			parts = append(parts, comparison+" "+explain.FilterText(value))
 		}
 	}
-	if status == statusUnresolved {
+	switch status {
+	case statusUnresolved:
 		parts = append(parts, "unresolved = true")
-	} else {
+	case statusUnpaused:
+		parts = append(parts, `status = "running" and paused = false`)
+	default:
 		add("status =", status)
 	}
 	add("type =", query.Get("type"))
 	add("started >=", query.Get("since"))
 	add("started <=", query.Get("until"))
-	filter := strings.TrimSpace(query.Get("filter"))
+	filter := filterOrID(strings.TrimSpace(query.Get("filter")))
 	if len(parts) == 0 {
 		return filter
 	}
@@ -120,4 +126,15 @@ func runsFilter(query url.Values, status string) string {
 		parts = append(parts, "("+filter+")")
 	}
 	return strings.Join(parts, " and ")
+}
+
+// filterOrID turns a run's id, or ID/NUMBER, into a filter. Every other filter has a space or an operator.
+func filterOrID(text string) string {
+	if text == "" || strings.ContainsAny(text, " \t\n=<>\"(") {
+		return text
+	}
+	if run, err := parseRunRef(text); err == nil {
+		return "id in (" + explain.FilterText(text) + ", " + explain.FilterText(run.ID) + ")"
+	}
+	return "id = " + explain.FilterText(text)
 }

@@ -46,37 +46,39 @@ func TestPagesShowTheScene(t *testing.T) {
 	t.Parallel()
 	h := open(t)
 	scene := consoletest.Fill(t, h.client, servertest.Node(t, nil))
-	h.await("workflows", "fulfil 10 5 1 2 13")
+	h.await("workflows", "fulfil 5 5 1 2 13")
 	for path, parts := range map[string][]string{
-		"subscriptions":                {"Positions behind", "invoices failing 1", "tax service: 503", "mail active 1", "search-index no member", "archive paused"},
-		"subscription?name=invoices":   {"has failed 1 time, and holds back the key invoice/10", "6 customer c-1 has no address", `3 total: cannot read "seven"`, "of its key"},
-		"runs":                         {"5 paused", "2 failed", "retrying-1 failing", "the bank is busy"},
-		"runs?filter=customer%3D7%3D":  {"invalid", "How to write a filter"},
-		"failures":                     {"3 bank: card service: 503", "2 bank: the bank is busy", "2 bank: card", "was declined fulfil", "1 panic: no such country"},
-		"workflows":                    {"v3 1 worker new runs begin here", "v1 no worker"},
-		"failures?until=1d":            {"in groups outside the time range"},
-		"failures?since=1d&order=last": {"3 bank: card service: 503"},
-		"workflows?until=1d":           {"fulfil 0 0 0 0 0"},
-		"workflows?count=1":            {"v3 1 worker 10 open"},
-		"run?id=blocked-1":             {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},
-		"run?id=retrying-1":            {"has failed 1 time, and waits for its next attempt", "It waits for next attempt charge due in"},
-		"run?id=waiting-1":             {"signal approved", "Send “approved”"},
-		"run?id=panicked":              {"code cannot continue", "no such country", "consoletest/runs.go"},
-		"run?id=failed-1":              {"card 4242 was declined", "Retry the failed steps"},
-		"run?id=done":                  {"receipt 4711"},
-		"keys?bucket=stock&prefix=h":   {"held/o-5512 lamp"},
-		"key?bucket=stock&key=lamp":    {`− "count": 11, + "count": 10,`, `− "shelf": "A4" + "shelf": "B1"`},
-		"schedule?name=count-stock":    {"In Europe/Berlin", "A backfill is under way", "running run", "skipped overlap"},
-		"schedule?name=report":         {":00:00 IST", "trigger event"},
-		"types":                        {"invoice.preview request billing 1 search-index"},
-		"type?name=invoice.due":        {"invoices failing all", "mail active only some", "Version 2 breaking only two currencies", `+ "currency": {`, "Version 1"},
-		"links":                        {"sends parcel.*", "receives price.changed", "asks route.plan", "hub stopped"},
-		"link?name=hub":                {"The other side refuses event", "/weight is missing"},
-		"queues":                       {"exports paused 0 3", "50 at once, 1 at once for each key", "100 in 1s"},
-		"queue?name=exports":           {"The queue is paused", "north 0 2"},
-		"run?id=export-0":              {"queued", "queue exports, key north, priority 3: the queue is paused"},
-		"tunnels":                      {"chat.session waiting kept"},
-		"access":                       {"token/billing billing", "append, read streams invoice/*", "100 requests a second", "a lost laptop"},
+		"subscriptions":                   {"Positions behind", "invoices failing 1", "tax service: 503", "mail active 1", "search-index no member", "archive paused"},
+		"subscription?name=invoices":      {"has failed 1 time, and holds back the key invoice/10", "6 customer c-1 has no address", `3 total: cannot read "seven"`, "of its key"},
+		"runs":                            {"5 paused", "2 failed", "retrying-1 running, failing", "the bank is busy", "Runs 9 unresolved", "2 failed 9 unresolved"},
+		"runs?type=fulfil&status=running": {"13 all 5 running 5 paused 1 completed 2 failed 10 running or paused", "blocked-1 paused"},
+		"schedules":                       {"Every 15 minutes (UTC)"},
+		"runs?filter=customer%3D7%3D":     {"invalid", "How to write a filter"},
+		"failures":                        {"3 bank: card service: 503", "2 bank: the bank is busy", "2 bank: card", "was declined fulfil", "1 panic: no such country"},
+		"workflows":                       {"v3 1 worker new runs begin here", "v1 no worker"},
+		"failures?until=1d":               {"in groups outside the time range"},
+		"failures?since=1d&order=last":    {"3 bank: card service: 503"},
+		"workflows?until=1d":              {"fulfil 0 0 0 0 0"},
+		"workflows?count=1":               {"v3 1 worker 10 open"},
+		"run?id=blocked-1":                {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},
+		"run?id=retrying-1":               {"has failed 1 time, and waits for its next attempt", "It waits for next attempt charge due in"},
+		"run?id=waiting-1":                {"signal approved", "Send “approved”"},
+		"run?id=panicked":                 {"code cannot continue", "no such country", "consoletest/runs.go"},
+		"run?id=failed-1":                 {"card 4242 was declined", "Retry the failed steps"},
+		"run?id=done":                     {"receipt 4711"},
+		"keys?bucket=stock&prefix=h":      {"held/o-5512 lamp"},
+		"key?bucket=stock&key=lamp":       {`− "count": 11, + "count": 10,`, `− "shelf": "A4" + "shelf": "B1"`},
+		"schedule?name=count-stock":       {"In Europe/Berlin", "A backfill is under way", "running run", "skipped overlap"},
+		"schedule?name=report":            {":00:00 IST", "trigger event"},
+		"types":                           {"invoice.preview request billing 1 search-index"},
+		"type?name=invoice.due":           {"invoices failing all", "mail active only some", "Version 2 breaking only two currencies", `+ "currency": {`, "Version 1"},
+		"links":                           {"sends parcel.*", "receives price.changed", "asks route.plan", "hub stopped"},
+		"link?name=hub":                   {"The other side refuses event", "/weight is missing"},
+		"queues":                          {"exports paused 0 3", "50 at once, 1 at once for each key", "100 in 1s"},
+		"queue?name=exports":              {"The queue is paused", "north 0 2"},
+		"run?id=export-0":                 {"queued", "queue exports, key north, priority 3: the queue is paused"},
+		"tunnels":                         {"chat.session waiting kept"},
+		"access":                          {"token/billing billing", "append, read streams invoice/*", "100 requests a second", "a lost laptop"},
 	} {
 		t.Run(path, func(t *testing.T) {
 			h := *h
@@ -86,6 +88,8 @@ func TestPagesShowTheScene(t *testing.T) {
 			}
 		})
 	}
+	h.expectRows(h.get("runs?type=fulfil&status=unpaused"), `(blocked|waiting)-1`, "waiting-1")
+	h.expect(h.get("subscriptions?show=troubled"), http.StatusOK, "Subscriptions 3 failing or paused", "3 subscriptions")
 	if text := h.get("subscriptions?show=troubled").Text(); strings.Contains(text, "mail active") || !strings.Contains(text, "invoices") {
 		t.Errorf("the subscriptions with trouble are %s", text)
 	}
@@ -154,7 +158,7 @@ func refuseBadInput(h *harness) {
 		}
 	}
 	h.expect(h.get("subscription?name=invoices"), http.StatusOK, "Dead letters 9")
-	h.expect(h.get("runs?type=fulfil"), http.StatusOK, "13 all", "unresolved 10 running")
+	h.expect(h.get("runs?type=fulfil"), http.StatusOK, "13 all 5 running 5 paused")
 }
 
 // findChild follows the link to a child whose id a later run has taken.

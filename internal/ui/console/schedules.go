@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/crontab"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -36,12 +37,42 @@ func newScheduleRow(s client.Schedule) scheduleRow {
 	state, do := explain.ScheduleState(s), s.Spec.Action
 	row := scheduleRow{
 		Schedule: s, Status: status{state, map[string]string{"active": "good", "paused": "warn"}[state]},
-		When: explain.ScheduleTimes(s.Spec), Does: explain.ScheduleAction(do) + " " + do.Event.Type, zone: zoneOf(s),
+		When: timesInWords(s.Spec), Does: explain.ScheduleAction(do) + " " + do.Event.Type, zone: zoneOf(s),
 	}
 	if do.Start != nil {
 		row.Does += do.Start.Type
 	}
 	return row
+}
+
+// timesInWords says when a schedule fires.
+func timesInWords(s client.ScheduleSpec) string {
+	var words string
+	switch {
+	case s.Every != 0:
+		words = "every " + intervalInWords(s.Every)
+	case !s.At.IsZero():
+		words = "once, on " + s.At.UTC().Format("2 January 2006 at 15:04:05 MST")
+	default:
+		words = crontab.Words(s.Cron) + " (" + cmp.Or(s.Zone, "UTC") + ")"
+	}
+	if len(s.ExcludeDates)+len(s.ExcludeCron) > 0 {
+		words += ", with exceptions"
+	}
+	return sentence(words)
+}
+
+// intervalInWords uses the largest unit that divides an interval: "hour", "90 minutes".
+func intervalInWords(d time.Duration) string {
+	for _, unit := range []struct {
+		size time.Duration
+		name string
+	}{{24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"}, {time.Second, "second"}} {
+		if d%unit.size == 0 {
+			return strings.TrimPrefix(plural(int64(d/unit.size), unit.name), "1 ")
+		}
+	}
+	return event.FormatDays(d)
 }
 
 // zoneOf returns the zone of a schedule, or UTC if only the nodes know it.

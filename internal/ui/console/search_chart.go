@@ -164,8 +164,8 @@ func (n narrowing) toGroup(value groupValue) string {
 
 // where adds a condition. It returns "" if the result is no filter.
 func (n narrowing) where(condition string) string {
-	if n.query.Where != "" {
-		condition = "(" + n.query.Where + ") and " + condition
+	if where := n.visit.Query("where"); where != "" {
+		condition = "(" + where + ") and " + condition
 	}
 	if _, err := filter.ParseWhere(condition, time.Now()); err != nil {
 		return ""

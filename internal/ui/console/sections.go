@@ -14,21 +14,21 @@ type section struct {
 	// The entry is for users who may read some object of this kind, or this part of the cluster.
 	object core.Object
 	part   string
-	// alarms is the kind of alarm that its badge counts.
-	alarms string
+	// concerns is the kind of the overview's rows that are about the section.
+	concerns string
 }
 
 var sections = []section{
 	{Name: "Overview", Icon: "M1.5 8.5h3l2-5.5 3 10 2-4.5h3"},
 	{Path: "events", Name: "Events", Icon: "M9 1.5 3 9h4.5L7 14.5 13 7H8.5z", object: core.Streams},
 	{Path: "streams", Name: "Streams", Icon: "M2 4h12M2 8h8M2 12h10", object: core.Streams},
-	{Path: "subscriptions", Name: "Subscriptions", Icon: "M2 9.5h3.5l1 2h3l1-2H14v4H2zM8 2v5.5M5.5 5 8 7.5 10.5 5", object: core.Subscriptions, alarms: "subscription"},
-	{Path: "runs", Name: "Runs", Icon: "M4 2.5v11L13 8z", object: core.Workflows, alarms: "workflow"},
-	{Path: "queues", Name: "Queues", Icon: "M2.5 4v8M5.5 4v8M8.5 8h5M11.5 5.5 14 8l-2.5 2.5", object: core.Queues, alarms: "queue"},
+	{Path: "subscriptions", Name: "Subscriptions", Icon: "M2 9.5h3.5l1 2h3l1-2H14v4H2zM8 2v5.5M5.5 5 8 7.5 10.5 5", object: core.Subscriptions, concerns: "subscription"},
+	{Path: "runs", Name: "Runs", Icon: "M4 2.5v11L13 8z", object: core.Workflows, concerns: "workflow"},
+	{Path: "queues", Name: "Queues", Icon: "M2.5 4v8M5.5 4v8M8.5 8h5M11.5 5.5 14 8l-2.5 2.5", object: core.Queues, concerns: "queue"},
 	{Path: "keys", Name: "Keys", Icon: "M8 11a3 3 0 1 1-6 0 3 3 0 0 1 6 0M7.2 8.8 13.5 2.5M11.5 4.5l2 2", object: core.Keys},
-	{Path: "schedules", Name: "Schedules", Icon: "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5", object: core.Schedules, alarms: "schedule"},
+	{Path: "schedules", Name: "Schedules", Icon: "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5", object: core.Schedules, concerns: "schedule"},
 	{Path: "types", Name: "Types", Icon: "M6 2.5C3 2.5 5.5 8 2 8c3.5 0 1 5.5 4 5.5M10 2.5c3 0 .5 5.5 4 5.5-3.5 0-1 5.5-4 5.5", object: core.EventTypes},
-	{Path: "links", Name: "Links", Icon: "M6.5 11H5a3 3 0 0 1 0-6h1.5M9.5 5H11a3 3 0 0 1 0 6H9.5M5.5 8h5", object: core.Links, alarms: "link"},
+	{Path: "links", Name: "Links", Icon: "M6.5 11H5a3 3 0 0 1 0-6h1.5M9.5 5H11a3 3 0 0 1 0 6H9.5M5.5 8h5", object: core.Links, concerns: "link"},
 	{Path: "tunnels", Name: "Tunnels", Icon: "M2.5 5h11M11 2.5 13.5 5 11 7.5M13.5 11h-11M5 8.5 2.5 11 5 13.5", object: core.Streams},
 	{Path: "access", Name: "Access", Icon: "M3 7.5h10V14H3zM5 7.5V5a3 3 0 0 1 6 0v2.5", part: core.PartAccess},
 }
@@ -37,20 +37,47 @@ func sectionName(path string) string {
 	return sections[max(0, slices.IndexFunc(sections, func(s section) bool { return s.Path == path }))].Name
 }
 
-// hasAlarm reports whether alarms of a kind count for the section's badge.
-func (s section) hasAlarm(kind string) bool {
-	if kind == "failure" {
-		kind = "workflow"
-	}
-	return s.alarms != "" && kind == s.alarms
-}
-
 // entry is a section as one user sees it.
 type entry struct {
 	section
 	Current bool
-	Alarms  int
-	Tone    string // of the badge: warn or bad
+	Badge   badge
+}
+
+// badge is a number that the section's page shows too. Its tone is that of the section's rows in the overview.
+type badge struct {
+	Text, Tone string // Text is empty if there is no badge
+	Means      string
+}
+
+func (s section) badge(h health) badge {
+	var n uint64
+	b := badge{Tone: h.Concerns.tone(s.concerns), Means: "to look at"}
+	switch s.concerns {
+	case "":
+		return badge{}
+	case "workflow":
+		n, b.Means = unresolvedOf(h.Failures).Of("", ""), "unresolved"
+	case "subscription":
+		n, b.Means = countIf(rowsOf(h.Subscriptions, newSubscriptionState), subscriptionState.isTroubled), "failing or paused"
+	default:
+		n = countIf(h.Concerns, func(c *concern) bool { return c.Kind == s.concerns })
+	}
+	if n > 0 {
+		b.Text = number(n)
+	} else if b.Tone != "" { // such as a workflow without a worker
+		b.Text, b.Means = "!", "see the overview"
+	}
+	return b
+}
+
+func countIf[T any](list []T, holds func(T) bool) (n uint64) {
+	for _, element := range list {
+		if holds(element) {
+			n++
+		}
+	}
+	return n
 }
 
 // menu returns the sections that the user may read. If the rights are unknown, it returns all.
@@ -65,16 +92,7 @@ func (v *visit) menu(current string) (entries []entry) {
 		if !exists || hidden && v.user != nil {
 			continue
 		}
-		e := entry{section: s, Current: s.Path == current, Tone: "warn"}
-		for _, a := range found.Alarms {
-			if s.hasAlarm(a.Kind) {
-				e.Alarms++
-				if !a.Warning {
-					e.Tone = "bad"
-				}
-			}
-		}
-		entries = append(entries, e)
+		entries = append(entries, entry{s, s.Path == current, s.badge(found)})
 	}
 	return entries
 }

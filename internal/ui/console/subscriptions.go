@@ -44,6 +44,13 @@ func newSubscriptionState(s client.SubscriptionInfo) subscriptionState {
 	return row
 }
 
+// NeedsCare reports whether the status says that something is wrong.
+func (s subscriptionState) NeedsCare() bool { return s.Status.Tone == "warn" || s.Status.Tone == "bad" }
+
+func (s subscriptionState) isTroubled() bool {
+	return s.Error != "" || s.Dead > 0 || s.Blocked || s.Paused
+}
+
 var subscriptionListing = listing[subscriptionState]{
 	noun:   "subscription",
 	cursor: func(r subscriptionState) string { return r.Name },
@@ -60,7 +67,7 @@ var subscriptionListing = listing[subscriptionState]{
 func loadSubscriptions(v *visit) (any, error) {
 	l := subscriptionListing
 	if v.query.Get("show") == "troubled" {
-		l.keep = func(s subscriptionState) bool { return s.Error != "" || s.Dead > 0 || s.Blocked || s.Paused }
+		l.keep = subscriptionState.isTroubled
 	}
 	subscriptions, more, err := take(v.client.SubscriptionsAfter(v.ctx, v.query.Get("prefix"), v.query.Get("after"), client.Linearizable), listWindow)
 	return l.page(v, rowsOf(subscriptions, newSubscriptionState), more), err

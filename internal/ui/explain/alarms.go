@@ -120,6 +120,16 @@ func alarmOf(text string) Alarm {
 	return Alarm{Text: text, Kind: "node"}
 }
 
+var severalWorkflows = regexp.MustCompile(`^workflows (.+?)(?: and [\d,]+ others?)?: `)
+
+// Names returns the names of the things that the alarm is about. It is Name alone, unless several workflows fail for one cause.
+func (a Alarm) Names() []string {
+	if found := severalWorkflows.FindStringSubmatch(a.Text); found != nil {
+		return strings.Split(found[1], ", ")
+	}
+	return []string{a.Name}
+}
+
 // DeadLetterAlarm returns the warning of a subscription that has dead letters.
 func DeadLetterAlarm(s client.SubscriptionInfo) (Alarm, bool) {
 	return Alarm{
@@ -129,8 +139,8 @@ func DeadLetterAlarm(s client.SubscriptionInfo) (Alarm, bool) {
 	}, s.Dead > 0
 }
 
-// Health says in a sentence or two whether the cluster works, and whether it needs a person.
-func Health(nodes []Node, alarms []Alarm) string {
+// Health says in a sentence or two whether the cluster works, and how many things need a person.
+func Health(nodes []Node, concerns int) string {
 	var answered, ready int
 	var paused bool
 	for _, n := range nodes {
@@ -161,8 +171,8 @@ func Health(nodes []Node, alarms []Alarm) string {
 	if behind := answered - ready; behind > 0 {
 		parts = append(parts, event.FormatCount(behind, "node is", "nodes are")+" not ready.")
 	}
-	if len(alarms) > 0 {
-		parts = append(parts, event.FormatCount(len(alarms), "thing needs", "things need")+" you.")
+	if concerns > 0 {
+		parts = append(parts, event.FormatCount(concerns, "thing needs", "things need")+" you.")
 	}
 	return parts[0] + " " + cmp.Or(strings.Join(parts[1:], " "), "All is well.")
 }

@@ -57,7 +57,7 @@ func TestHealthInOneSentence(t *testing.T) {
 		{[]Node{{}, silent}, 0, "The cluster takes no writes: no node that answers has a leader and has caught up."},
 		{[]Node{silent}, 0, "No node answers."},
 	} {
-		if got := Health(c.nodes, make([]Alarm, c.alarms)); got != c.want {
+		if got := Health(c.nodes, c.alarms); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}

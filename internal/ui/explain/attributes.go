@@ -31,7 +31,7 @@ func DeclaredAttributes(ctx context.Context, c *client.Client, workflow string, 
 	}
 	attributes := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
-		v, ok := attributeValue(texts[name], declared[name])
+		v, ok := AttributeValue(texts[name], declared[name])
 		if !ok {
 			return nil, event.Errorf(event.CodeInvalid, "attribute %s: must have the type %s in workflow %s, got %q", name, declared[name], workflow, texts[name])
 		}
@@ -40,8 +40,8 @@ func DeclaredAttributes(ctx context.Context, c *client.Client, workflow string, 
 	return attributes, nil
 }
 
-// attributeValue reads a value of a type. A text may stand in quotation marks.
-func attributeValue(text string, typ workflows.AttributeType) (any, bool) {
+// AttributeValue reads a value of a type. A text may stand in quotation marks.
+func AttributeValue(text string, typ workflows.AttributeType) (any, bool) {
 	v, err := lossless.Attribute([]byte(text))
 	if err != nil {
 		v = text

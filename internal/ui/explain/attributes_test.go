@@ -31,7 +31,7 @@ func TestAttributesHaveTheDeclaredType(t *testing.T) {
 		{"7", workflows.TypeTime, nil, false},
 		{"17", "", 17.0, true}, // not declared
 	} {
-		got, ok := attributeValue(c.text, c.typ)
+		got, ok := AttributeValue(c.text, c.typ)
 		if ok != c.ok || ok && got != c.want {
 			t.Errorf("%s as %q: %#v, %v, want %#v", c.text, c.typ, got, ok, c.want)
 		}

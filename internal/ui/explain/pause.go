@@ -35,6 +35,30 @@ type pauseDetails struct {
 	Reason, Signal  string
 }
 
+// The history gives the reason "panic" for an exception in Python or JavaScript too.
+const (
+	reasonPanic     = "panic"
+	reasonException = "exception"
+)
+
+// name returns the reason in the words of the workflow's language.
+func (p *Pause) name() string {
+	var d pauseDetails
+	_ = json.Unmarshal(p.Details, &d) // other details have no text
+	if _, ok := gist.Exception(d.Text); ok && p.Reason == reasonPanic {
+		return reasonException
+	}
+	return p.Reason
+}
+
+// RunNote returns a run's note for people. It calls an exception by that name.
+func RunNote(r client.Run) string {
+	if r.Note == reasonPanic && r.Fault != "" && !strings.HasPrefix(r.Fault, reasonPanic+": ") {
+		return reasonException
+	}
+	return r.Note
+}
+
 // BlockedStep is a failed step that has paused its run.
 type BlockedStep struct {
 	Seq   uint64

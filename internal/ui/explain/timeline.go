@@ -123,9 +123,9 @@ func (t *Timeline) add(e *event.Recorded) {
 			t.Items[i].keep(&d)
 		}
 	case workflows.KindPaused:
-		t.Items = append(t.Items, Item{Kind: "pause", Name: d.Reason, Begin: at})
-		t.paused = len(t.Items)
 		t.Pause = &Pause{At: at, Revision: e.Revision, Reason: d.Reason, Details: d.Details, signals: maps.Clone(t.signals)}
+		t.Items = append(t.Items, Item{Kind: "pause", Name: t.Pause.name(), Begin: at})
+		t.paused = len(t.Items)
 	case workflows.KindResumed:
 		t.resume(at, strings.TrimSuffix("resumed"+byActor(e)+": "+d.Reason, ": "))
 	case workflows.KindRetryRequested:
@@ -286,6 +286,7 @@ func (t *Timeline) ask(kind, name string, d *told, at time.Time) *Item {
 	}
 	item := &t.Items[i]
 	item.End, item.State, item.next, item.Blocks = time.Time{}, "", "", false
+	item.Undoes = item.Undoes || d.Compensation
 	return item
 }
 

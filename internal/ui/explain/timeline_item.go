@@ -21,6 +21,7 @@ type Item struct {
 	Begin, End time.Time // End is zero while the item lasts
 	State      string    // for people, use Timeline.StateOf
 	Blocks     bool      // a step that waits for a person
+	Undoes     bool      // a call of a compensation
 	Child      string    // the id of a child run
 	Restart    *Restart  // of a retry or a reset
 	by         string    // names who has asked for it, such as "sent by token/ann"
@@ -76,6 +77,8 @@ type told struct {
 	Suspect    string `json:"suspect"`
 	First      uint64 `json:"first"`
 	InputBytes int    `json:"input_bytes"`
+
+	Compensation bool `json:"compensation"`
 
 	Input    json.RawMessage `json:"input"`
 	Result   json.RawMessage `json:"result"`

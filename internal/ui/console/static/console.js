@@ -156,9 +156,9 @@ function setTrouble(why) {
 }
 
 /** Shows the page at an address. how is "push" for a link, "replace" for the address that the browser
- * has already, and "update" for the page that is shown.
- * @type {(address: string, how: "push" | "replace" | "update") => Promise<void>} */
-async function load(address, how) {
+ * has already, and "update" for the page that is shown. place is where a pushed page is to be scrolled to.
+ * @type {(address: string, how: "push" | "replace" | "update", place?: {scroll: number, timeline: number} | null) => Promise<void>} */
+async function load(address, how, place = null) {
   clearTimeout(timer);
   loading.abort();
   const mine = (loading = new AbortController()), began = Date.now();
@@ -166,7 +166,7 @@ async function load(address, how) {
   document.body.toggleAttribute("data-loading", how !== "update");
   if (how === "push") {
     history.replaceState({ scroll: scrollY }, "");
-    history[address === location.href ? "replaceState" : "pushState"](null, "", address);
+    history[address === location.href ? "replaceState" : "pushState"](place, "", address);
   }
   try {
     const response = await request(address, undefined, mine.signal);
@@ -206,7 +206,7 @@ function show(page, another) {
  * @type {() => void} */
 function revealCurrent() {
   const step = one(".timeline [aria-current]");
-  if (step) one(".timeline").scrollTop = step.offsetTop - 200;
+  if (step) one(".timeline").scrollTop = history.state?.timeline ?? step.offsetTop - 200;
 }
 
 /** Puts the reader at the right place of a page that has just been opened.
@@ -217,7 +217,9 @@ function arrive() {
   one("#sections")?.setAttribute("aria-expanded", "false");
   revealCurrent();
   scrollTo(0, history.state?.scroll ?? 0);
-  document.getElementById(location.hash.slice(1))?.scrollIntoView();
+  const target = document.getElementById(location.hash.slice(1));
+  if (target?.matches("#chosen") && target.offsetLeft > one("#timeline").offsetLeft) one(".timeline [aria-current] a").focus({ preventScroll: true }); // it is in sight
+  else target?.scrollIntoView();
 }
 
 /** @type {() => Promise<void>} */
@@ -464,7 +466,8 @@ document.addEventListener("click", (event) => {
   if (link.hasAttribute("download")) return void whileBusy(link, () => download(link));
   dialog.close();
   notice.replaceChildren();
-  void load(new URL(href, location.href).href, "push");
+  const timeline = link.closest(".timeline");
+  void load(new URL(href, location.href).href, "push", timeline && { scroll: scrollY, timeline: timeline.scrollTop });
 });
 
 document.addEventListener("submit", (event) => {

@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/testnode"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -142,7 +143,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 		}
 		if checking.IsOfFailedRun(file) && !result.Astray {
 			if failed != "" {
-				differences = append(differences, fmt.Sprintf("look at the failed run %s before you retry it: %s", explain.RunName(runs[file]), failed))
+				differences = append(differences, fmt.Sprintf("look at the failed run %s before you retry it: %s", explain.RunName(runs[file]), gist.Error(failed)))
 			}
 			return nil
 		}
@@ -168,7 +169,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 				if checked.Number != 0 {
 					name = explain.RunName(runs[file])
 				}
-				return fmt.Appendf(b, "%s: %s", name, explain.Printable(failed)), nil
+				return fmt.Appendf(b, "%s: %s", name, explain.Printable(gist.Error(failed))), nil
 			},
 			func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, checked) },
 		)

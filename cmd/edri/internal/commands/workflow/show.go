@@ -173,7 +173,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 			row("permit", explain.Permit(p))
 		}
 	}
-	row("note", r.Note)
+	row("note", explain.RunNote(r))
 	row("paused by", r.PausedBy)
 	row("canceled by", r.CanceledBy)
 	row("started", explain.Time(r.Started))

@@ -37,7 +37,7 @@ func notEnded(ctx context.Context, c *client.Client, run client.RunID, within ti
 	how := "is " + explain.RunState(r)
 	switch {
 	case r.Paused && r.Note != "":
-		how += ": " + r.Note
+		how += ": " + explain.RunNote(r)
 	case r.Next != 0:
 		how = "goes on as " + explain.RunName(client.RunID{ID: r.ID, Number: r.Next})
 	}
@@ -122,7 +122,7 @@ func tellObstacles(ctx context.Context, a *app.App, c *client.Client, run client
 func obstacle(r client.Run) string {
 	switch {
 	case r.Paused && r.Note != "":
-		return "is paused: " + r.Note
+		return "is paused: " + explain.RunNote(r)
 	case r.Paused:
 		return "is paused"
 	case explain.LacksWorker(r):
