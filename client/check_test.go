@@ -57,6 +57,10 @@ func TestAProgramThatIsCheckedReachesNoCluster(t *testing.T) {
 			_, err := c.CreateSchedule(ctx, "s", ScheduleSpec{Every: time.Hour, Action: ScheduleAction{Start: &workflows.Start{Type: "w"}}})
 			return err
 		},
+		"ensure a schedule": func() error {
+			_, err := c.EnsureSchedule(ctx, "s", ScheduleSpec{Every: time.Hour, Action: ScheduleAction{Start: &workflows.Start{Type: "w"}}})
+			return err
+		},
 		"subscribe": func() error {
 			return errors.Join(c.Subscribe(ctx, s, managers.Start{}), c.DeleteSubscription(ctx, "s"))
 		},

@@ -76,6 +76,19 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	return s, err
 }
 
+// EnsureSchedule makes a schedule, or gives the existing one this spec. A program can call it at each start, in
+// several processes at once. An equal spec changes nothing, and a paused schedule stays paused.
+func (c *Client) EnsureSchedule(ctx context.Context, name string, spec ScheduleSpec) (Schedule, error) {
+	s, err := c.UpdateSchedule(ctx, name, 0, spec)
+	if event.CodeOf(err) == event.CodeNotFound {
+		s, err = c.CreateSchedule(ctx, name, spec)
+	}
+	if event.CodeOf(err) == event.CodeExists { // another process has made it meanwhile
+		s, err = c.UpdateSchedule(ctx, name, 0, spec)
+	}
+	return s, err
+}
+
 // PauseSchedule pauses a schedule. The note tells operators why.
 func (c *Client) PauseSchedule(ctx context.Context, name, note string) (Schedule, error) {
 	return c.pauseSchedule(ctx, &edriv1.PauseSchedule{Name: name, Paused: true, Note: note})
