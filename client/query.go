@@ -81,7 +81,8 @@ func TypesOf(types ...string) Types {
 	return Types{joined: joined, empty: hide(joined == "")}
 }
 
-func (t Types) list() []string { return split(t.joined) }
+// List returns the types.
+func (t Types) List() []string { return split(t.joined) }
 
 func split(joined string) []string {
 	if joined == "" {
@@ -105,13 +106,16 @@ func PrefixesOf(prefixes ...string) Prefixes {
 	return Prefixes{joined: strings.Join(prefixes, separator)}
 }
 
+// List returns the prefixes, or nil if they select all streams.
+func (p Prefixes) List() []string { return split(p.joined) }
+
 func (q *Query) request(f freshness) *edriv1.ReadRequest {
-	typ, types := q.Type, q.Types.list()
+	typ, types := q.Type, q.Types.List()
 	if typ == "" && len(types) == 1 {
 		typ, types = types[0], nil // older servers understand Type, but not Types
 	}
 	request := &edriv1.ReadRequest{
-		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: split(q.StreamPrefixes.joined), Type: typ, Types: types, TypePrefix: q.TypePrefix,
+		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: q.StreamPrefixes.List(), Type: typ, Types: types, TypePrefix: q.TypePrefix,
 		Subject: q.Subject, Source: q.Source, Correlation: q.Correlation, Actor: q.Actor,
 		EventId: q.EventID, HideOwn: q.HideOwn, Where: q.Where,
 		From: uint64(q.From), To: uint64(q.To),

@@ -119,6 +119,9 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{cfg: cfg, opened: time.Now(), logger: opts.Logger, managers: opts.Managers, services: opts.Services, virtual: opts.Virtual, machines: machines.New(cfg.Limits, opts.Logger)}
+	if s.virtual != nil {
+		s.machines.Workflows.RememberOutcomes()
+	}
 	// The port first: a second start of the same node fails here, with the data
 	// directory untouched.
 	port, err := freeport.Listen(cfg.Listen)

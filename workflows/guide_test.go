@@ -143,6 +143,7 @@ func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 	for _, file := range []string{
 		"guide_test.go", "guide_run_test.go", "example_test.go", "send_test.go", "../client/workflows_guide_test.go",
 		"../examples/hello/main.go", "../examples/hello/main_test.go", "guide_versions_test.go", "guide_applications_test.go",
+		"workflowstest/read_test.go",
 	} {
 		code += read(t, file)
 	}

@@ -42,6 +42,9 @@ func (c *Clock) Pass(ctx context.Context, d time.Duration) error {
 func (c *Clock) Finish(ctx context.Context, id string) error {
 	return c.reach(ctx, func(v *core.View, s state) (bool, int64, error) {
 		r, err := engine.RunOf(v, id, 0)
+		if event.CodeOf(err) == event.CodeNotFound && c.leading.Load().machines.Workflows.Remembers(id) {
+			return true, 0, nil
+		}
 		if err != nil || r.Status != workflows.Running {
 			return true, 0, err
 		}

@@ -153,6 +153,10 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	v := node.View()
 	defer v.Close()
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
+	if event.CodeOf(err) == event.CodeNotFound {
+		o, next, err = e.lookAtDeleted(v, id, number)
+		return o, next, changed, stop, err
+	}
 	if err != nil {
 		return o, 0, changed, stop, err
 	}
@@ -168,6 +172,19 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	got, err := rows.OutcomeOf(v, r.Number)
 	o.Result, o.Failure = got.Result, got.Failure
 	return o, r.Next, changed, stop, err
+}
+
+// lookAtDeleted returns the outcome or the successor of a run that does not exist, or else not_found. A chain of runs
+// may outlive the retention of its first run, whose number the starter still has.
+func (e *Engine) lookAtDeleted(v *core.View, id string, number uint64) (o Outcome, next uint64, _ error) {
+	if r, ok := e.expired.find(id, number); ok {
+		return r.outcome, r.next, nil
+	}
+	last, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number, Follow: true})
+	if err != nil {
+		return o, 0, err
+	}
+	return o, last.Number, nil
 }
 
 // AwaitUpdate returns the answer to an update as soon as there is one, or the error of ctx. If the run hands over to a

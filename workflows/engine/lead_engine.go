@@ -41,6 +41,7 @@ type Engine struct {
 	logger    *slog.Logger
 	leading   atomic.Pointer[dispatcher] // nil while this node does not lead
 	waiting   waiting
+	expired   expiredRuns
 	counts    counts
 	bulkBegun chan struct{} // wakes RepairInBulk
 }

@@ -67,6 +67,7 @@ func NewCluster() *Cluster {
 func (c *Cluster) openLocked() *machines.Set {
 	set := machines.New(event.DefaultLimits(), slog.New(slog.DiscardHandler))
 	c.engine, c.index = set.Workflows, 0
+	c.engine.RememberOutcomes()
 	var err error
 	if c.mux, err = core.NewMux(append(set.List(), starter(set.Workflows))...); err == nil {
 		c.state, err = core.Open("", core.Config{InMemory: true, Machines: c.mux})
@@ -135,23 +136,4 @@ func (c *Cluster) history(id string, ranges []workflows.Range) (found []event.Re
 		}
 	}
 	return found, err
-}
-
-// read returns the events that a query selects.
-func (c *Cluster) read(q log.Query) (found []event.Recorded, err error) {
-	v := c.state.View()
-	defer v.Close()
-	records := v.Journal().Read(q)
-	defer records.Close()
-	for records.Next() {
-		r := records.Record().Clone()
-		e, err := event.DecodeEvent(r.Event)
-		if err != nil {
-			return found, err
-		}
-		found = append(found, event.Recorded{
-			Event: e, Position: r.Position, Revision: r.Revision, Stream: r.Stream, Stamp: time.Unix(0, r.Stamp).UTC(),
-		})
-	}
-	return found, records.Err()
 }

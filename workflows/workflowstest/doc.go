@@ -20,7 +20,9 @@
 // package time does later work. So a month in which nothing happens costs nothing.
 //
 // Unlike a node, Cluster creates a bucket as soon as a step uses it. It stops doing so once the
-// test calls [Cluster.CreateBucket].
+// test calls [Cluster.CreateBucket]. It also remembers the result of a run that retention has deleted.
+//
+// A step that reads events can read them from the Cluster: see [Cluster.Read].
 //
 // Cluster can lose workers and answers, and refuse commits of a run's progress: see [Cluster.OnAdvance] and
 // [Cluster.LoseWorkers].

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	"github.com/edri-io/edri/workflows/wire"
@@ -43,13 +44,19 @@ func (c *Cluster) look(run workflows.RunID) (Result, error) {
 	return result, err
 }
 
-// Wait waits until a run and all runs that continue it have ended.
+// Wait waits until a run and all runs that continue it have ended. If retention has deleted the run, the Result
+// lacks Advances.
 func (c *Cluster) Wait(ctx context.Context, id string) (Result, error) {
 	ended, err := c.await(ctx, workflows.RunID{ID: id})
 	if err != nil {
 		return Result{}, err
 	}
-	return c.look(workflows.RunID{ID: id, Number: ended.Number})
+	r, err := c.look(workflows.RunID{ID: id, Number: ended.Number})
+	if event.CodeOf(err) == event.CodeNotFound {
+		r = Result{Number: ended.Number, Status: ended.Status, Result: ended.Result}
+		r.Err, err = wire.ParseError(string(ended.Failure))
+	}
+	return r, err
 }
 
 func (c *Cluster) await(ctx context.Context, run workflows.RunID) (engine.Outcome, error) {

@@ -65,6 +65,17 @@ func (x *execution) supersede(last uint64, resolves bool) error {
 // forgetByRetention deletes an ended run. If nobody has dealt with the run's failure, it adds one to the workflow's
 // count of deleted failures, so that the failure does not vanish unnoticed.
 func (x *execution) forgetByRetention(r *rows.Run) error {
+	if x.m.Expired != nil {
+		row, err := x.tx.Get(rows.NumberKey(rows.KindOutcome, r.Number))
+		if err != nil {
+			return err
+		}
+		outcome, err := rows.ParseOutcome(row)
+		if err != nil {
+			return err
+		}
+		x.m.Expired(r, outcome)
+	}
 	if x.tx.Feature() < feature.KeepFailures {
 		return x.forget(r)
 	}

@@ -28,6 +28,8 @@ type Machine struct {
 	delayer core.StateMachine
 
 	Meter Meter
+	// Expired, if set, gets each run that retention is about to delete. It must not keep its arguments.
+	Expired func(*rows.Run, rows.Outcome)
 }
 
 // New returns a state machine, and registers it with the timer table. The machine keeps the pointer to the event
