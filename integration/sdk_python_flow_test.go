@@ -76,7 +76,7 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised", "test_mistakes", "test_unfinished")
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised", "test_mistakes", "test_unfinished", "test_years")
 }
 
 func TestPythonHasBatchesLargeInputsMiddlewareAndOutput(t *testing.T) {

@@ -104,6 +104,7 @@ func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/flows.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/cancels.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/unchanged.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/years.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/thrown.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/mistakes.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/habits.js")

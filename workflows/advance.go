@@ -268,6 +268,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	case res.err != nil:
 		record.Kind, rec.Stack = KindStepFailed, res.err.stack
 		record.Do = failStep(&rec, o, res)
+		rec.Error = rec.Error.withLargeResultsAdvice(o)
 		if record.Do == nil && !rec.Blocks {
 			rec.Asked = r.m.seq
 		}

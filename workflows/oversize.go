@@ -28,6 +28,9 @@ import (
 // ends. The limit is needed because cleanup code may retry for ever.
 const maxDryTurns = 5000
 
+// largeResultsAdvice ends the message about a result that is too large.
+const largeResultsAdvice = "; store the value elsewhere, and pass a reference, as docs/recipes/large-results.md shows"
+
 // oversize tracks finished work whose result was too large to record.
 type oversize struct {
 	results  []oversizedResult
@@ -69,6 +72,16 @@ func (e *Error) refusesResultOf(o *op) bool {
 		"the step's result and effects ", // the message of the TypeScript SDK
 		"the response is larger than a history can take",
 	}, func(words string) bool { return strings.HasPrefix(e.Message, words) })
+}
+
+// withLargeResultsAdvice returns the error to record for a step's attempt. All languages get the advice here.
+func (e *Error) withLargeResultsAdvice(o *op) *Error {
+	if e.Type != ErrorTooLarge || !e.refusesResultOf(o) {
+		return e
+	}
+	advised := *e
+	advised.Message += largeResultsAdvice
+	return &advised
 }
 
 // invalidEffects is the error of a step whose effects have failed a check.
@@ -198,7 +211,8 @@ func (s *oversize) causeOf(err *Error) *oversizedResult {
 		return nil
 	}
 	for _, r := range slices.Backward(s.results) {
-		if (err.Type == r.err.Type || err.Type == anonymous) && strings.Contains(err.Message, r.err.Message) {
+		message := strings.TrimSuffix(r.err.Message, largeResultsAdvice)
+		if (err.Type == r.err.Type || err.Type == anonymous) && strings.Contains(err.Message, message) {
 			return &r
 		}
 	}
@@ -207,7 +221,7 @@ func (s *oversize) causeOf(err *Error) *oversizedResult {
 
 func (r *oversizedResult) advice() string {
 	if r.seq == 0 {
-		return r.err.Message + "; store the value elsewhere, and pass a reference"
+		return r.err.Message + largeResultsAdvice
 	}
 	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow, or cancel and resume the run", r.err.Message, r.err.Type)
 }

@@ -80,7 +80,7 @@ func TestATooLargeResultPausesItsRunAfterAWaitToo(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start("shop", "r", nil)
 		for range 2 {
-			if reason, details := w.blockedBy("r"); reason != "too_large" || !strings.Contains(details, "result of step buy") {
+			if reason, details := w.blockedBy("r"); reason != "too_large" || !strings.Contains(details, "result of step buy") || !strings.Contains(details, "docs/recipes/large-results.md") {
 				w.Fatalf("%s: %s", reason, details)
 			}
 			w.succeeds(w.Resume("r"))

@@ -1,0 +1,33 @@
+// Runs that live for years, on virtual time. They need the program edri, on the PATH or in EDRI_BINARY.
+import { deepEqual, rejects } from "node:assert/strict";
+import { after, test } from "node:test";
+import { Failure, step, workflow } from "edri";
+import { testCluster } from "edri/testing";
+
+const monthly = workflow("monthly", 1, async (ctx, left: number): Promise<string> => {
+  await ctx.sleep("720h");
+  if (left < 0) throw new Failure("declined", "the card has expired");
+  return left > 0 ? ctx.continueAsNew(left - 1) : "over";
+});
+
+const render = step("render", (size: number) => "x".repeat(size));
+const report = workflow("report", 1, async (ctx, size: number) => (await ctx.run(render, size)).length);
+
+const cluster = await testCluster({ defaults: "0.7", workflows: [monthly, report], steps: [render], warn() {} });
+after(() => cluster.close());
+
+test("a result outlives the retention of its run", async () => {
+  const completes = await cluster.client.start(monthly, 2);
+  const fails = await cluster.client.start(monthly, -1);
+  await cluster.advance("2880h");
+  deepEqual((await cluster.client.runs().next()).done, true);
+  deepEqual(await cluster.result(completes), "over");
+  await rejects(cluster.result(fails), { type: "declined" });
+});
+
+test("the error of a large result names the recipe", async () => {
+  // The host refuses the first size, and the SDK the second.
+  for (const size of [2 << 20, 9 << 20]) {
+    await rejects(cluster.result(await cluster.client.start(report, size)), /docs\/recipes\/large-results\.md/);
+  }
+});
