@@ -65,6 +65,13 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	if _, err := addResults(filepath.Join(dir, CheckResults), nil); err != nil {
 		return fmt.Errorf("write results of a check: %w", err)
 	}
+	names := make([]string, len(r.defs))
+	for i, d := range r.defs {
+		names[i] = d.name
+	}
+	if err := checking.AddServed(dir, names); err != nil {
+		return fmt.Errorf("write results of a check: %w", err)
+	}
 	files, results, err := r.replayFolder(dir)
 	if err != nil {
 		return fmt.Errorf("read histories: %w", err)

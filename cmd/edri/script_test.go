@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 		"edri":    main,
 		"fulfil":  func() { workerMain(fulfilScript) },
 		"fulfil2": func() { workerMain(fulfilOtherwise) },
+		"fulfil3": func() { workerMain(fulfilNext) },
 		"payroll": payrollMain,
 		"shop":    shopMain,
 		"stranger": func() {

@@ -131,6 +131,8 @@ func workflowWorker(ts *testscript.TestScript, neg bool, args []string) {
 		code = queuedScript
 	} else if slices.Equal(args, []string{"wire"}) {
 		code = wireScript
+	} else if slices.Equal(args, []string{"loop"}) {
+		code = loopScript
 	} else if neg || len(args) != 0 {
 		ts.Fatalf("usage: workflows [patient|queued]")
 	}

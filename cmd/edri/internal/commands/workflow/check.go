@@ -41,6 +41,10 @@ code passes a different input to a step than the history recorded, although such
 could continue. If you changed the input on purpose, for example by adding a field, give
 --allow-changed-inputs.
 
+If other services use the cluster too, give --only-served. The check then passes over the
+runs of workflows that PROGRAM lacks, and names these workflows. It still fails if PROGRAM
+has a run's workflow, but not the run's version.
+
 If the code changes an unfinished call, the run would be paused. The check then prints the
 command 'edri workflow answer' that lets such runs continue. It follows the answers that
 the cluster already has.
@@ -64,7 +68,7 @@ checks are not deleted. JSON output lists each run with its file and any error.
 
 ` + explain.FilterHelp,
 		Example: `  edri workflow check -- ./orders --server http://127.0.0.1:7420
-  edri workflow check -- python3 app.py
+  edri workflow check --only-served -- python3 app.py
   edri workflow check --dir testdata/histories
   edri workflow check --dir testdata/histories --filter 'type = "fulfil"' --limit 100`,
 		Args: cobra.ArbitraryArgs,
@@ -73,6 +77,7 @@ checks are not deleted. JSON output lists each run with its file and any error.
 	cmd.Flags().StringVar(&filter, "filter", `status = "running"`, "only runs that match")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of runs; 0 for all")
 	cmd.Flags().BoolVar(&check.allowChanged, "allow-changed-inputs", false, "list runs whose steps get other inputs, but do not fail for them")
+	cmd.Flags().BoolVar(&check.onlyServed, "only-served", false, "pass over the runs of workflows that PROGRAM lacks")
 	cmd.Flags().DurationVar(&check.startWithin, "start-timeout", time.Minute, "how long PROGRAM may take to begin its work")
 	cmd.RunE = a.Action(func(ctx context.Context, program []string) error {
 		if dir == "" && len(program) == 0 {

@@ -32,6 +32,7 @@ const killCheckedAfter = 5 * time.Second
 // replayCheck has the options of a check.
 type replayCheck struct {
 	allowChanged bool
+	onlyServed   bool
 	startWithin  time.Duration
 }
 
@@ -46,8 +47,10 @@ func replayWith(ctx context.Context, a *app.App, dir string, program []string, r
 		return err
 	}
 	results := filepath.Join(dir, workflows.CheckResults)
-	if err := os.Remove(results); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	for _, earlier := range []string{results, filepath.Join(dir, checking.ServedFile)} {
+		if err := os.Remove(earlier); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	ended, err := runChecked(ctx, a, dir, program, check.startWithin)
 	if err != nil {
@@ -72,7 +75,7 @@ func replayWith(ctx context.Context, a *app.App, dir string, program []string, r
 		}
 		replayed[r.File] = r
 	}
-	return tellReplayed(a, dir, replayed, runs, check.allowChanged)
+	return tellReplayed(a, dir, replayed, runs, check)
 }
 
 // runChecked runs a program until it has replayed the histories in a folder. A program in Go does
@@ -124,7 +127,11 @@ func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJS
 
 // tellReplayed writes the results of the histories in a folder: for people only of runs that
 // cannot go on, for programs of all. The error says how many runs could not go on.
-func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, allowChanged bool) error {
+func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, check replayCheck) error {
+	others, err := newOtherWorkflows(dir, check.onlyServed)
+	if err != nil {
+		return err
+	}
 	var good, bad, changed, answered uint64
 	var differences []string // of failed runs
 	out := output.NewListWriter(a.Stdout, a.Output)
@@ -148,6 +155,9 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 			return nil
 		}
 		if !known {
+			if other, err := others.note(path); err != nil || other && check.onlyServed {
+				return err
+			}
 			failed = "the program has no code for it"
 		}
 		if result.GoesOn {
@@ -180,17 +190,24 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 	if answered > 0 {
 		fmt.Fprintf(a.Stderr, "%s on an answer about a changed call; 'edri workflow answer TYPE' lists the answers\n", event.FormatCount(answered, "run relies", "runs rely"))
 	}
+	advice := ""
+	switch {
+	case others.runs > 0 && check.onlyServed:
+		fmt.Fprintf(a.Stderr, "passed over %s\n", others)
+	case others.runs > 0:
+		advice = fmt.Sprintf("\nto pass over %s, give --only-served", others)
+	}
 	if bad > 0 {
-		return fmt.Errorf("%s cannot continue with this code, %d can", event.FormatCount(bad, "run"), good)
+		return app.KeepLines(fmt.Errorf("%s cannot continue with this code, %d can%s", event.FormatCount(bad, "run"), good, advice))
 	}
 	warnOfFailedRuns(a, differences)
-	if changed > 0 && !allowChanged {
+	if changed > 0 && !check.allowChanged {
 		return fmt.Errorf("%s would continue with other inputs than recorded; if you meant that, give --allow-changed-inputs", event.FormatCount(changed, "run"))
 	}
 	if a.Output != output.Text {
 		return nil
 	}
-	_, err := fmt.Fprintf(a.Stdout, "%s can go on\n", event.FormatCount(good, "run"))
+	_, err = fmt.Fprintf(a.Stdout, "%s can go on\n", event.FormatCount(good, "run"))
 	return output.WrapWrite(err)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -35,6 +36,11 @@ func versionsCommand(a *app.App) *cobra.Command {
 A run that is started without an explicit version uses the workflow's newest version. If
 the newest version has had no worker for 30 s, such runs use an earlier version that has a
 worker. --set pins the version for new runs, until you give --set auto.
+
+For the other versions, the command says if runs will not leave them by themselves. Such
+runs are paused, have no worker, or loop: continue-as-new keeps a run's version, unless the
+code names another. The command sees a loop once the run has continued as new. It examines
+the latest 1,000 open runs of each version.
 
 --move moves runs that have not begun to another version, even if they were started with
 an explicit version. A run also counts as not begun if its worker stopped during a step,
@@ -133,6 +139,7 @@ type versionUseJSON struct {
 	Running uint64 `json:"running,string"`
 	Waiting uint64 `json:"waiting,string"`
 	Unbegun uint64 `json:"not_begun,string"`
+	staying
 }
 
 func listVersions(ctx context.Context, a *app.App, c *client.Client, args []string) error {
@@ -148,25 +155,31 @@ func listVersions(ctx context.Context, a *app.App, c *client.Client, args []stri
 	if a.Output == output.Text && len(list) > 0 {
 		out.Heading("%-24s  %7s  %7s  %7s  %7s  %9s  %s", "NAME", "VERSION", "WORKERS", "RUNNING", "WAITING", "NOT BEGUN", "NEW RUNS")
 	}
+	var notices strings.Builder
 	for _, w := range list {
+		j := versionsJSON{Name: w.Workflow, NewRuns: w.NewRuns, Set: w.Set}
+		for _, v := range w.Versions {
+			stay, err := stayingRuns(ctx, c, &w, v)
+			if err != nil {
+				return err
+			}
+			stay.explain(&notices, &w, v)
+			j.Versions = append(j.Versions, versionUseJSON{v.Version, v.Workers, v.Running, v.Waiting, v.Unbegun, stay})
+		}
 		err := out.Item(
 			func(b []byte) ([]byte, error) { return appendVersions(b, &w), nil },
-			func(b []byte) ([]byte, error) {
-				j := versionsJSON{Name: w.Workflow, NewRuns: w.NewRuns, Set: w.Set}
-				for _, v := range w.Versions {
-					j.Versions = append(j.Versions, versionUseJSON(v))
-				}
-				return output.AppendJSONLine(b, j)
-			},
+			func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, j) },
 		)
 		if err != nil {
 			return err
 		}
 	}
 	if len(list) > 0 && list[0].More {
-		fmt.Fprintln(a.Stderr, "only the latest 100,000 open runs are counted")
+		notices.WriteString("only the latest 100,000 open runs are counted\n")
 	}
-	return out.Close()
+	err = out.Close()
+	fmt.Fprint(a.Stderr, notices.String())
+	return err
 }
 
 // appendVersions appends a line for each version of a workflow.
