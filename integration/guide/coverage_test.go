@@ -86,6 +86,7 @@ var runBy = map[blocks]string{
 	{"python-workflows.md", "python"}:    "TestPythonWorkflowsPageRuns",
 	{"python-workflows.md", "sh"}:        "TestPythonWorkflowsPageRuns",
 	{"python-workflows.md", "text"}:      "TestPythonWorkflowsPageRuns",
+	{"recipes", "go"}:                    "TestPagesShowThePrograms",
 	{"recipes", "js"}:                    "TestPagesShowThePrograms",
 	{"recipes", "python"}:                "TestPagesShowThePrograms",
 	{"recipes", "sql"}:                   "TestPagesShowThePrograms",

@@ -43,7 +43,11 @@ var checks = map[string]func(*testing.T, *Recipe){
 	"debounce":       losesNoEdit,
 	"entity":         sellsEachSeatOnce,
 	"sliding-window": coversEachItem,
-	"large-results":  deliversTheReport,
+	"subscription":   chargesEachMonthOnce,
+
+	"large-results":            deliversTheReport,
+	"large-results-typescript": deliversTheReport,
+	"large-results-go":         deliversTheReport,
 }
 
 func TestRecipesSurviveAKilledWorker(t *testing.T) {
@@ -59,7 +63,7 @@ func TestRecipesSurviveAKilledWorker(t *testing.T) {
 }
 
 // sourceBlock matches a block of code. Its first line is a comment with the name of a file.
-var sourceBlock = regexp.MustCompile("(?ms)^(```(?:python|ts|js|sql)\n(?:\\S+ )?([^\n]*)\n).*?^```$")
+var sourceBlock = regexp.MustCompile("(?ms)^(```(?:python|ts|js|go|sql)\n(?:\\S+ )?([^\n]*)\n).*?^```$")
 
 func TestPagesShowThePrograms(t *testing.T) {
 	pages, err := os.ReadDir(repository + "/docs/recipes")

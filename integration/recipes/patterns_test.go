@@ -118,7 +118,7 @@ func deliversTheReport(t *testing.T, r *Recipe) {
 	r.Service.Hold(func(_, _ string) bool { return true })
 	r.TypeUntil("workflow wait")
 	r.Await("the report is being sent", func() bool { return r.Service.Held() > 0 })
-	r.Crash("worker")
+	r.Crash("") // the page's only background command
 	r.TypeAll()
 
 	var want strings.Builder
@@ -127,4 +127,22 @@ func deliversTheReport(t *testing.T, r *Recipe) {
 	}
 	equal(t, "reports", r.Service.Applied("/reports"), []string{want.String()})
 	equal(t, "the second worker sent the same report", r.Service.Repeats() > 0, true)
+}
+
+// The deploy comes in the middle of the third charge. That month ends in version 1, and the next has a receipt.
+func chargesEachMonthOnce(t *testing.T, r *Recipe) {
+	hold := func(month string) {
+		r.Service.Hold(func(path, body string) bool { return path == "/charges/ann" && body == month })
+	}
+	hold("3")
+	r.TypeUntil("workflow check")
+	r.Await("the third charge is being sent", func() bool { return r.Service.Held() == 1 })
+	hold("5")
+	r.TypeAll()
+	r.Await("the fifth charge is being sent", func() bool { return r.Service.Held() == 2 })
+
+	equal(t, "charges", r.Service.Applied("/charges/ann"), []string{"1", "2", "3", "4", "5"})
+	equal(t, "receipts", r.Service.Applied("/receipts/ann"), []string{"4"})
+	equal(t, "notices about versions", r.Run("edri workflow versions 2>&1 >/dev/null"), "")
+	r.Run("edri workflow cancel ann")
 }

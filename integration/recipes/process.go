@@ -37,6 +37,7 @@ func (r *Recipe) start(line string) {
 	cmd.Stderr = &p.output
 	must(r.t, cmd.Start())
 	r.processes[line] = p
+	r.latest = p
 	r.t.Cleanup(func() {
 		p.kill()
 		if r.t.Failed() {

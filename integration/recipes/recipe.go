@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -32,6 +33,7 @@ type Recipe struct {
 	env       []string
 	commands  []command           // not typed yet
 	processes map[string]*process // by their commands
+	latest    *process            // the shell's $!
 }
 
 // command is a command of a page, with the output that the page shows for it, if any.
@@ -65,8 +67,22 @@ func Open(t *testing.T, programs, page string) *Recipe {
 	if page != "overview" {
 		r.dir = filepath.Join(dir, page)
 	}
+	if sources, _ := filepath.Glob(filepath.Join(r.dir, "*.go")); len(sources) > 0 {
+		r.useModule(filepath.Join(root, "examples/recipes", page))
+	}
 	r.readPage(page)
 	return r
+}
+
+// useModule runs a recipe in Go in its folder of the checkout, with the user's caches.
+func (r *Recipe) useModule(dir string) {
+	r.dir = dir
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "CGO_ENABLED"} {
+		value, err := exec.CommandContext(r.t.Context(), "go", "env", name).Output()
+		must(r.t, err)
+		r.Export(name + "=" + strings.TrimSpace(string(value)))
+	}
+	r.Export("TMPDIR=" + r.t.TempDir()) // a killed `go run` leaves its program there
 }
 
 func startNode(t *testing.T, programs string) (url string) {
@@ -154,6 +170,8 @@ func (r *Recipe) typeNext() {
 		r.Export(variable)
 	} else if line, ok := strings.CutSuffix(next.line, " &"); ok {
 		r.start(line)
+	} else if next.line == "kill $!" {
+		r.latest.kill()
 	} else if got := r.Run(next.line); next.want != "" && got != next.want {
 		r.t.Fatalf("%s printed %q, but the page shows %q", next.line, got, next.want)
 	}
