@@ -9,6 +9,7 @@
 //	event                    events, positions and error codes: every other package uses them
 //	managers                 handle events and answer requests
 //	workflows                write workflows as Go functions, and run them
+//	decider                  keep an aggregate as a stream of events (event sourcing)
 //	schema                   name event types once, with the Go types of their data
 //	traces                   record spans with OpenTelemetry
 //	workflows/workflowstest  test workflows in memory, where a month passes at once
@@ -21,6 +22,7 @@ package edri
 
 import (
 	_ "github.com/edri-io/edri/client"
+	_ "github.com/edri-io/edri/decider"
 	_ "github.com/edri-io/edri/event"
 	_ "github.com/edri-io/edri/managers"
 	_ "github.com/edri-io/edri/schema"

@@ -23,7 +23,7 @@ var groups = map[string]string{
 	"FORMATS":  "BASE internal/format/... internal/forward internal/frames internal/origin",
 	"STATE":    "FORMATS store log core",
 	"MACHINES": "STATE access registry timers router router/links router/tunnels managers/kv cron workflows/engine",
-	"SDK":      "event schema managers workflows client",
+	"SDK":      "event schema managers workflows client decider",
 	"COMMAND":  "FORMATS SDK internal/ui/... cmd/internal/cli cmd/edri/internal/app cmd/edri/internal/flagvalue cmd/edri/internal/output cmd/edri/internal/payload cmd/edri/internal/complete",
 	"PROTO":    "api/edriv1/...",
 
@@ -104,6 +104,7 @@ var layers = map[string]string{
 	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware",
 	"workflows/wire": "FORMATS PROTO managers workflows",
 	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted",
+	"decider":        "FORMATS SDK",
 	"traces":         "FORMATS",
 
 	// The services of a node.

@@ -1,0 +1,115 @@
+package decider
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/schema"
+)
+
+const defaultSource = "/edri/client"
+
+// Decider has the rules of one kind of aggregate. S is the type of its state, C of its commands, and E of its events.
+// C and E are usually interfaces. A Decider keeps no state, so goroutines may share it.
+type Decider[S, C, E any] struct {
+	// Events are all event types that a stream may have, each with a Go type of its own. Any other event is an error.
+	Events []schema.Type
+	// Initial returns the state before the first event. Default: the zero S.
+	Initial func() S
+	// Evolve returns the state after an event.
+	Evolve func(state S, e E) S
+	// Decide returns the events of a command, or refuses it with an error. It may be called several times for one
+	// command. It must not change the state, and must depend on nothing but its arguments.
+	Decide func(state S, command C) ([]E, error)
+	// Snapshots names an existing bucket in which the state of each stream is saved every 100 events, as JSON.
+	// Name a new bucket whenever you change Evolve. Default: no snapshots.
+	Snapshots string
+	// Source is the source of the events. Default: that of the handler or step, and "/edri/client" in Execute.
+	Source string
+}
+
+// Aggregate is the result of the events of a stream, including those of the commands that were just decided.
+type Aggregate[S any] struct {
+	// State is the state after the last event.
+	State S
+	// Revision is the revision of the last event, or 0.
+	Revision event.Revision
+	// Position is a position that includes all stored events of the aggregate, as for Client.WaitHandled.
+	Position event.Position
+	// Duplicate is true if the commands were not decided, because their id had already taken effect.
+	Duplicate bool
+}
+
+// Load returns an aggregate with all events that were acknowledged before the call. It fails with compacted if an
+// event that it needs was deleted.
+func (d *Decider[S, C, E]) Load(ctx context.Context, c *client.Client, stream string) (Aggregate[S], error) {
+	a, err := d.load(ctx, c, stream)
+	if err != nil {
+		return Aggregate[S]{}, err
+	}
+	return a.Aggregate, nil
+}
+
+// Execute decides the commands in order, and appends all their events or none. After a conflict with another writer
+// it starts again, until ctx ends. It returns an error of Decide unchanged.
+//
+// Commands with an id take effect once in their stream, so you may repeat the call after any error. The same id with
+// other commands fails with id_conflict. An id that has led to no events is not stored. Pass "" for no id.
+func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream, id string, commands ...C) (Aggregate[S], error) {
+	pauses := timing.Backoff{First: 2 * time.Millisecond, Max: 250 * time.Millisecond}
+	for {
+		a, err := d.prepare(ctx, c, stream, id, commands)
+		if err == nil {
+			err = a.commit(ctx, c, cmp.Or(d.Source, defaultSource))
+		}
+		if err == nil {
+			return a.Aggregate, nil
+		}
+		if !isOutdated(err) || timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
+			return Aggregate[S]{}, unwrapRefusal(err)
+		}
+	}
+}
+
+// Prepare is Execute for a handler or a step. It adds the events to the effects, which edri commits with the
+// acknowledgement or the result. A conflict then fails the attempt. Pass all commands for one stream in one call.
+// No other goroutine may use the effects meanwhile.
+func (d *Decider[S, C, E]) Prepare(ctx context.Context, c *client.Client, effects *managers.Effects, stream, id string, commands ...C) (Aggregate[S], error) {
+	if slices.ContainsFunc(effects.Appends, func(a managers.Append) bool { return a.Stream == stream && !a.IsDelayed() }) {
+		return Aggregate[S]{}, event.Errorf(event.CodeInvalid, "the effects already append to stream %q: pass all its commands in one call", stream)
+	}
+	a, err := d.prepare(ctx, c, stream, id, commands)
+	if err != nil {
+		return Aggregate[S]{}, unwrapRefusal(err)
+	}
+	effects.Appends = append(effects.Appends, a.appends...)
+	effects.Keys = append(effects.Keys, a.keys...)
+	return a.Aggregate, nil
+}
+
+// refusal marks an error of Decide, so that no code in it is taken for a conflict.
+type refusal struct{ err error }
+
+func (r refusal) Error() string { return r.err.Error() }
+
+func unwrapRefusal(err error) error {
+	if r, ok := err.(refusal); ok {
+		return r.err
+	}
+	return err
+}
+
+// isOutdated reports whether another writer or a restore has changed the stream since it was loaded.
+func isOutdated(err error) bool {
+	e := event.AsError(err)
+	if len(e.Violations) > 0 {
+		e = e.Violations[0].Err
+	}
+	return e.Code == event.CodeRevisionConflict || e.Code == event.CodeEpochChanged
+}

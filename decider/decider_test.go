@@ -1,0 +1,193 @@
+package decider_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/decider"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/workflows"
+)
+
+func TestAScenarioNeedsNoNode(t *testing.T) {
+	events, err := newAccounts().Given(deposited{50}).When(withdraw{20}, withdraw{30})
+	if err != nil || !slices.Equal(events, []any{withdrawn{20}, withdrawn{30}}) {
+		t.Errorf("got %v, %v", events, err)
+	}
+	if _, err := newAccounts().Given(deposited{50}).When(withdraw{20}, withdraw{31}); err != errTooLittle {
+		t.Errorf("got %v, want the refusal", err)
+	}
+}
+
+func TestAScenarioFindsWhatCouldNotBeStored(t *testing.T) {
+	type hidden struct{ count int }
+	counters := decider.Decider[hidden, int, deposited]{
+		Events:    []schema.Type{schema.Notification[deposited]("deposited")},
+		Evolve:    func(h hidden, _ deposited) hidden { return hidden{h.count + 1} },
+		Decide:    func(hidden, int) ([]deposited, error) { return nil, nil },
+		Snapshots: "counters",
+	}
+	_, lossy := counters.Given(deposited{1}).When()
+	counters.Events = append(counters.Events, schema.Notification[deposited]("deposited.v2"))
+	_, shared := counters.Given().When()
+	counters.Events[1] = schema.Notification[withdrawn]("withdrawn")
+	_, foreign := counters.Given().When()
+	_, unlisted := newAccounts().Given(hidden{}).When()
+	for want, err := range map[string]error{"snapshot": lossy, "shares": shared, "is not a": foreign, "add it to Events": unlisted} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
+func TestACommandIsDecidedAgainAfterAConflict(t *testing.T) {
+	b := setup(t)
+	b.execute("", deposit{100})
+	b.beforeDecision(func() { b.execute("", withdraw{10}) })
+	if a := b.execute("", withdraw{20}, withdraw{30}); a.State.Balance != 40 || a.Revision != 4 || a.Position == 0 {
+		t.Errorf("got %+v", a)
+	}
+	b.beforeDecision(func() { b.execute("", withdraw{10}) })
+	if _, err := b.accounts.Execute(b.ctx, b.c, stream, "", withdraw{1}, withdraw{39}); err != errTooLittle {
+		t.Errorf("got %v, want the refusal", err)
+	}
+	b.has(30, 5)
+}
+
+func TestARefusalIsNeverTakenForAConflict(t *testing.T) {
+	b := setup(t)
+	own, calls := event.RevisionConflict("other", 1, 2), 0
+	b.accounts.Decide = func(account, any) ([]any, error) {
+		calls++
+		return nil, own
+	}
+	if _, err := b.accounts.Execute(b.ctx, b.c, stream, "", deposit{1}); !errors.Is(err, own) || calls != 1 {
+		t.Errorf("got %v after %d decisions", err, calls)
+	}
+}
+
+func TestACommandWithAnIDTakesEffectOnce(t *testing.T) {
+	b := setup(t)
+	b.execute("", deposit{100})
+	first := b.execute("a", withdraw{60})
+	if again := b.execute("a", withdraw{60}); first.Duplicate || !again.Duplicate || again.Position != first.Position {
+		t.Errorf("got %+v, and then %+v", first, again)
+	}
+	b.refuses(event.CodeIDConflict, "a", withdraw{6})
+	b.refuses(event.CodeIDConflict, "a", deposit{60})
+	b.refuses(event.CodeInvalid, "b", struct{ cents int }{1}) // its digest would be that of any other amount
+	if a := b.execute("b", withdraw{0}); a.Duplicate {
+		t.Errorf("a command without events: got %+v", a)
+	}
+	b.execute("b", withdraw{1})
+	b.has(39, 3)
+}
+
+// After outcome_unknown, the first commit may arrive at any time.
+func TestARepeatRacesWithTheFirstCommit(t *testing.T) {
+	b := setup(t)
+	b.execute("", deposit{100})
+	send := func(id string) (arrive func() error) {
+		var effects managers.Effects
+		b.must(b.accounts.Prepare(b.ctx, b.c, &effects, stream, id, withdraw{10}))
+		sent := effects.Appends[0]
+		sent.Event.Source = "/test"
+		return func() error {
+			_, err := b.c.Append(b.ctx, stream, sent.Expected, sent.Event)
+			return err
+		}
+	}
+	arrive := send("during")
+	b.beforeDecision(func() { b.must(nil, arrive()) })
+	if a := b.execute("during", withdraw{10}); !a.Duplicate {
+		t.Errorf("got %+v, want a duplicate", a)
+	}
+	arrive = send("after")
+	b.execute("after", withdraw{10})
+	if err := arrive(); event.CodeOf(err) != event.CodeRevisionConflict {
+		t.Errorf("the late commit: got %v, want a conflict", err)
+	}
+	b.has(80, 3)
+}
+
+func TestAnEventThatIsNotUnderstoodStopsTheLoad(t *testing.T) {
+	b := setup(t)
+	for _, e := range []event.Event{{Type: "frozen"}, {Type: "deposited"}, {Type: "deposited", Data: []byte(`{"Cents":"1"}`)}} {
+		e.Source = "/test"
+		name := e.Type + string(e.Data)
+		b.must(b.c.Append(b.ctx, name, 0, e))
+		if _, err := b.accounts.Execute(b.ctx, b.c, name, "", deposit{1}); event.CodeOf(err) != event.CodeInvalid {
+			t.Errorf("%s: got %v, want invalid", name, err)
+		}
+	}
+}
+
+func TestAHiddenStreamIsNotTakenForANewOne(t *testing.T) {
+	b := setup(t)
+	b.execute("", deposit{1})
+	b.accounts.Snapshots = ""
+	logIn := func(name string) *client.Client {
+		token, err := b.c.CreateToken(b.ctx, name, time.Time{})
+		b.must(token, err)
+		return b.connect(client.Config{Token: func(context.Context) (string, error) { return token, nil }})
+	}
+	owner, stranger := logIn("owner"), logIn("stranger")
+	b.must(nil, b.c.BindRole(b.ctx, "token/owner", "admin"))
+	b.must(nil, owner.UnbindRole(b.ctx, "anonymous", "admin"))
+	if a, err := b.accounts.Load(b.ctx, stranger, stream); event.CodeOf(err) != event.CodeDenied {
+		t.Errorf("got %+v, %v; want denied", a, err)
+	}
+}
+
+// Each first attempt meets another writer, and so must leave nothing behind.
+func TestHandlersAndStepsCommitTheirEventsOrFail(t *testing.T) {
+	b := setup(t)
+	b.execute("", deposit{100})
+	pay := func(ctx context.Context, effects *managers.Effects, attempt int) error {
+		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{10}, withdraw{20}); err != nil || attempt > 1 {
+			return err
+		}
+		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{1}); event.CodeOf(err) != event.CodeInvalid {
+			t.Errorf("a second call for the stream: got %v, want invalid", err)
+		}
+		_, err := b.accounts.Execute(ctx, b.c, stream, "", deposit{1})
+		return err
+	}
+	step := workflows.NewStep("pay", func(ctx context.Context, _ int) (int, error) {
+		return workflows.Attempt(ctx), pay(ctx, workflows.Effects(ctx), workflows.Attempt(ctx))
+	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond}})
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ int) (int, error) { return step.Do(ctx, 0) })
+	runner, err := workflows.NewRunner(workflows.Config{}, order)
+	b.must(runner, err)
+	b.must(nil, b.c.Subscribe(b.ctx, event.Subscription{Name: "cards", StreamPrefix: "card/", Backoff: []time.Duration{time.Millisecond}}, managers.Start{}))
+	m, err := managers.New("cards", managers.Config{Existing: true})
+	b.must(m, err)
+	managers.Handle(m, "paid", func(ctx context.Context, d managers.Delivery) (effects managers.Effects, err error) {
+		err = pay(ctx, &effects, d.Attempt)
+		return effects, err
+	})
+	ctx, stop := context.WithCancel(b.ctx)
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	defer stop()
+	workers.Go(func() { _ = m.Run(ctx, b.c) })
+	workers.Go(func() { _ = runner.Run(ctx, b.c) })
+
+	b.must(b.c.Append(b.ctx, "card/4", event.ExpectAny, event.Event{Source: "/test", Type: "paid"}))
+	b.must(b.c.WaitHandled(b.ctx, "cards", 0))
+	b.has(71, 4)
+	run, err := order.Start(b.ctx, b.c, 0)
+	b.must(run, err)
+	if attempts, err := run.Result(b.ctx); err != nil || attempts < 2 {
+		t.Errorf("the step took %d attempts: %v", attempts, err)
+	}
+	b.has(42, 7)
+}

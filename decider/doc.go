@@ -1,0 +1,26 @@
+// Package decider keeps an aggregate, such as a bank account, as a stream of events. You write two functions.
+// Decide turns a command into events, and Evolve applies an event to the state. A [Decider] loads the stream, calls
+// them, and appends the new events if the stream has not changed meanwhile. docs/event-sourcing.md is the manual.
+//
+// # Why a command with an id takes effect once
+//
+// Each event of the command carries the id. A repeat loads the stream up to some revision, and looks for the id. If
+// the id is missing, an earlier commit may still be on its way. But that commit expects this revision or a lower one,
+// so at most one of the two succeeds. If the repeat loses, it loads the stream again and finds the id.
+//
+// # Stored form
+//
+// The Python and TypeScript SDKs use the same form. The events of a command with an id have two attributes:
+//
+//	commandid      the id
+//	commanddigest  the digest of [[NAME, JSON], ...], with one pair for each command of the call
+//
+// NAME is the name of the command's type. A snapshot is a key that is named after its stream. It is written in the
+// commit of a command, and has the state before that command. So the stream always has an event after its snapshot.
+//
+//	{"shape": digest of the initial state, "revision": 100, "position": 4711, "state": ...,
+//	 "ids": [{"id": ..., "digest": ..., "position": ...}, ...], "olderIds": position, or 0}
+//
+// The list has the 1,000 most recent ids, the oldest first. olderIds is the position of the first id that has left it.
+// A digest is the first 16 hexadecimal digits of the digest that a step named "decider" has for this JSON.
+package decider

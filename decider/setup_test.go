@@ -1,0 +1,136 @@
+package decider_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/decider"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/server/servertest"
+)
+
+type (
+	account   struct{ Balance int }
+	deposit   struct{ Cents int }
+	withdraw  struct{ Cents int }
+	deposited struct{ Cents int }
+	withdrawn struct{ Cents int }
+
+	accountDecider = decider.Decider[account, any, any]
+)
+
+const stream = "account/17"
+
+var errTooLittle = errors.New("the account has too little money")
+
+func newAccounts() *accountDecider {
+	return &accountDecider{
+		Events: []schema.Type{schema.Notification[deposited]("deposited"), schema.Notification[withdrawn]("withdrawn")},
+		Evolve: func(a account, e any) account {
+			if w, ok := e.(withdrawn); ok {
+				return account{a.Balance - w.Cents}
+			}
+			return account{a.Balance + e.(deposited).Cents}
+		},
+		Decide: func(a account, command any) ([]any, error) {
+			switch w, ok := command.(withdraw); {
+			case !ok:
+				return []any{deposited(command.(deposit))}, nil
+			case w.Cents > a.Balance:
+				return nil, errTooLittle
+			case w.Cents == 0:
+				return nil, nil
+			default:
+				return []any{withdrawn(w)}, nil
+			}
+		},
+		Snapshots: "accounts",
+	}
+}
+
+// bank has accounts on a node of its own.
+type bank struct {
+	*testing.T
+	ctx      context.Context
+	url      string
+	c        *client.Client
+	accounts *accountDecider
+}
+
+func setup(t *testing.T) *bank {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	t.Cleanup(cancel)
+	b := &bank{T: t, ctx: ctx, url: servertest.Node(t, nil), accounts: newAccounts()}
+	b.c = b.connect(client.Config{})
+	b.must(b.c.EnsureBucket(ctx, "accounts", client.BucketConfig{}))
+	return b
+}
+
+func (b *bank) connect(cfg client.Config) *client.Client {
+	cfg.Defaults, cfg.Servers = "0.7", []string{b.url}
+	c, err := client.New(cfg)
+	b.must(c, err)
+	b.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+func (b *bank) must(_ any, err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+func (b *bank) execute(id string, commands ...any) decider.Aggregate[account] {
+	b.Helper()
+	a, err := b.accounts.Execute(b.ctx, b.c, stream, id, commands...)
+	b.must(a, err)
+	return a
+}
+
+func (b *bank) refuses(code event.Code, id string, commands ...any) {
+	b.Helper()
+	if a, err := b.accounts.Execute(b.ctx, b.c, stream, id, commands...); event.CodeOf(err) != code {
+		b.Errorf("command %q: got %+v, %v; want %s", id, a, err, code)
+	}
+}
+
+func (b *bank) has(cents int, revision event.Revision) {
+	b.Helper()
+	if a, err := b.accounts.Load(b.ctx, b.c, stream); err != nil || a.State.Balance != cents || a.Revision != revision {
+		b.Errorf("got %+v, %v; want %d cents at revision %d", a, err, cents, revision)
+	}
+}
+
+// fill appends deposits of one cent, whose commands had the ids PREFIX0, PREFIX1 and so on.
+func (b *bank) fill(prefix string, n int) {
+	b.Helper()
+	var ops []client.Op
+	for i := range n {
+		e := event.Event{Source: "/test", Type: "deposited", Data: []byte(`{"Cents":1}`)}
+		e.Extensions = map[string]event.Value{"commandid": event.String(fmt.Sprint(prefix, i))}
+		ops = append(ops, client.AppendOp(stream, event.ExpectAny, e))
+	}
+	b.must(b.c.Commit(b.ctx, ops...))
+}
+
+func (b *bank) purge(before event.Revision) {
+	b.Helper()
+	b.must(nil, b.c.PurgeStream(b.ctx, stream, before))
+}
+
+// beforeDecision makes the next decision wait for f.
+func (b *bank) beforeDecision(f func()) {
+	decide := b.accounts.Decide
+	b.accounts.Decide = func(a account, command any) ([]any, error) {
+		b.accounts.Decide = decide
+		f()
+		return decide(a, command)
+	}
+}
