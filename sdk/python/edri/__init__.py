@@ -4,6 +4,7 @@ Begin with Client, AsyncClient or App. All durations are in seconds.
 """
 
 from . import flow
+from ._aggregate import Aggregate
 from ._app import App
 from ._async_client import AsyncClient
 from ._attempts import Attempt, attempt
@@ -14,6 +15,7 @@ from ._calls_repair import RepairPreview
 from ._calls_runs import RunInfo
 from ._calls_uploads import Upload
 from ._client import Client
+from ._decider import Decider
 from ._defaults import ANY
 from ._define import Queue, RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
@@ -49,6 +51,7 @@ from ._version import __version__ as __version__
 
 __all__ = [
     "ANY",
+    "Aggregate",
     "App",
     "Append",
     "AppendLater",
@@ -63,6 +66,7 @@ __all__ = [
     "Check",
     "CheckStream",
     "Client",
+    "Decider",
     "Delete",
     "Delivery",
     "Entry",
