@@ -3,6 +3,8 @@
 export { Client } from "./client.js";
 export type { OpenedTunnel, Tunnel, TunnelOptions } from "./caller.js";
 export type * from "./context.js";
+export type { AggregateEvent, DeciderOptions } from "./aggregate.js";
+export { type Aggregate, type CommandOptions, type Decider, decider } from "./decider.js";
 export { eventType, guardType, requestType, tunnelType } from "./definitions.js";
 export type { EventType, RequestType, Schema, TunnelType, Visit } from "./definitions.js";
 export type { Duration } from "./duration.js";

@@ -12,6 +12,7 @@ import "./features.js";
 import "./handlers.js";
 import "./ordering-key.js";
 import "./check-stream.js";
+import "./decider.js";
 import "./where.js";
 import "./repairs.js";
 import "./uploads.js";
