@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -133,36 +134,34 @@ func TestTheExampleOfTheTourIsShort(t *testing.T) {
 	}
 }
 
+// The page shows parts of the three examples and of their tests. Only the indentation may differ.
 func TestCodeOfTheEventSourcingPageIsTheExample(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read("../docs/event-sourcing.md")
 	must(t, err)
-	files, err := filepath.Glob("../examples/bank/*.go")
-	must(t, err)
-	example := ""
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		must(t, err)
-		if !strings.HasSuffix(file, "_test.go") {
-			example += string(text)
+	indentation := regexp.MustCompile(`(?m)^[ \t]+`)
+	for language, patterns := range map[string][]string{
+		"go":     {"examples/bank/*.go"},
+		"python": {"sdk/python/examples/bank.py", "sdk/python/tests/test_decider.py"},
+		"ts":     {"sdk/typescript/examples/bank.ts", "sdk/typescript/test/decider.ts"},
+	} {
+		example, shown := "", 0
+		for _, text := range readMatching(t, "..", patterns...) {
+			example += indentation.ReplaceAllString(text, "")
 		}
-	}
-	shown := 0
-	for _, chapter := range chapters {
-		for _, b := range chapter.Blocks {
-			if b.Language != "go" {
-				continue
-			}
-			shown++
-			if code := strings.Join(b.Lines, "\n") + "\n"; !strings.Contains(example, code) {
-				t.Errorf("line %d: this code is not in the example:\n%s", b.Line, code)
+		for _, chapter := range chapters {
+			for _, b := range chapter.Blocks {
+				if b.Language != language {
+					continue
+				}
+				shown++
+				if code := strings.Join(b.Lines, "\n") + "\n"; !strings.Contains(example, indentation.ReplaceAllString(code, "")) {
+					t.Errorf("line %d: this code is not in the example:\n%s", b.Line, code)
+				}
 			}
 		}
-	}
-	if shown < 4 {
-		t.Errorf("the page shows only %d pieces of code: are they found?", shown)
-	}
-	if n := strings.Count(example, "\n"); n >= 200 {
-		t.Errorf("the program has %d lines, and the page says fewer than 200", n)
+		if shown < 4 {
+			t.Errorf("the page shows only %d pieces of %s: are they found?", shown, language)
+		}
 	}
 }

@@ -54,6 +54,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"elsewhere":    sdk.runsPage("workflows-elsewhere"),
 		"version":      sdk.showsVersion,
 		"tunnels":      sdk.playsDrawnConversations,
+		"deciders":     sdk.sharesAggregates,
 		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {

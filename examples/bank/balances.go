@@ -7,12 +7,15 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/schema"
 )
 
-// define makes the bucket and the subscription of a list of balances, unless they are there.
+// define makes the buckets, and the subscription of a list of balances, unless they are there.
 func define(ctx context.Context, c *client.Client, name string) error {
-	if _, err := c.EnsureBucket(ctx, name, client.BucketConfig{}); err != nil {
-		return err
+	for _, bucket := range []string{accounts.Snapshots, name} {
+		if _, err := c.EnsureBucket(ctx, bucket, client.BucketConfig{}); err != nil {
+			return err
+		}
 	}
 	return c.Subscribe(ctx, event.Subscription{
 		Name: name, StreamPrefix: "account/", OrderingKey: event.OrderByStream, OnDead: event.OnDeadHold,
@@ -26,31 +29,28 @@ func project(ctx context.Context, c *client.Client, name string) error {
 	if err != nil {
 		return err
 	}
-	for _, typ := range []string{depositedEuros, deposited, withdrawn} {
-		managers.Handle(m, typ, func(ctx context.Context, e event.Recorded) (effects managers.Effects, err error) {
-			cents, err := change(e)
-			if err != nil {
-				return effects, managers.Reject(err)
-			}
-			var balance int
-			if err := get(ctx, c, name, e.Stream, &balance); err != nil {
-				return effects, err
-			}
-			effects.Put(name, e.Stream, balance+cents)
-			return effects, nil
-		})
-	}
+	track(m, c, name, depositedEuros)
+	track(m, c, name, deposited)
+	track(m, c, name, withdrawn)
 	return m.Run(ctx, c)
 }
 
-// get reads a key into value, and leaves value as it is if there is no such key.
-func get(ctx context.Context, c *client.Client, bucket, key string, value any) error {
-	k, err := c.ReadKey(ctx, bucket, key)
+func track[E Change](m *managers.Manager, c *client.Client, bucket string, typ schema.Notification[E]) {
+	managers.HandleEvent(m, typ, func(ctx context.Context, e E) (effects managers.Effects, err error) {
+		account := managers.DeliveryFrom(ctx).Stream
+		balance, err := balanceOf(ctx, c, bucket, account)
+		effects.Put(bucket, account, balance+e.Amount())
+		return effects, err
+	})
+}
+
+func balanceOf(ctx context.Context, c *client.Client, bucket, account string) (cents int, err error) {
+	k, err := c.ReadKey(ctx, bucket, account)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return nil
+		return 0, nil
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = json.Unmarshal(k.Value, &cents)
 	}
-	return json.Unmarshal(k.Value, value)
+	return cents, err
 }

@@ -1,31 +1,32 @@
 package main
 
-import (
-	"encoding/json"
-	"fmt"
+import "github.com/edri-io/edri/schema"
 
-	"github.com/edri-io/edri/event"
-)
-
-// Types of events, with their data.
 const (
-	depositedEuros = "account.deposited"    // {"euros":50}, as it was before there were cents
-	deposited      = "account.deposited.v2" // {"cents":5000}
-	withdrawn      = "account.withdrawn"    // {"cents":2000}
+	depositedEuros schema.Notification[DepositedEuros] = "account.deposited" // from before there were cents
+	deposited      schema.Notification[Deposited]      = "account.deposited.v2"
+	withdrawn      schema.Notification[Withdrawn]      = "account.withdrawn"
 )
 
-// change returns by how many cents an event changes its account. No other code knows that there
-// are two versions of a deposit.
-func change(e event.Recorded) (int, error) {
-	var data struct{ Euros, Cents int }
-	err := json.Unmarshal(e.Data, &data)
-	switch e.Type {
-	case depositedEuros:
-		return 100 * data.Euros, err
-	case deposited:
-		return data.Cents, err
-	case withdrawn:
-		return -data.Cents, err
-	}
-	return 0, fmt.Errorf("event %d has the unknown type %s", e.Position, e.Type)
+// Change is an event of an account.
+type Change interface {
+	// Amount returns by how many cents the event changes the balance.
+	Amount() int
 }
+
+// The data of the events.
+type (
+	DepositedEuros struct {
+		Euros int `json:"euros"`
+	}
+	Deposited struct {
+		Cents int `json:"cents"`
+	}
+	Withdrawn struct {
+		Cents int `json:"cents"`
+	}
+)
+
+func (e DepositedEuros) Amount() int { return 100 * e.Euros }
+func (e Deposited) Amount() int      { return e.Cents }
+func (e Withdrawn) Amount() int      { return -e.Cents }

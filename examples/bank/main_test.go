@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +15,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/schema"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -32,12 +36,15 @@ func open(t *testing.T) *opened {
 	t.Cleanup(func() { _ = c.Close() })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
+	if _, err := c.EnsureBucket(ctx, accounts.Snapshots, client.BucketConfig{}); err != nil {
+		t.Fatal(err)
+	}
 	return &opened{t, c, ctx}
 }
 
-func (o *opened) append(stream, typ, data string) event.Position {
+func (o *opened) append(stream string, typ schema.Type, data string) event.Position {
 	o.Helper()
-	done, err := o.Append(o.ctx, stream, event.ExpectAny, event.Event{Source: "/test", Type: typ, Data: []byte(data)})
+	done, err := o.Append(o.ctx, stream, event.ExpectAny, event.Event{Source: "/test", Type: typ.Describe().Name, Data: []byte(data)})
 	if err != nil {
 		o.Error(err)
 	}
@@ -46,7 +53,7 @@ func (o *opened) append(stream, typ, data string) event.Position {
 
 func (o *opened) has(stream string, cents int) {
 	o.Helper()
-	if a, err := load(o.ctx, o.Client, stream); err != nil || a.Balance != cents {
+	if a, err := accounts.Load(o.ctx, o.Client, stream); err != nil || a.State.Balance != cents {
 		o.Errorf("%s is %+v: %v; want %d cents", stream, a, err, cents)
 	}
 }
@@ -57,9 +64,14 @@ func (o *opened) keep(name string) {
 	if err := define(o.ctx, o.Client, name); err != nil {
 		o.Fatal(err)
 	}
+	o.run(func(ctx context.Context) error { return project(ctx, o.Client, name) })
+}
+
+// run does work until the test ends.
+func (o *opened) run(work func(context.Context) error) {
 	ctx, stop := context.WithCancel(o.ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- project(ctx, o.Client, name) }()
+	go func() { ended <- work(ctx) }()
 	o.Cleanup(func() {
 		stop()
 		if err := <-ended; err != nil {
@@ -100,7 +112,7 @@ func TestConcurrentWithdrawalsTakeOnlyTheMoneyThatIsThere(t *testing.T) {
 	var all sync.WaitGroup
 	for range 10 {
 		all.Go(func() {
-			_, err := withdraw(o.ctx, o.Client, "account/17", 30)
+			_, err := accounts.Execute(o.ctx, o.Client, "account/17", "", Withdraw{30})
 			switch {
 			case err == nil:
 				taken.Add(1)
@@ -121,33 +133,46 @@ func TestAnOldEventIsConverted(t *testing.T) {
 	o.append("account/17", depositedEuros, `{"euros":50}`)
 	o.append("account/17", deposited, `{"cents":5}`)
 	o.has("account/17", 5005)
-	o.append("account/17", "account.frozen", `{}`)
-	if _, err := withdraw(o.ctx, o.Client, "account/17", 1); err == nil {
+	o.append("account/17", schema.Notification[struct{}]("account.frozen"), `{}`)
+	if _, err := accounts.Execute(o.ctx, o.Client, "account/17", "", Withdraw{1}); err == nil {
 		t.Error("an account was changed whose events are not all known")
 	}
 }
 
-// The events before the snapshot are purged, so that the balance can only come from it.
-func TestASnapshotIsUsed(t *testing.T) {
+func TestAWithdrawalNeedsNoNode(t *testing.T) {
+	events, err := accounts.Given(Deposited{5000}).When(Withdraw{2000})
+	if err != nil || !slices.Equal(events, []Change{Withdrawn{2000}}) {
+		t.Errorf("got %v, %v", events, err)
+	}
+}
+
+func TestAHandlerWithdraws(t *testing.T) {
 	o := open(t)
-	for range snapshotEvery {
-		o.append("account/17", deposited, `{"cents":1}`)
-	}
-	o.has("account/17", snapshotEvery)
-	if err := o.PurgeStream(o.ctx, "account/17", snapshotEvery+1); err != nil {
+	c := o.Client
+	o.append("account/17", deposited, `{"cents":100}`)
+	cards := event.Subscription{Name: "cards", StreamPrefix: "card/", OrderingKey: event.OrderByStream}
+	if err := c.Subscribe(o.ctx, cards, managers.Start{}); err != nil {
 		t.Fatal(err)
 	}
-	o.has("account/17", snapshotEvery)
-	if _, err := withdraw(o.ctx, o.Client, "account/17", 40); err != nil {
+	m, err := managers.New("cards", managers.Config{Existing: true, Concurrency: 8})
+	if err != nil {
 		t.Fatal(err)
 	}
-	o.has("account/17", snapshotEvery-40)
-	if _, err := o.Bucket("default").Delete(o.ctx, "snapshot-1/account/17", client.DeleteOptions{}); err != nil {
-		t.Fatal(err)
+	managers.Handle(m, "card.paid", func(ctx context.Context, paid Payment) (effects managers.Effects, err error) {
+		_, err = accounts.Prepare(ctx, c, &effects, paid.Account, "", Withdraw{paid.Cents})
+		return effects, err
+	})
+	o.run(func(ctx context.Context) error { return m.Run(ctx, c) })
+	for range 5 {
+		o.append("card/4", schema.Notification[Payment]("card.paid"), `{"account":"account/17","cents":10}`)
 	}
-	if a, err := load(o.ctx, o.Client, "account/17"); event.CodeOf(err) != event.CodeCompacted {
-		t.Errorf("without the purged events and the snapshot the account is %+v: %v", a, err)
-	}
+	o.handled("cards", 0)
+	o.has("account/17", 50)
+}
+
+type Payment struct {
+	Account string
+	Cents   int
 }
 
 // While accounts change, one list is made from all events, and another one goes on serving.
@@ -165,7 +190,7 @@ func TestAListIsMadeAnewBesideTheOther(t *testing.T) {
 			for n := 0; loaded.Err() == nil; n++ {
 				stream := fmt.Sprint("account/", (n+i)%20)
 				o.append(stream, deposited, `{"cents":7}`)
-				if _, err := withdraw(o.ctx, o.Client, stream, 5); err != nil {
+				if _, err := accounts.Execute(o.ctx, o.Client, stream, "", Withdraw{5}); err != nil {
 					t.Error(err)
 				}
 			}
@@ -191,11 +216,14 @@ func TestAListIsMadeAnewBesideTheOther(t *testing.T) {
 
 	want := make(map[string]int)
 	for e, err := range o.Read(o.ctx, client.Query{StreamPrefix: "account/"}) {
-		cents, unknown := change(e)
-		if err != nil || unknown != nil {
-			t.Fatal(err, unknown)
+		var data struct{ Euros, Cents int }
+		if err := cmp.Or(err, json.Unmarshal(e.Data, &data)); err != nil {
+			t.Fatal(err)
 		}
-		want[e.Stream] += cents
+		if e.Type == string(withdrawn) {
+			data.Cents = -data.Cents
+		}
+		want[e.Stream] += 100*data.Euros + data.Cents
 	}
 	for _, name := range []string{"balances-1", "balances-2"} {
 		o.handled(name, 0)

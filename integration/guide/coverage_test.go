@@ -25,6 +25,8 @@ var runBy = map[blocks]string{
 	{"deploy.md", "sh"}:                  "TestKubernetesChaptersRun",
 	{"deploy.md", "yaml"}:                "TestKubernetesChaptersRun",
 	{"event-sourcing.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
+	{"event-sourcing.md", "python"}:      "TestCodeOfTheEventSourcingPageIsTheExample",
+	{"event-sourcing.md", "ts"}:          "TestCodeOfTheEventSourcingPageIsTheExample",
 	{"gateway.md", "html"}:               "TestFragmentsOfTheGuideWork",
 	{"gateway.md", "js"}:                 "TestFragmentsOfTheGuideWork",
 	{"gateway.md", "json"}:               "TestFragmentsOfTheGuideWork",

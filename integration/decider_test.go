@@ -1,0 +1,256 @@
+package integration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/decider"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/schema"
+)
+
+// These types have the JSON and the names of the examples of docs/event-sourcing.md.
+type (
+	bankAccount struct {
+		Balance int `json:"balance"`
+	}
+	Withdraw struct {
+		Cents int `json:"cents"`
+	}
+	bankDeposit    Withdraw
+	bankWithdrawal Withdraw
+)
+
+const (
+	bankDeposited schema.Notification[bankDeposit]    = "account.deposited.v2"
+	bankWithdrawn schema.Notification[bankWithdrawal] = "account.withdrawn"
+	bankStream                                        = "account/17"
+)
+
+var errOverdrawn = errors.New("the account has too little money")
+
+// openBank returns a decider of accounts, and creates its bucket.
+func openBank(t *testing.T, ctx context.Context, c *client.Client) decider.Decider[bankAccount, Withdraw, any] {
+	t.Helper()
+	_, err := c.EnsureBucket(ctx, "accounts-1", client.BucketConfig{})
+	must(t, err)
+	return decider.Decider[bankAccount, Withdraw, any]{
+		Events: []schema.Type{bankDeposited, bankWithdrawn},
+		Evolve: func(a bankAccount, e any) bankAccount {
+			if deposit, ok := e.(bankDeposit); ok {
+				return bankAccount{a.Balance + deposit.Cents}
+			}
+			return bankAccount{a.Balance - e.(bankWithdrawal).Cents}
+		},
+		Decide: func(a bankAccount, w Withdraw) ([]any, error) {
+			if a.Balance < w.Cents {
+				return nil, errOverdrawn
+			}
+			return []any{bankWithdrawal(w)}, nil
+		},
+		Snapshots: "accounts-1",
+	}
+}
+
+// depositInBank appends equal deposits, and returns the position of the last.
+func depositInBank(t *testing.T, ctx context.Context, c *client.Client, count, cents int) event.Position {
+	t.Helper()
+	e, err := bankDeposited.Event(bankDeposit{cents})
+	must(t, err)
+	e.Source = "/test"
+	var ops []client.Op
+	for range count {
+		ops = append(ops, client.AppendOp(bankStream, event.ExpectAny, e))
+	}
+	done, err := c.Commit(ctx, ops...)
+	must(t, err)
+	return done.Position
+}
+
+// The writers want more money than there is. Each notes what it was told, and the stream must say the same.
+func TestThirtyTwoWritersWithdrawOnceWhileTheLeaderIsKilled(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	const writers, rounds, opening = 32, 8, 900
+	nodes := start(t, 3)
+	ctx := within(t, 2*time.Minute)
+	reader := connect(t, nodes.URLs()...)
+	accounts := openBank(t, ctx, reader)
+	depositInBank(t, ctx, reader, 1, opening)
+
+	var mu sync.Mutex
+	paid, refused, doubts := map[string]int{}, map[string]int{}, 0
+	underWay := make(chan struct{})
+	var all sync.WaitGroup
+	for writer := range writers {
+		c, random := connect(t, nodes.URLs()...), rand.New(rand.NewPCG(1, uint64(writer)))
+		all.Go(func() {
+			for round := range rounds {
+				id, cents := fmt.Sprint(writer, "-", round), 1+random.IntN(9)
+				unknown, err := withdrawImpatiently(ctx, c, accounts, id, cents, time.Duration(random.IntN(2000))*time.Microsecond)
+				mu.Lock()
+				doubts += unknown
+				switch {
+				case err == nil:
+					paid[id] = cents
+				case errors.Is(err, errOverdrawn):
+					refused[id] = cents
+				default:
+					t.Errorf("withdrawal %s: %v", id, err)
+				}
+				if err == nil && len(paid) == 60 {
+					close(underWay)
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	defer all.Wait()
+	select {
+	case <-underWay:
+		must(t, leader(t, nodes).Kill())
+	case <-ctx.Done():
+	}
+	all.Wait()
+
+	stored, balance := map[string]int{}, opening
+	for e, err := range reader.Read(ctx, client.Query{Stream: bankStream, Type: string(bankWithdrawn), Consistency: client.Linearizable}) {
+		must(t, err)
+		w, err := bankWithdrawn.Data(e.Event)
+		must(t, err)
+		stored[e.Extensions["commandid"].String()] += w.Cents
+		balance -= w.Cents
+	}
+	t.Logf("%d paid, %d refused, %d unknown outcomes, %d cents left", len(paid), len(refused), doubts, balance)
+	if !maps.Equal(stored, paid) {
+		t.Errorf("the stream has %v, and the writers were paid %v", stored, paid)
+	}
+	if len(refused) == 0 || doubts == 0 {
+		t.Fatal("the test needs a refusal and an unknown outcome")
+	}
+	if least := slices.Min(slices.Collect(maps.Values(refused))); balance < 0 || balance >= least {
+		t.Errorf("%d cents are left, and a withdrawal of %d was refused", balance, least)
+	}
+	if a, err := accounts.Load(ctx, reader, bankStream); err != nil || a.State.Balance != balance {
+		t.Errorf("the account is %+v: %v; want %d cents", a, err, balance)
+	}
+}
+
+// withdrawImpatiently gives its first call up soon after the decision, often while the commit is on its way. It then
+// repeats the command until it has an answer, and returns how many outcomes were unknown.
+func withdrawImpatiently(ctx context.Context, c *client.Client, accounts decider.Decider[bankAccount, Withdraw, any], id string, cents int, patience time.Duration) (unknown int, err error) {
+	first, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	decide := accounts.Decide
+	accounts.Decide = func(a bankAccount, w Withdraw) ([]any, error) {
+		time.AfterFunc(patience, giveUp)
+		return decide(a, w)
+	}
+	for call := first; ; call = ctx {
+		_, err = accounts.Execute(call, c, bankStream, id, Withdraw{cents})
+		if event.CodeOf(err) == event.CodeOutcomeUnknown {
+			unknown++
+		} else if call == ctx || err == nil || errors.Is(err, errOverdrawn) {
+			return unknown, err
+		}
+		if ctx.Err() != nil {
+			return unknown, err
+		}
+	}
+}
+
+// The restore comes after a load has read the snapshot. The new history has other events at the same places.
+func TestADeciderNeverAddsANewHistoryToAnOldSnapshot(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	ctx := within(t, time.Minute)
+	restorable := newSDKRestorable(t)
+	url := restorable.cluster.URLs()[0]
+	c := connect(t, url)
+	fill := func(c *client.Client, cents int) decider.Decider[bankAccount, Withdraw, any] {
+		accounts := openBank(t, ctx, c)
+		depositInBank(t, ctx, c, 100, cents)
+		_, err := accounts.Execute(ctx, c, bankStream, "", Withdraw{1})
+		must(t, err)
+		return accounts
+	}
+	accounts, calls := fill(c, 9), 0
+	accounts.Initial = func() bankAccount {
+		calls++
+		if calls == 2 { // the load compares the snapshot's shape
+			must(t, restorable.restore(ctx, new(strings.Builder)))
+			fill(connect(t, url), 1)
+		}
+		return bankAccount{}
+	}
+	if a, err := accounts.Execute(ctx, c, bankStream, "", Withdraw{9}); err != nil || a.State.Balance != 90 {
+		t.Errorf("got %+v, %v; want 90 cents", a, err)
+	}
+}
+
+// sharesAggregates lets each language save a snapshot, from which all three must load the state and the ids.
+func (sdk typeScriptSDK) sharesAggregates(t *testing.T) {
+	skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
+	ctx := within(t, 2*time.Minute)
+	url := start(t, 1).URLs()[0]
+	c := connect(t, url)
+	accounts := openBank(t, ctx, c)
+	run := func(program string, args ...string) string {
+		cmd := sdk.command(t, program, args...)
+		cmd.Env = append(os.Environ(), "EDRI_URL="+url, "PYTHONPATH="+pythonSDK(t)+":"+filepath.Join(pythonSDK(t), "examples"))
+		cmd.Stderr = t.Output()
+		out, err := cmd.Output()
+		must(t, err)
+		return strings.ToLower(strings.TrimSpace(string(out)))
+	}
+	// Each withdraws one cent, and returns the balance and whether the id was a duplicate.
+	languages := []func(id string) string{
+		func(id string) string {
+			a, err := accounts.Execute(ctx, c, bankStream, id, Withdraw{1})
+			must(t, err)
+			return fmt.Sprint(a.State.Balance, a.Duplicate)
+		},
+		func(id string) string {
+			return run("python3", "-B", "-c", `import sys, bank, edri
+a = bank.accounts.execute(edri.Client(defaults="0.7"), "account/17", bank.Withdraw(1), id=sys.argv[1])
+print(a.state.balance, a.duplicate)`, id)
+		},
+		func(id string) string {
+			return run("node", "--input-type=module", "-e", `import { Client } from "edri";
+import { accounts } from "./dist/examples/bank.js";
+const client = new Client({ defaults: "0.7" });
+const a = await accounts.execute(client, "account/17", { type: "Withdraw", cents: 1 }, { id: process.argv[1] });
+console.log(a.state.balance + " " + a.duplicate);
+await client.close();`, id)
+		},
+	}
+	depositInBank(t, ctx, c, 1, 2)
+	balance := 2
+	for i, write := range languages {
+		id := fmt.Sprint("é <", i, ">")
+		write(id)
+		depositInBank(t, ctx, c, 100, 1)
+		write(id + " saves")
+		balance += 98
+		head, err := c.Stream(ctx, bankStream, client.ReadOptions{})
+		must(t, err)
+		must(t, c.PurgeStream(ctx, bankStream, head.Revision))
+		for j, repeat := range languages {
+			if got, want := repeat(id), fmt.Sprint(balance, true); got != want {
+				t.Errorf("language %d repeats a command of language %d: got %q, want %q", j, i, got, want)
+			}
+		}
+	}
+}
