@@ -25,6 +25,7 @@ var runBy = map[blocks]string{
 	{"deploy.md", "sh"}:                  "TestKubernetesChaptersRun",
 	{"deploy.md", "yaml"}:                "TestKubernetesChaptersRun",
 	{"event-sourcing.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
+	{"event-sourcing.md", "go"}:          "TestCodeOfTheEventSourcingPageIsTheExample",
 	{"event-sourcing.md", "python"}:      "TestCodeOfTheEventSourcingPageIsTheExample",
 	{"event-sourcing.md", "ts"}:          "TestCodeOfTheEventSourcingPageIsTheExample",
 	{"gateway.md", "html"}:               "TestFragmentsOfTheGuideWork",
