@@ -90,6 +90,7 @@ type snapshotExport struct {
 	stream  io.Reader
 	sent    bool // the stream was read to its end
 	release func(sent bool)
+	closed  bool
 }
 
 func (e *snapshotExport) copy(state *core.State) error {
@@ -177,8 +178,12 @@ func (e *snapshotExport) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements io.Closer: it removes the snapshot's temporary files.
+// Close implements io.Closer: it removes the snapshot's temporary files. It is safe to call twice.
 func (e *snapshotExport) Close() error {
+	if e.closed {
+		return nil
+	}
+	e.closed = true
 	var errs []error
 	for _, f := range e.files {
 		errs = append(errs, f.Close())

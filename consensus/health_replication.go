@@ -28,7 +28,7 @@ type matched struct {
 const replicationAlarm = "replication to " // the prefix of the alarm's key; a server id follows
 
 // checkReplication raises an alarm for each cluster member that answers heartbeats but receives no entries. It ignores
-// members that do not answer, because they are simply down.
+// members that do not answer, because they are simply down. That time does not count after their return.
 func (h *health) checkReplication(r *raft.Raft, servers []raft.Server) {
 	if r.State() != raft.Leader {
 		h.lastCheck.followers.byMember = nil
@@ -46,12 +46,12 @@ func (h *health) checkReplication(r *raft.Raft, servers []raft.Server) {
 		}
 		m, known := h.lastCheck.followers.byMember[s.ID]
 		match := h.peers.Match(s.ID)
-		if !known || waits || match != m.match || match >= m.behind {
+		answers := now.Sub(h.peers.LastAck(s.ID)) < pulseFresh
+		if !known || !answers || waits || match != m.match || match >= m.behind {
 			m = matched{match, commit, now}
 		}
 		members[s.ID] = m
-		answers := now.Sub(h.peers.LastAck(s.ID)) < pulseFresh
-		if !answers || now.Sub(m.since) < replicationPatience {
+		if now.Sub(m.since) < replicationPatience {
 			continue
 		}
 		subject := replicationAlarm + string(s.ID)

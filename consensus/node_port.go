@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -77,8 +78,9 @@ func encodeIntroduction(in Introduction) ([]byte, error) {
 
 // RaftLocal returns the parts of this node that Raft's transport uses.
 func (n *Node) RaftLocal() transport.Local {
-	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Disk: n.files.log, News: &n.files.news,
-		Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.backlog, Tailed: n.reads.tailed, RoundTrip: n.distances.to}
+	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Member: n.raftMember, Disk: n.files.log,
+		News: &n.files.news, Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.backlog, Tailed: n.reads.tailed,
+		RoundTrip: n.distances.to}
 }
 
 // RaftState returns this node's current Raft state and term.
@@ -117,6 +119,12 @@ func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
 		}
 	}
 	return other
+}
+
+// raftMember reports whether a server is in this node's latest Raft configuration. Raft must be running.
+func (n *Node) raftMember(id raft.ServerID) bool {
+	servers := n.raft.Load().GetConfiguration().Configuration().Servers
+	return slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == id })
 }
 
 // HangUp closes all connections to the other nodes, so that they stop waiting for this node. The node must shut

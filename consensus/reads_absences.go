@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// After a partition, a follower hears the leader's heartbeats long before Raft sends it entries again. Heartbeats do
+// After a partition, a follower hears the leader's heartbeats before Raft sends it entries again. Heartbeats do
 // not say how far the leader has come, and the first call with entries may have been under way since before the
 // partition. So a node that has been without a leader asks for a read index, and is ready once it has applied that.
 

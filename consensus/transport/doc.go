@@ -46,6 +46,8 @@
 //   - A deposed leader may send its successor's entries in its own old term: raft.go drops such calls.
 //   - After a follower has refused a pipelined call, the leader may never send it entries
 //     again: pipeline.go ends the pipeline itself.
+//   - A follower that was down waits up to 10 s for its entries, because the leader's pauses between calls have grown.
+//     unreachable.go reports a failed call only when the follower answers again.
 //   - Two transfers of leadership to one peer that time out can make a node refuse all
 //     entries from then on, whenever it leads: see offers in package consensus.
 //   - If a transport wrapper omits an optional interface (pre-vote, Close), Raft silently disables that feature.

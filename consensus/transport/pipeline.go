@@ -23,9 +23,9 @@ const (
 )
 
 var (
-	errRefused     = errors.New("the follower refused a call")
-	errUnreachable = errors.New("the follower did not answer a call on another connection")
-	errNear        = errors.New("the follower has turned out to be near, and needs no pipeline")
+	errRefused   = errors.New("the follower refused a call")
+	errLostTouch = errors.New("the follower did not answer a call on another connection")
+	errNear      = errors.New("the follower has turned out to be near, and needs no pipeline")
 )
 
 // pipeline sends entries to a distant follower without waiting for the answers to earlier calls.
@@ -131,7 +131,7 @@ func (p *pipeline) hold(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequ
 		newer.LeaderCommitIndex = max(args.LeaderCommitIndex, now.committed)
 		switch {
 		case last.term != args.Term:
-			p.end(errUnreachable) // the follower may have restarted, and lost the connection and the commit index
+			p.end(errLostTouch) // the follower may have restarted, and lost the connection and the commit index
 			return nil
 		case now.over(args.Term):
 			return args

@@ -32,6 +32,9 @@ type Local struct {
 	Voter Voter // looks up voters in the node's configuration; if nil, vote requests reach Raft unchanged
 	Disk  Disk  // reports which log entries are durable; if nil, all entries count as durable
 	News  *News // the progress of the log while this node leads; may be nil
+	// Member reports whether a server is in this node's latest configuration. If it is nil, Raft learns of each failed
+	// call at once (see ErrUnreachable).
+	Member func(raft.ServerID) bool
 	// Beat is the time between two heartbeats to a follower. It must be at most half of the leader's lease. If it
 	// is 0, Raft's own interval applies.
 	Beat    time.Duration
@@ -50,12 +53,14 @@ type Raft struct {
 	hearts    *heartbeats
 	base      Base
 	voter     Voter
+	member    func(raft.ServerID) bool
 	disk      Disk
 	backlog   *Backlog
 	tailed    func() bool
 	roundTrip func(raft.ServerID) time.Duration
 	idle      idling
 	beats     beats
+	silences  silences
 	snapshots receptions
 	queue     chan raft.RPC
 	unsynced  chan struct{} // a semaphore that limits the calls that wait for a disk sync
@@ -87,12 +92,14 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 		hearts:    newHeartbeats(local.State, queue),
 		base:      local.Base,
 		voter:     local.Voter,
+		member:    local.Member,
 		disk:      local.Disk,
 		backlog:   local.Backlog,
 		tailed:    local.Tailed,
 		roundTrip: local.RoundTrip,
 		idle:      idling{news: local.News, stop: lifetime.Done(), told: map[raft.ServerID]told{}, noticing: map[raft.ServerID]bool{}},
 		beats:     beats{interval: local.Beat, rounds: rounds, stop: lifetime.Done()},
+		silences:  silences{byFollower: map[raft.ServerID]*silence{}},
 		snapshots: receptions{receive: local.Receive, lifetime: lifetime},
 		queue:     queue,
 		unsynced:  make(chan struct{}, rpcQueue),
@@ -211,7 +218,7 @@ func (t *Raft) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *
 	round := t.rounds.sending(args)
 	if err := t.Inner.AppendEntries(id, target, args, resp); err != nil {
 		t.idle.forget(id)
-		return err
+		return t.holdFailure(id, args.Term, err)
 	}
 	t.rounds.answered(id, round, args, resp)
 	t.idle.answered(id, target, args, resp)
@@ -237,7 +244,9 @@ func (t *Raft) beat(id raft.ServerID, target raft.ServerAddress, args *raft.Appe
 	t.beats.hold(id)
 	round := t.rounds.sending(args)
 	t.beats.sending(id, round)
-	if err := t.Inner.AppendEntries(id, target, args, resp); err != nil {
+	err := t.Inner.AppendEntries(id, target, args, resp)
+	t.silences.beaten(id, err == nil)
+	if err != nil {
 		t.beats.failed(id)
 		t.idle.forget(id)
 		return err
