@@ -52,6 +52,8 @@
 //     a node that differs from a majority stops (health_agreement.go).
 //   - The leader raises an alarm if a member answers heartbeats but its log makes no progress for 10 s. Raft sends
 //     entries separately from heartbeats, and does not report stuck replication (health_replication.go).
+//   - The node logs when a member goes away and returns. A member that stops gracefully announces that in a last pulse,
+//     so that its absence causes no warning (health_presence.go).
 //
 // A fault that needs an operator raises an alarm (shared_alarms.go). An alarm is logged once, and the status shows it
 // for as long as the fault lasts.

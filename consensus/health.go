@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/outage"
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
@@ -36,7 +37,8 @@ type health struct {
 
 // lastCheck holds the values that health.run keeps between two checks.
 type lastCheck struct {
-	followers    followers // replication progress, if this node leads
+	followers    followers                       // replication progress, if this node leads
+	away         map[raft.ServerID]outage.Outage // the members whose absence was logged
 	disagreement disagreement
 	raised       time.Time // when a feature level was last proposed
 	offered      time.Time // when this node last offered the leadership because its disk was low
@@ -80,6 +82,8 @@ func newHealth(s shared, cfg Config, peers healthNetwork, files *files, reads *r
 		writes:   writes,
 		handover: handover,
 		pulseNow: make(chan struct{}, 1),
+
+		lastCheck: lastCheck{away: map[raft.ServerID]outage.Outage{}},
 	}
 }
 
@@ -132,6 +136,7 @@ func (h *health) check() {
 	}
 	servers := r.GetConfiguration().Configuration().Servers
 	reports := h.reports.all()
+	h.checkPresence(reports)
 	h.checkDistances(servers, reports)
 	h.checkClocks(servers, reports)
 	h.checkSpace(servers, reports)
@@ -171,18 +176,22 @@ func (h *health) askPulse(member raft.ServerID) {
 	sent := time.Now()
 	h.peers.Go(member, kindPulse, nil, func(reply []byte, err error) {
 		if err != nil {
-			h.reports.take(member, func(r *report) { r.failed = time.Now() }) // the member is down or unreachable
+			h.reports.take(member, func(r *report) { r.failed, r.err = time.Now(), err }) // the member is down or unreachable
 			return
 		}
 		took := time.Since(sent)
 		p, err := parsePulseReply(reply)
 		if err != nil || p.serverID != string(member) {
 			h.logger.Debug("pulse cannot be used", "member", member, "answered_as", p.serverID, "error", err)
-			h.reports.take(member, nil)
+			h.reports.take(member, func(r *report) { r.err = err })
 			return
 		}
 		h.reports.take(member, func(r *report) {
 			r.pulse, r.at, r.failed = p, time.Now(), time.Time{}
+			r.unanswered, r.err = time.Time{}, nil
+			if sent.After(r.stopped) { // an earlier answer may arrive after the announcement
+				r.stopped = time.Time{}
+			}
 			r.checkpoints = core.AddCheckpoint(r.checkpoints, p.checkpoint)
 			r.addTrip(took)
 			if len(r.trips) < minTripSamples {
@@ -202,6 +211,8 @@ func (h *health) servePulse(payload []byte, reply func([]byte)) {
 	if len(payload) > 0 {
 		if told, err := decodePulse(payload); err != nil {
 			h.logger.Debug("pulse that was told cannot be used", "error", err)
+		} else if told.stopping {
+			h.reports.stop(raft.ServerID(told.serverID), time.Now())
 		} else {
 			h.reports.tell(raft.ServerID(told.serverID), told.checkpoint)
 		}

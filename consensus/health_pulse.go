@@ -23,6 +23,7 @@ import (
 //	12 the last erasure that the node has carried out   13 readers wait for new events
 //	14 the archive's progress, if the node has an archive
 //	15 repeated: a message with 1 a member's server id and 2 the round-trip time to it in nanoseconds
+//	16 the node stops gracefully
 type pulse struct {
 	serverID string
 	clock    int64 // the node's clock when it answered, nanoseconds since 1970
@@ -38,6 +39,8 @@ type pulse struct {
 	archive  archiver.Progress
 
 	roundTrips map[raft.ServerID]time.Duration // from the node to the other members
+
+	stopping bool // the node sends this pulse unasked, to announce its graceful stop
 }
 
 // pulseVersion is the format version of a health report. It must rise if the meaning of a field changes, which should
@@ -65,7 +68,7 @@ func (p *pulse) append(dst []byte) []byte {
 	for member, trip := range p.roundTrips {
 		dst = wire.AppendMessage(dst, 15, wire.AppendUint(wire.AppendBytes(nil, 1, string(member)), 2, uint64(trip)))
 	}
-	return dst
+	return wire.AppendBool(dst, 16, p.stopping)
 }
 
 func decodePulse(b []byte) (pulse, error) {
@@ -110,6 +113,8 @@ func decodePulse(b []byte) (pulse, error) {
 			if err := p.decodeRoundTrip(f.Bytes); err != nil {
 				return pulse{}, fmt.Errorf("decode pulse: %w", err)
 			}
+		case f.Number == 16 && f.Varint:
+			p.stopping = f.Value != 0
 		}
 	}
 	if err := f.Err(); err != nil {

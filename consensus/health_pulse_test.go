@@ -13,7 +13,7 @@ import (
 
 func TestPulseSurvivesTheWire(t *testing.T) {
 	t.Parallel()
-	want := pulse{serverID: "n1.00ff", clock: 1 << 60, stalled: true, disk: diskSpace{7, 8, 9, true}, tailed: true,
+	want := pulse{serverID: "n1.00ff", clock: 1 << 60, stalled: true, disk: diskSpace{7, 8, 9, true}, tailed: true, stopping: true,
 		roundTrips: map[raft.ServerID]time.Duration{"n2.01": time.Second, "n3.02": 0},
 		archives:   true, archive: archiver.Progress{Index: 3, Until: 4, Current: true, Base: "b", Stopped: true, Key: [4]byte{5}, Gap: true}}
 	got, err := decodePulse(want.append(nil))

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -34,6 +35,10 @@ type report struct {
 	asked   time.Time // when the pending request was sent; zero if none is pending
 	failed  time.Time // when the last request failed; zero if the last request was answered
 
+	unanswered time.Time // when the first request since the last pulse was sent; zero if there is none
+	err        error     // why the last request brought no pulse; nil if it did
+	stopped    time.Time // when the member announced its graceful stop; zero if it has answered since
+
 	// checkpoints has the cluster member's reported state hashes, oldest first. The slice is replaced, never changed in
 	// place.
 	checkpoints []core.Checkpoint
@@ -66,6 +71,7 @@ func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time)
 		b.byMember[s.ID] = r
 		if r.asked.IsZero() {
 			r.asked = now
+			r.unanswered = cmp.Or(r.unanswered, now)
 			ask = append(ask, s.ID)
 		}
 	}
@@ -99,6 +105,18 @@ func (b *reports) tell(member raft.ServerID, told core.Checkpoint) {
 		return
 	}
 	r.checkpoints = core.AddCheckpoint(r.checkpoints, told)
+	close(b.news)
+	b.news = make(chan struct{})
+}
+
+// stop records that another node has announced its graceful stop. This node may not have asked that node yet.
+func (b *reports) stop(member raft.ServerID, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.byMember[member] == nil {
+		b.byMember[member] = &report{since: now}
+	}
+	b.byMember[member].stopped = now
 	close(b.news)
 	b.news = make(chan struct{})
 }

@@ -148,11 +148,14 @@ func (n *Node) Close(ctx context.Context) error {
 func (n *Node) close(ctx context.Context) error {
 	n.HandOver(ctx)
 	unarchived := n.archiving.finish(ctx)
+	n.stop()
+	awaitAnnouncement := n.health.announceStop()
 	n.halt()
 	var err error
 	if !n.hasFailed() {
 		err = n.files.flush()
 	}
+	awaitAnnouncement()
 	return errors.Join(unarchived, err, n.release())
 }
 

@@ -12,7 +12,7 @@ import (
 const (
 	kindCommits   byte = 1 // payload: commits, each with its length; reply: refusals
 	kindReadIndex byte = 2 // payload: none; reply: uvarint index, or an error
-	kindPulse     byte = 3 // payload: none, or the sender's health report if its state diverged; reply: a report
+	kindPulse     byte = 3 // payload: none, or the sender's health report if it diverged or stops; reply: a report
 	kindMembers   byte = 4 // payload: a memberRequest; reply: a memberReply, or an error
 	kindTerm      byte = 5 // payload: none; reply: the node's current term as a uvarint, or an error
 	// kindBoundCommits is like kindCommits, but the payload begins with a uvarint term. The leader proposes the commits

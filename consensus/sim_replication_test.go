@@ -44,6 +44,11 @@ func TestIdleFollowersLearnOfACommitAtOnce(t *testing.T) {
 	})
 }
 
+// dropEntriesFor lets only heartbeats reach a node.
+func dropEntriesFor(name string) func(from, to string, req *raft.AppendEntriesRequest) bool {
+	return func(_, to string, req *raft.AppendEntriesRequest) bool { return to == name && !isHeartbeat(req) }
+}
+
 // Replication to one follower is stuck while its heartbeats go on: Raft says
 // nothing of it, and the cluster goes on with the other follower alone.
 func TestAFollowerThatOnlyAnswersHeartbeatsIsAnAlarm(t *testing.T) {
@@ -64,7 +69,7 @@ func TestAFollowerThatOnlyAnswersHeartbeatsIsAnAlarm(t *testing.T) {
 			}
 			return len(status.Alarms) == 1 && strings.Contains(status.Alarms[0], c.node(wedged).ServerID()+" answers heartbeats")
 		}
-		c.net.setDrop(func(_, to string, req *raft.AppendEntriesRequest) bool { return to == wedged && !isHeartbeat(req) })
+		c.net.setDrop(dropEntriesFor(wedged))
 		time.Sleep(30 * time.Second)
 		if alarmed() {
 			t.Error("an alarm for a follower that has all there is")

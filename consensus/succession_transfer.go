@@ -109,7 +109,7 @@ func (sc *succession) offerSoon(to []raft.Server) {
 
 // HandOver transfers leadership to another voter, so that the cluster need not wait for an election timeout after a
 // planned stop. It does nothing if this node is not the leader, or has already tried every voter in this term.
-// Close also calls it.
+// Close also calls it. A failure needs no operator: the other nodes elect a leader, or they are stopping too.
 func (sc *succession) HandOver(ctx context.Context) {
 	r := sc.raft.Load()
 	if r == nil || r.State() != raft.Leader || !sc.canHandOver(r) {
@@ -120,10 +120,10 @@ func (sc *succession) HandOver(ctx context.Context) {
 	select {
 	case err := <-done:
 		if err != nil {
-			sc.logger.Warn("leadership was not handed over", "error", err)
+			sc.logger.Info("leadership was not handed over", "error", err)
 		}
 	case <-ctx.Done():
-		sc.logger.Warn("leadership was not handed over in time")
+		sc.logger.Info("leadership was not handed over in time")
 	}
 }
 

@@ -50,6 +50,7 @@ func (p *Port) greetNode(ctx context.Context, to raft.ServerID, address string, 
 		if conn != nil {
 			_ = conn.Close()
 		}
+		p.warnOfCertificate(address, err)
 		return nil, errors.Join(fmt.Errorf("greet %s: %w", address, err), ignoreClosed(raw.Close()))
 	}
 	return conn, nil

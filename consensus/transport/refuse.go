@@ -2,9 +2,12 @@ package transport
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net"
 	"time"
+
+	"github.com/edri-io/edri/internal/pki"
 )
 
 // A node with TLS and a node without TLS cannot connect, and cannot tell each other why. These errors explain the
@@ -14,7 +17,7 @@ var (
 	errWantsTLS   = errors.New("another node calls by TLS: this one needs certificates too, by its setting tls")
 )
 
-// warnInterval is the minimum time between warnings about a TLS mismatch. Nodes retry several times per second.
+// warnInterval is the minimum time between warnings about the TLS settings of nodes. Nodes retry several times per second.
 const warnInterval = time.Hour
 
 // refuse logs and closes a connection whose TLS handshake has failed, or whose first bytes were not accepted.
@@ -27,7 +30,17 @@ func (p *Port) refuse(raw net.Conn, err error) {
 	p.drop(raw)
 }
 
-// warns reports whether a warning about a TLS mismatch may be logged now. It allows one warning per warnInterval.
+// warnOfCertificate logs a warning if this node could not verify the certificate of a node that it has called. Unlike a
+// refused connection, that is never part of a planned start or stop.
+func (p *Port) warnOfCertificate(address string, err error) {
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
+	if (unknown || invalid || errors.Is(err, pki.ErrRevoked)) && p.warns(time.Now()) {
+		p.cfg.Logger.Warn("the certificate of another node was refused", "address", address, "error", err)
+	}
+}
+
+// warns reports whether a warning about TLS may be logged now. It allows one warning per warnInterval.
 func (p *Port) warns(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

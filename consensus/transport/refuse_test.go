@@ -52,3 +52,20 @@ func TestNodesWithoutCertificatesAreToldOfOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestACertificateOfAnotherAuthorityIsToldOfOnce(t *testing.T) {
+	t.Parallel()
+	log := &lines{}
+	called := openPort(t, Config{ID: "n1.a", Security: newAuthority(t).node(t, "n1")})
+	caller := openPort(t, Config{
+		ID: "n2.b", Security: newAuthority(t).node(t, "n2"), Resolve: to(called), Logger: slog.New(slog.NewTextHandler(log, nil)),
+	})
+	for range 3 {
+		if _, err := call(caller, "n1.a", 1, nil); err == nil {
+			t.Error("the call was served")
+		}
+		if warned, named := log.count("level=WARN"), log.count("unknown authority"); warned != 1 || named != 1 {
+			t.Errorf("%d warnings, and %d lines that name the cause; want 1", warned, named)
+		}
+	}
+}
