@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/outage"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -59,7 +60,7 @@ func (l *leader) propose(list []proposal) []proposal {
 	}
 	count := len(advances)
 	l.node.Enqueue(ops.AdvanceSchedules, encodeAdvances(advances), func(err *event.Error) {
-		if err != nil && err.Code != event.CodeNotLeader {
+		if err != nil && !outage.MayBePlanned(err) {
 			l.logger.Warn("schedules that are due wait", "count", count, "error", err)
 		}
 		l.inbox.Add(outcome{jobs})

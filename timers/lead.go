@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/outage"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -69,10 +70,12 @@ func (l *Leader) Step(ctx context.Context) (next int64, err error) {
 		return l.next, err
 	}
 	refused := l.cluster.Propose(ctx, ops.Fire, encodeFire(maxFire))
-	if refused != nil && !l.late && ctx.Err() == nil {
+	late := refused != nil && !outage.MayBePlanned(refused)
+	if late && !l.late && ctx.Err() == nil {
 		l.logger.Warn("timers that are due wait", "error", refused)
 	}
-	if l.late = refused != nil; l.late {
+	l.late = late
+	if refused != nil {
 		l.next = l.cluster.Now() + int64(retryPause)
 	}
 	return l.next, nil // of one that has fired: there may be more

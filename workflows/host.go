@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/outage"
 	"github.com/edri-io/edri/internal/base/release"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -24,6 +25,8 @@ const (
 	aliveEvery   = time.Second // interval of keep-alive messages; a worker that is silent for 10 s is lost
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 2 * time.Second
+	// warnAfter is how long a worker may lack a leader without a warning, as during a restart of the leader.
+	warnAfter = 3 * time.Second
 	// warnEvery is the least time between two warnings about the connection. Without a leader,
 	// a worker tries many times a second.
 	warnEvery    = 10 * time.Second
@@ -57,9 +60,9 @@ type host struct {
 
 	base context.Context // the context for work that continues while the worker shuts down
 	stop context.CancelCauseFunc
-	// warned is the time of the last warning. It needs no lock: host.work uses it only between sessions
-	// with the leader, and the receiving goroutine only during a session.
-	warned time.Time
+	// leaderless begins when a session fails, and ends with the next message from a leader. It needs no lock:
+	// host.work uses it only between sessions, and the receiving goroutine only during a session.
+	leaderless outage.Outage
 
 	mu      sync.Mutex
 	session Session // nil while disconnected
@@ -96,7 +99,7 @@ func (h *host) work(ctx context.Context) error {
 		case isPermanent(err):
 			return fmt.Errorf("work: %w", err)
 		default:
-			h.warn("cluster is not reached", "error", err, "retry_in", pauses.Pause())
+			h.warn("cluster is not reached", err, "retry_in", pauses.Pause())
 		}
 		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
 			return nil
@@ -105,13 +108,19 @@ func (h *host) work(ctx context.Context) error {
 	return nil
 }
 
-// warn logs a connection problem, at debug level if the last warning is recent.
-func (h *host) warn(message string, args ...any) {
-	level := slog.LevelDebug
-	if time.Since(h.warned) >= warnEvery {
-		level, h.warned = slog.LevelWarn, time.Now()
+// warn logs a connection problem. It logs a warning if the problem lasts, or if no planned stop of a node explains it.
+func (h *host) warn(message string, err error, args ...any) {
+	level, patience := slog.LevelDebug, time.Duration(0)
+	if h.leaderless.Begin() {
+		level = slog.LevelInfo
 	}
-	h.cfg.Logger.Log(h.base, level, message, args...)
+	if outage.MayBePlanned(err) {
+		patience = warnAfter
+	}
+	if h.leaderless.WarningDue(patience, warnEvery) {
+		level = slog.LevelWarn
+	}
+	h.cfg.Logger.Log(h.base, level, message, append([]any{"error", err}, args...)...)
 }
 
 // isPermanent reports whether a retry would fail with the same error.
@@ -167,11 +176,12 @@ func (h *host) serve(ctx context.Context, s Session) {
 			messages, err := s.Receive()
 			if err != nil {
 				if ctx.Err() == nil {
-					h.warn("session ended; the worker begins another", "error", err)
+					h.warn("session ended; the worker begins another", err)
 				}
 				return
 			}
 			h.contact.heard(s)
+			h.leaderless.End()
 			for i := range messages {
 				if now := messages[i].Now; !now.IsZero() {
 					h.clock.set(now)

@@ -50,3 +50,44 @@ func TestAWorkerWithoutALeaderTriesOftenAndWarnsRarely(t *testing.T) {
 		}
 	})
 }
+
+// restarted is a cluster whose leader answers each session once, and restarts a minute later.
+type restarted struct {
+	leaderless
+	answered bool
+}
+
+func (c *restarted) Work(context.Context, workflows.Worker) (workflows.Session, error) {
+	c.sessions++
+	c.answered = false
+	return c, nil
+}
+
+func (c *restarted) Receive() ([]workflows.Message, error) {
+	if !c.answered {
+		c.answered = true
+		return []workflows.Message{{}}, nil
+	}
+	time.Sleep(time.Minute)
+	return nil, event.Errorf(event.CodeUnavailable, "the node is stopping")
+}
+
+func TestAWorkerDoesNotWarnOfARestartedLeader(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var logged strings.Builder
+		idle := workflows.Define("idle", 1, func(workflows.Context, int) (int, error) { return 0, nil })
+		runner, err := workflows.NewRunner(workflows.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}, idle)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 210*time.Second)
+		defer cancel()
+		if err := runner.Run(ctx, &restarted{leaderless: leaderless{Cluster: workflowstest.NewCluster()}}); err != nil {
+			t.Fatal(err)
+		}
+		if text := logged.String(); strings.Contains(text, "level=WARN") || strings.Count(text, "session ended") != 3 {
+			t.Errorf("want three ended sessions and no warning:\n%s", text)
+		}
+	})
+}
