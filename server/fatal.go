@@ -18,7 +18,11 @@ func (s *Server) fatal(opts Options, code int, err error) {
 			s.logger.Error("node starts anew", "error", err)
 			s.logger.Error("node cannot start anew", "error", opts.Restart())
 		}
-		s.logger.Error("node stops at once", "exit_code", code, "error", err)
+		if code == consensus.ExitRemoved && s.wasReady.Load() { // an operator has removed or replaced the running node
+			s.logger.Info("node stops", "exit_code", code, "reason", err)
+		} else {
+			s.logger.Error("node stops at once", "exit_code", code, "error", err)
+		}
 		if code == consensus.ExitStall {
 			s.hangUp()
 		}

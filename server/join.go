@@ -6,30 +6,60 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/outage"
 )
 
-const (
-	// askMembersFor bounds the question to one member's API.
-	askMembersFor = 2 * time.Second
-	// warnEvery is how often the log gets the reason why no member answers.
-	warnEvery = 10 * time.Second
-)
+// askMembersFor bounds the question to one member's API.
+const askMembersFor = 2 * time.Second
 
 // seedsOf returns consensus.Config.Seeds for the API URLs of members.
 func seedsOf(urls []string, certs *certificates, logger *slog.Logger) func(context.Context) []string {
-	var warned atomic.Int64
+	search := &memberSearch{logger: logger}
 	return func(ctx context.Context) []string {
 		addresses, err := raftAddresses(ctx, urls, certs)
-		if now := time.Now().UnixNano(); len(addresses) == 0 && err != nil && ctx.Err() == nil && now-warned.Load() > int64(warnEvery) {
-			warned.Store(now)
-			logger.Warn("no member that join names answers", "error", err)
+		if ctx.Err() == nil {
+			search.note(len(addresses) > 0, err)
 		}
 		return addresses
+	}
+}
+
+// memberSearch logs why no member answers. The members may start later than this node, so only a mistake in the settings
+// gets a warning at once.
+type memberSearch struct {
+	logger *slog.Logger
+
+	mu     sync.Mutex
+	silent outage.Outage
+	last   time.Time // of the last attempt
+}
+
+// note takes the outcome of one attempt to find the members.
+func (m *memberSearch) note(found bool, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	// A node stops searching when it hears of a leader, so the last search may have ended without a success.
+	if found || time.Since(m.last) > outage.StartPatience {
+		m.silent.End()
+	}
+	m.last = time.Now()
+	if found || err == nil {
+		return
+	}
+	patience := outage.StartPatience
+	if text := err.Error(); strings.Contains(text, "certificate") || strings.Contains(text, "TLS") {
+		patience = 0
+	}
+	first := m.silent.Begin()
+	if m.silent.WarningDue(patience, outage.Reminder) {
+		m.logger.Warn("no member that join names answers", "error", err)
+	} else if first {
+		m.logger.Info("no member that join names answers yet", "error", err)
 	}
 }
 

@@ -19,30 +19,27 @@ func NewLogger(w io.Writer, level slog.Level, format string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// raftLogger returns a logger for Raft whose lines go to logger.
+// raftLogger returns a logger for Raft whose lines go to logger. The callback reports whether the node is stopping.
 //
 // hclog hands lines to a sink next to writing them itself; with its own level at
 // off only the sink is left. (Implementing hclog.Logger whole would need the
 // standard library's log, which the module bans.)
-func raftLogger(logger *slog.Logger) hclog.Logger {
+func raftLogger(logger *slog.Logger, stopping func() bool) hclog.Logger {
 	bridge := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Off})
-	bridge.RegisterSink(&raftSink{logger.With("component", "raft")})
+	bridge.RegisterSink(&raftSink{logger.With("component", "raft"), stopping})
 	return bridge
 }
 
-type raftSink struct{ logger *slog.Logger }
+type raftSink struct {
+	logger   *slog.Logger
+	stopping func() bool
+}
 
 var _ hclog.SinkAdapter = (*raftSink)(nil)
 
-// Accept writes one line of Raft's. Its errors are about peers that do not answer
-// and other things that Raft retries by itself, so they are warnings here: an
-// error asks for a person, and package consensus logs such problems.
+// Accept writes one line of Raft's.
 func (s *raftSink) Accept(name string, level hclog.Level, msg string, args ...any) {
-	to := slogLevel(level)
-	// After a pipeline has failed, Raft tries single calls, and warns if they fail too.
-	if isFirstElection(msg, args) || msg == "failed to pipeline appendEntries" {
-		to = slog.LevelInfo
-	}
+	to := s.levelOf(level, msg, args)
 	ctx := context.Background() // the lines belong to no request
 	if level == hclog.Off || !s.logger.Enabled(ctx, to) {
 		return
@@ -63,23 +60,6 @@ func (s *raftSink) Accept(name string, level hclog.Level, msg string, args ...an
 		attrs = append(attrs, slog.Any("extra", plain(args[0])))
 	}
 	s.logger.LogAttrs(ctx, to, msg, attrs...)
-}
-
-// isFirstElection reports whether Raft says that it asks for votes since it has heard of no
-// leader yet. It warns of that, though each cluster begins so.
-func isFirstElection(msg string, args []any) bool {
-	return msg == "heartbeat timeout reached, starting election" &&
-		len(args) > 1 && args[0] == "last-leader-addr" && fmt.Sprint(args[1]) == ""
-}
-
-func slogLevel(level hclog.Level) slog.Level {
-	switch level {
-	case hclog.Trace, hclog.Debug:
-		return slog.LevelDebug
-	case hclog.Warn, hclog.Error:
-		return slog.LevelWarn
-	}
-	return slog.LevelInfo
 }
 
 // plain turns hclog's own kinds of values into ordinary ones.

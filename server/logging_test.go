@@ -3,12 +3,15 @@ package server
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/consensus/transport"
 )
 
 func TestRaftLinesKeepLevelAndValues(t *testing.T) {
@@ -21,17 +24,27 @@ func TestRaftLinesKeepLevelAndValues(t *testing.T) {
 			func(l hclog.Logger) { l.Info("entering follower state", "leader-address", raft.ServerAddress("a:1")) },
 			`level=INFO msg="entering follower state" component=raft leader_address=a:1`,
 		},
-		"first election": {
-			func(l hclog.Logger) {
-				l.Warn("heartbeat timeout reached, starting election", "last-leader-addr", raft.ServerAddress(""))
-			},
-			`level=INFO msg="heartbeat timeout reached, starting election" component=raft last_leader_addr=""`,
+		"a routine warning": {
+			func(l hclog.Logger) { l.Warn("heartbeat timeout reached, starting election") },
+			`level=INFO msg="heartbeat timeout reached, starting election" component=raft`,
 		},
-		"election after a leader": {
+		"a repeated failure": {func(l hclog.Logger) { l.Error("failed to heartbeat to") }, ``},
+		"a snapshot for a dead node": {
 			func(l hclog.Logger) {
-				l.Warn("heartbeat timeout reached, starting election", "last-leader-addr", raft.ServerAddress("a:1"))
-			},
-			`level=WARN msg="heartbeat timeout reached, starting election" component=raft last_leader_addr=a:1`,
+				l.Error("failed to send snapshot to", "error", fmt.Errorf("x: %w", transport.ErrUnreachable))
+			}, ``,
+		},
+		"a refused snapshot": {
+			func(l hclog.Logger) { l.Error("failed to send snapshot to", "error", errors.New("full")) },
+			`level=WARN msg="failed to send snapshot to" component=raft error=full`,
+		},
+		"a truncated entry": {
+			func(l hclog.Logger) { l.Error("failed to get log", "error", raft.ErrLogNotFound) },
+			`level=INFO msg="failed to get log" component=raft error="log not found"`,
+		},
+		"an unreadable entry": {
+			func(l hclog.Logger) { l.Error("failed to get log", "error", errors.New("checksum")) },
+			`level=WARN msg="failed to get log" component=raft error=checksum`,
 		},
 		"warn":  {func(l hclog.Logger) { l.Warn("w", "term", uint64(3)) }, `level=WARN msg=w component=raft term=3`},
 		"error": {func(l hclog.Logger) { l.Error("e", "error", errors.New("refused")) }, `level=WARN msg=e component=raft error=refused`},
@@ -58,7 +71,7 @@ func TestRaftLinesKeepLevelAndValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out bytes.Buffer
-			test.log(raftLogger(NewLogger(&out, slog.LevelInfo, "text")))
+			test.log(raftLogger(NewLogger(&out, slog.LevelInfo, "text"), func() bool { return false }))
 			got := strings.TrimSpace(out.String())
 			if _, rest, ok := strings.Cut(got, " "); ok { // without the time
 				got = rest
@@ -67,6 +80,17 @@ func TestRaftLinesKeepLevelAndValues(t *testing.T) {
 				t.Errorf("got  %s\nwant %s", got, test.want)
 			}
 		})
+	}
+}
+
+func TestALostQuorumIsAWarningUnlessTheNodeStops(t *testing.T) {
+	t.Parallel()
+	for stopping, want := range map[bool]string{false: "level=WARN", true: "level=INFO"} {
+		var out bytes.Buffer
+		raftLogger(NewLogger(&out, slog.LevelInfo, "text"), func() bool { return stopping }).Warn("failed to contact quorum of nodes, stepping down")
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("stopping is %v: got %s, want %s", stopping, &out, want)
+		}
 	}
 }
 

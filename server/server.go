@@ -96,10 +96,12 @@ type Server struct {
 	endStreams   context.CancelFunc          // also makes the node say that it is not ready
 	awaitStreams func()                      // that have left the HTTP server
 
-	started atomic.Bool
-	failed  sync.Once
-	tasks   sync.WaitGroup
-	rates   rates
+	started  atomic.Bool
+	wasReady atomic.Bool
+	stopping atomic.Bool
+	failed   sync.Once
+	tasks    sync.WaitGroup
+	rates    rates
 
 	lockouts lockouts.Watcher
 }
@@ -224,7 +226,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 		HeartbeatTimeout: c.HeartbeatTimeout, ElectionTimeout: c.ElectionTimeout, LeaseTimeout: c.LeaseTimeout,
 		Fatal:      func(code int, err error) { s.fatal(opts, code, err) },
 		Logger:     s.logger,
-		RaftLogger: raftLogger(s.logger),
+		RaftLogger: raftLogger(s.logger, s.stopping.Load),
 		Security:   s.certs.security(),
 		API:        s.members.take,
 	}
@@ -315,6 +317,7 @@ func (s *Server) Close() error {
 var ErrStopTooSlow = errors.New("graceful stop took too long")
 
 func (s *Server) stop(running *runningManagers) error {
+	s.stopping.Store(true)
 	done := make(chan error, 1)
 	go func() { done <- s.stopParts(running) }()
 	timer := time.NewTimer(stopWithin)
@@ -365,43 +368,4 @@ func ignoreClosed(err error) error {
 		return nil
 	}
 	return err
-}
-
-const (
-	// How often the log is told whether the node is ready: while it is not, and while it is.
-	readyInterval  = 250 * time.Millisecond
-	steadyInterval = time.Second
-)
-
-// watchReady logs when the node becomes ready, and when it no longer is. It also looks after the
-// memory, so that an idle node does not wake up for that alone.
-func (s *Server) watchReady(ctx context.Context) {
-	ticker := time.NewTicker(readyInterval)
-	defer ticker.Stop()
-	memory := newSpareMemory()
-	was := false
-	for {
-		memory.look(time.Now())
-		if leader, _ := s.node.Leader(); leader != "" {
-			s.rights.hear()
-		}
-		err := s.node.Ready()
-		if ready := err == nil; ready != was {
-			was = ready
-			s.rates.begin(s.totals())
-			leader, _ := s.node.Leader()
-			if ready {
-				ticker.Reset(steadyInterval)
-				s.logger.Info("node is ready", "leader", leader)
-			} else {
-				ticker.Reset(readyInterval)
-				s.logger.Warn("node is not ready", "reason", err)
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-	}
 }
