@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -71,7 +72,10 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 	}
 	err = x.setPaused(r, workflows.KindPaused, true, reason, details)
 	r.Set(rows.FlagBlocked, true)
-	return err
+	if err != nil || x.tx.Feature() < feature.PausesFreePermits {
+		return err
+	}
+	return x.freePermits(r, reason)
 }
 
 // changedCalls returns the calls about which the details of a pause ask.

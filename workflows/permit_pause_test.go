@@ -1,0 +1,77 @@
+package workflows_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+// withNeighbour returns a workflow "pay" of three charges, and a workflow "other" of one charge in the same queue.
+func withNeighbour(b *bank, before func(workflows.Context)) []workflows.Defined {
+	step := b.step(inQueue(workflows.Limits{AtOnce: 1}))
+	return []workflows.Defined{
+		workflows.Define("pay", 1, func(ctx workflows.Context, _ int) (int, error) {
+			all := []*workflows.Future[int]{step.Start(ctx, 1), step.Start(ctx, 2), step.Start(ctx, 4)}
+			before(ctx)
+			for _, f := range all {
+				if _, err := f.Get(ctx); err != nil {
+					return 0, err
+				}
+			}
+			return len(all), nil
+		}),
+		workflows.Define("other", 1, func(ctx workflows.Context, n int) (int, error) { return step.Do(ctx, n) }),
+	}
+}
+
+// passesAndCatchesUp checks that other runs can use the queue of the paused run "r". It then resumes that run with
+// mended code while they do, so that a withdrawn permit would exceed the limit.
+func (w *world) passesAndCatchesUp(b *bank, reason string, mended []workflows.Defined) {
+	w.Helper()
+	if got, q := w.pauseReason("r"), w.bank(); got != reason || q.Held != 0 {
+		w.Fatalf("the pause is %q, and the queue is %+v", got, q)
+	}
+	w.start("other", "first", 5)
+	completed[int](w, "first")
+
+	w.replaceCode(mended...)
+	w.start("other", "second", 7)
+	time.Sleep(100 * time.Millisecond)
+	w.succeeds(w.Resume("r"))
+	completed[int](w, "second")
+	completed[int](w, "r")
+	if q := w.bank(); b.most != 1 || q.Held != 0 {
+		w.Errorf("%d steps ran at once, and the queue is %+v", b.most, q)
+	}
+}
+
+func TestARunThatADeployPausesHoldsNoPermits(t *testing.T) {
+	for name, in := range map[string]func(*testing.T, func(*world), ...workflows.Defined){"0.6": inWorld, "0.7": inDeclaredWorld} {
+		t.Run(name, func(t *testing.T) {
+			var b bank
+			old := withNeighbour(&b, func(ctx workflows.Context) { _ = workflows.Sleep(ctx, time.Minute) })
+			in(t, func(w *world) {
+				w.start("pay", "r", 0)
+				time.Sleep(1500 * time.Millisecond)
+				w.flows = withNeighbour(&b, func(ctx workflows.Context) { _, _ = b.step(workflows.StepOptions{}).Do(ctx, 8) })
+				w.crash()
+				time.Sleep(10 * time.Second)
+				w.passesAndCatchesUp(&b, "divergence", old)
+			}, old...)
+		})
+	}
+}
+
+func TestAStepThatAPanicInterruptsGivesUpItsPermit(t *testing.T) {
+	var b bank
+	nap := func(ctx workflows.Context) { _ = workflows.Sleep(ctx, 1500*time.Millisecond) }
+	inWorld(t, func(w *world) {
+		w.start("pay", "r", 0)
+		time.Sleep(10 * time.Second)
+		w.passesAndCatchesUp(&b, "panic", withNeighbour(&b, nap))
+	}, withNeighbour(&b, func(ctx workflows.Context) {
+		nap(ctx)
+		panic("a bug")
+	})...)
+}
