@@ -47,6 +47,7 @@ func invariants(t machinetest.T, v *core.View) {
 	c.waits()
 	c.queues()
 	c.pins()
+	c.runEvents()
 	c.tableOfTimers()
 	for key := range c.rows {
 		if !c.want[key] && key[0] != rows.KindDefinition && key[0] != rows.KindNewRuns && key[0] != rows.KindBulk && key[0] != rows.KindForgotten && key[0] != rows.KindAnswers {

@@ -41,6 +41,7 @@ from ._ops import (
 )
 from ._output_parts import OutputPart
 from ._raised import Timeout
+from ._run_events import RunEvent
 from ._schema import json_schema
 from ._served import HandlerTunnel
 from ._subscribe import Target
@@ -92,6 +93,7 @@ __all__ = [
     "Retry",
     "RetryPolicy",
     "Run",
+    "RunEvent",
     "RunFailed",
     "RunInfo",
     "Signal",

@@ -13,6 +13,7 @@ from ._hints import UNIONS, hints, signature, split
 from ._losses import warn_about
 from ._methods import needing_instance
 from ._options import checked
+from ._run_events import RunEvent
 from ._runners import is_async
 from ._seconds import Seconds, in_seconds
 from ._served import HandlerTunnel
@@ -69,7 +70,7 @@ class Bound:
             hint = found.get(parameter.name, Any)
             if parameter.kind > parameter.POSITIONAL_OR_KEYWORD:
                 break
-            if hint in (Delivery, Recorded, second):
+            if hint in (Delivery, Recorded, second) or (hint is RunEvent and i == 0):
                 self._wanted.append(hint)
             elif i == 0:
                 self._wanted, self._data = [None], hint
@@ -85,9 +86,12 @@ class Bound:
         self.classes = {type_name(cls): cls for cls in classes}
         self._shared_types = {type_name(cls) for cls in classes if cls not in self.classes.values()}
         self._typed_by_class = by_class and bool(self.classes)
+        self.takes_run_events = RunEvent in self._wanted
 
     def __call__(self, delivery: Delivery, tunnel: HandlerTunnel | None = None) -> Any:
         given: dict[type, Any] = {Delivery: delivery, Recorded: delivery.event, HandlerTunnel: tunnel}
+        if self.takes_run_events:
+            given[RunEvent] = RunEvent.of(delivery.event)
         return self._function(*[given[wanted] if wanted else self._decode(delivery.event) for wanted in self._wanted])
 
     def _decode(self, event: Recorded) -> Any:
@@ -202,6 +206,13 @@ class Handlers:
 def _bind(function: Callable[..., Any], second: type, settings: Settings) -> tuple[Bound, Settings]:
     by_class = "types" not in settings and "type_prefix" not in settings
     call = Bound(function, second, by_class)
+    if call.takes_run_events:
+        of_runs: Settings = {"ordering_key": "stream"}
+        if by_class:
+            of_runs["types"] = list(RunEvent.TYPES)
+        if "stream" not in settings:
+            of_runs["stream_prefix"] = "run/"  # a subscription without streams needs an administrator
+        return call, {**of_runs, **settings}
     if by_class and call.classes:
         return call, {**settings, "types": list(call.classes)}
     if not _SELECTING & set(settings):

@@ -17,6 +17,7 @@ export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from 
 export type { Middleware, Work } from "./middleware.js";
 export type { OutputOptions, OutputPart } from "./output.js";
 export type { RepairPreview, ResetOptions, RetryOptions } from "./repairs.js";
+export { parseRunEvent, type RunEvent, runEventTypes } from "./run-events.js";
 export { TimeoutError } from "./thrown.js";
 export type { Upload } from "./uploads.js";
 export type { UpdateOptions, WorkflowOptions } from "./runs.js";

@@ -1,0 +1,66 @@
+"""The events that begin, pause, resume or end a run."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, ClassVar, Literal, cast, get_args
+from urllib.parse import unquote
+
+from ._errors import Failure
+from ._values import Recorded, Run
+
+_PREFIX = "edri.workflow."
+
+_Open = Literal["started", "reset", "paused", "resumed"]
+_Ended = Literal["completed", "failed", "canceled", "terminated", "timed_out", "continued"]
+
+
+@dataclass(frozen=True)
+class RunEvent:
+    """An event that begins, pauses, resumes or ends a run. Each one gives the run's whole status.
+
+    A handler whose first parameter has this class gets the events of all runs, in order for each run id.
+    """
+
+    TYPES: ClassVar[tuple[str, ...]] = tuple(_PREFIX + kind for kind in get_args(_Open) + get_args(_Ended))
+    """The types of these events."""
+
+    kind: _Open | _Ended
+    workflow: str
+    run: Run[Any]
+    status: Literal["running"] | _Ended
+    """The run's status after the event. A paused run is "running"."""
+    paused: bool
+    blocked: bool
+    """True if a failure or changed code has paused the run, and False if a person has paused it."""
+    reason: str
+    """Why the run was paused, resumed, reset, terminated or timed out. It may be empty."""
+    previous: int
+    """The number of the run that this run continues, retries or resets, or 0. It is set in the first event."""
+    input: Any
+    """The run's input in "started", and the next run's input in "continued"."""
+    result: Any
+    error: Failure | None
+    """The error of a failed or canceled run."""
+
+    @classmethod
+    def of(cls, event: Recorded) -> RunEvent:
+        """Reads an event that has one of the TYPES. Raises ValueError for any other event."""
+        if event.type not in cls.TYPES:
+            raise ValueError(f"an event of type {event.type!r} is no run event")
+        kind = cast(Any, event.type[len(_PREFIX) :])
+        data = event.data or {}
+        error = data.get("error")
+        return cls(
+            kind=kind,
+            workflow=unquote(event.source[len("/edri/workflows/") :]),
+            run=Run(str(event.attributes["subject"]), int(event.id.partition("/")[0])),
+            status="running" if kind in get_args(_Open) else kind,
+            paused=kind == "paused",
+            blocked=kind == "paused" and "details" in data,
+            reason=data.get("reason", ""),
+            previous=int(data.get("continues") or data.get("from") or 0),
+            input=data.get("input"),
+            result=data.get("result"),
+            error=Failure(error["type"], error.get("message", ""), error.get("details")) if error else None,
+        )
