@@ -41,6 +41,8 @@ var checks = map[string]func(*testing.T, *Recipe){
 	"fastapi":        finishesSignups,
 	"nextjs":         finishesSignups,
 	"debounce":       losesNoEdit,
+	"run-alerts":     alertsOnce,
+	"run-status":     agreesWithTheList,
 	"entity":         sellsEachSeatOnce,
 	"sliding-window": coversEachItem,
 	"subscription":   chargesEachMonthOnce,

@@ -42,6 +42,23 @@ type command struct{ line, want string }
 // Open prepares the recipe of a page. programs is the folder of cluster.Build. Without the libraries, the test is skipped.
 func Open(t *testing.T, programs, page string) *Recipe {
 	t.Helper()
+	r := prepare(t, programs)
+	if sources, _ := filepath.Glob(filepath.Join(r.dir, page, "*.ts")); len(sources) > 0 {
+		r.installSDK(programs)
+	}
+	if page != "overview" {
+		r.dir = filepath.Join(r.dir, page)
+	}
+	if sources, _ := filepath.Glob(filepath.Join(r.dir, "*.go")); len(sources) > 0 {
+		r.useModule(filepath.Join(repository, "examples/recipes", page))
+	}
+	r.readPage(page)
+	return r
+}
+
+// prepare copies all recipes, and starts the node and the mock API.
+func prepare(t *testing.T, programs string) *Recipe {
+	t.Helper()
 	slow.Test(t)
 	root, err := filepath.Abs(repository)
 	must(t, err)
@@ -61,16 +78,6 @@ func Open(t *testing.T, programs, page string) *Recipe {
 		"HOME="+t.TempDir(), "PYTHONPATH="+root+"/sdk/python", "PYTHONPYCACHEPREFIX="+libraries+"/pycache",
 		"EDRI_URL="+r.Node, "SERVICE_URL="+r.Service.url)
 	r.stayOffline()
-	if sources, _ := filepath.Glob(filepath.Join(dir, page, "*.ts")); len(sources) > 0 {
-		r.installSDK(root, filepath.Join(programs, "typescript"))
-	}
-	if page != "overview" {
-		r.dir = filepath.Join(dir, page)
-	}
-	if sources, _ := filepath.Glob(filepath.Join(r.dir, "*.go")); len(sources) > 0 {
-		r.useModule(filepath.Join(root, "examples/recipes", page))
-	}
-	r.readPage(page)
 	return r
 }
 
@@ -108,8 +115,11 @@ func (r *Recipe) stayOffline() {
 
 var compileSDK sync.Once
 
-// installSDK puts the TypeScript SDK into node_modules. The first caller compiles it in the folder built.
-func (r *Recipe) installSDK(root, built string) {
+// installSDK puts the TypeScript SDK into node_modules. The first caller compiles it in the folder programs.
+func (r *Recipe) installSDK(programs string) {
+	root, err := filepath.Abs(repository)
+	must(r.t, err)
+	built := filepath.Join(programs, "typescript")
 	r.Export("SDK_SOURCE="+root+"/sdk/typescript", "SDK_BUILT="+built)
 	compileSDK.Do(func() {
 		r.Run(`mkdir "$SDK_BUILT" && cd "$SDK_BUILT" && cp -R "$SDK_SOURCE"/{src,*.json} . && tsc --noCheck`)
