@@ -315,6 +315,8 @@ const (
 	StartOnce = 7
 	// FailingRequests lists a request that is retried among the failing steps of its run.
 	FailingRequests = 7
+	// AuditedRisks adds an audit event for a retry or a reset whose caller has accepted a risk.
+	AuditedRisks = 7
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
 	// worker sets the other limits.
 	DeclaredLimits = 7

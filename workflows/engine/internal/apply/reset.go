@@ -28,7 +28,7 @@ func (x *execution) reset(o runop.Reset) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return started(next.Number, true), nil
+	return started(next.Number, true), auditRisks(x.tx, next, o.Accept)
 }
 
 // replace executes a reset or a retry, and returns the new run. The new run begins no earlier than notBefore.

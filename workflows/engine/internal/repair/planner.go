@@ -135,6 +135,11 @@ func (p *planner) done() Plan {
 		p.plan.Repeats = append(p.plan.Repeats[:most], fmt.Sprintf("and %d more", more))
 	}
 	p.plan.Unaccepted, _ = p.ask.Accept.Left(p.plan.Risks)
+	if p.plan.Op != nil && p.v.Feature >= feature.AuditedRisks {
+		for _, risk := range p.plan.Risks {
+			p.plan.Op.Accept |= risk.Kind & p.ask.Accept
+		}
+	}
 	if p.ask.Strict || p.plan.Refusal != nil {
 		p.plan.Refusal = p.ask.Accept.Check(p.plan.Risks)
 	}

@@ -140,6 +140,9 @@ func levelOfCommand(r *Record) uint32 {
 
 // LevelOfReset returns the feature level that an edri.v1.ResetRun needs.
 func LevelOfReset(o Reset) uint32 {
+	if o.Accept != 0 {
+		return feature.AuditedRisks
+	}
 	if o.hasDefaultPolicy() {
 		return feature.SettledEndings
 	}

@@ -48,10 +48,16 @@ func LevelOfRetryPaused(o RetryPaused) uint32 {
 	return feature.First
 }
 
+// Accepted returns the risks that the caller accepts.
+func (o RetryPaused) Accepted() workflows.Risks {
+	risks, _ := workflows.ParseRisks(o.accept...) // CheckRetryPaused has validated the risks.
+	return risks
+}
+
 // Details returns the JSON for the history event that ends the pause. A replay reads from this JSON which risks the
 // user has accepted.
 func (o RetryPaused) Details() []byte {
-	risks, _ := workflows.ParseRisks(o.accept...) // CheckRetryPaused has validated the risks.
+	risks := o.Accepted()
 	if risks == 0 {
 		return nil
 	}

@@ -74,7 +74,11 @@ func (o *Reset) Encode() []byte {
 	if o.Retry != nil {
 		b = wire.AppendBytes(b, 11, o.Retry.encode())
 	}
-	return wire.AppendBytes(wire.AppendBytes(b, 12, o.Spawns), 13, o.Decisions.encode())
+	b = wire.AppendBytes(wire.AppendBytes(b, 12, o.Spawns), 13, o.Decisions.encode())
+	for _, risk := range o.Accept.Names() {
+		b = wire.AppendBytes(b, 14, risk)
+	}
+	return b
 }
 
 func (p *RetryPlan) encode() []byte {

@@ -2,6 +2,7 @@ package runop
 
 import (
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -78,6 +79,10 @@ type Reset struct {
 	Spawns     []byte     // independent runs whose starts the reset discards; see ../apply/spawn.go
 	Retry      *RetryPlan // nil for a plain reset
 	Decisions  *Decisions // guards against an outdated plan; nil below the level feature.RepairRisks
+
+	// Accept has the risks of this repair that the caller has accepted. It is empty in the retry of a child, and below
+	// the level feature.AuditedRisks.
+	Accept workflows.Risks
 }
 
 // DecodeStart decodes an edri.v1.StartRun.
@@ -281,6 +286,10 @@ func decodeResetAt(b []byte, depth int) (Reset, error) {
 			f.SetBytes(&o.Spawns)
 		case f.Number == 13:
 			o.Decisions = decodeDecisions(&f)
+		case f.Number == 14 && depth == 0 && f.WantBytes():
+			risk, err := workflows.ParseRisks(string(f.Bytes))
+			f.Fail(err)
+			o.Accept |= risk
 		default:
 			f.Unknown()
 		}
