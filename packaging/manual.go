@@ -79,6 +79,7 @@ func parseHelp(words []string, text string) (help, error) {
 			heading = line
 		case strings.HasPrefix(line, "  "):
 			h.sections[heading] = append(h.sections[heading], line[2:])
+		case heading == "Available Commands:" && strings.HasSuffix(line, ":"): // the name of a group of commands
 		case line != "" && !strings.HasPrefix(line, `Use "`):
 			return h, fmt.Errorf("the help of %s has the line %q; teach parseHelp what it means", h.name(), line)
 		}

@@ -88,43 +88,60 @@ func rootCommand(a *app.App) *cobra.Command {
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	a.AddGlobalFlags(root)
-	root.AddCommand(
-		backup.ArchiveCommand(a),
-		backup.Command(a),
-		bench.Command(a),
-		certs.Command(a),
-		cluster.Command(a),
-		console.Command(a),
-		contexts.Command(a),
-		events.Command(a),
-		gateway.Command(a),
-		backup.InspectCommand(a),
-		kv.Command(a),
-		links.Command(a),
-		losses.Command(a),
-		access.PeopleCommand(a),
-		producers.Command(a),
-		queues.Command(a),
-		request.Command(a),
-		backup.RestoreCommand(a),
-		retention.Command(a),
-		access.RolesCommand(a),
-		schedule.Command(a),
-		sql.Command(a),
-		streams.Command(a),
-		subscriptions.Command(a),
-		access.TokensCommand(a),
-		tunnel.Command(a),
-		types.Command(a),
-		versionCommand(a),
-		access.WhoAmICommand(a),
-		worker.Command(a),
-		workflow.Command(a),
-	)
+	addCommands(a, root)
 	walk(root, addAlias)
 	walk(root, func(cmd *cobra.Command) { complete.Register(a, cmd) })
 	cli.Finish(root, server.ReadBuild().String())
 	return root
+}
+
+func addCommands(a *app.App, root *cobra.Command) {
+	cli.AddTask(root, "Build and run applications",
+		console.Command(a),
+		gateway.Command(a),
+		queues.Command(a),
+		schedule.Command(a),
+		worker.Command(a),
+		workflow.Command(a),
+	)
+	cli.AddTask(root, "Work with events and keys",
+		events.Command(a),
+		kv.Command(a),
+		request.Command(a),
+		sql.Command(a),
+		streams.Command(a),
+		subscriptions.Command(a),
+		types.Command(a),
+	)
+	cli.AddTask(root, "Operate a cluster",
+		cluster.Command(a),
+		contexts.Command(a),
+		links.Command(a),
+		losses.Command(a),
+		retention.Command(a),
+	)
+	cli.AddTask(root, "Control access",
+		events.AuditCommand(a),
+		certs.Command(a),
+		access.PeopleCommand(a),
+		access.RolesCommand(a),
+		access.TokensCommand(a),
+		access.WhoAmICommand(a),
+	)
+	cli.AddTask(root, "Back up and restore",
+		backup.ArchiveCommand(a),
+		backup.Command(a),
+		backup.InspectCommand(a),
+		backup.RestoreCommand(a),
+	)
+	cli.AddTask(root, cli.RareTask,
+		bench.Command(a),
+		producers.Command(a),
+		tunnel.Command(a),
+		versionCommand(a),
+	)
+	root.SetCompletionCommandGroupID(cli.RareTask)
+	root.SetHelpCommandGroupID(cli.RareTask)
 }
 
 // aliases are the second names of commands, in every group.

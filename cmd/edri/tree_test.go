@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
@@ -69,4 +70,24 @@ func TestEveryMistypedCommandAndFlagIsSuggested(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestALongHelpListsEveryCommandUnderATask(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{"edri", "edri workflow"} {
+		root := commandTree()
+		root.InitDefaultHelpCmd()
+		parent, _, _ := root.Find(strings.Fields(path)[1:])
+		_, help, _ := typeLine(t, "unix:"+t.TempDir()+"/none", path+" --help")
+		for _, cmd := range parent.Commands() {
+			_, list, found := strings.Cut(help, "\n\n"+cmd.GroupID+":")
+			list, _, _ = strings.Cut(list, "\n\n")
+			if !found || !strings.Contains(list, "\n  "+cmd.Name()+" ") {
+				t.Errorf("%s is under no task: add it with cli.AddTask", cmd.CommandPath())
+			}
+		}
+		if tasks := parent.Groups(); tasks[len(tasks)-1].ID != cli.RareTask {
+			t.Errorf("%s does not list its rare commands last:\n%s", path, help)
+		}
+	}
 }

@@ -1,13 +1,13 @@
 package console
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -84,21 +84,9 @@ func (o *runOutput) add(part workflows.OutputPart) {
 	}
 	c.Done = part.Done
 	for _, item := range part.Items {
-		c.add(item)
+		c.text = explain.AppendOutput(c.text, item)
 	}
 	if extra := len(c.text) - outputBytesShown; extra > 0 {
 		c.text, c.shortened = slices.Clone(c.text[extra:]), true
 	}
-}
-
-func (c *callOutput) add(item json.RawMessage) {
-	var text *string
-	if json.Unmarshal(item, &text) == nil && text != nil {
-		c.text = append(c.text, *text...)
-		return
-	}
-	if n := len(c.text); n > 0 && c.text[n-1] != '\n' {
-		c.text = append(c.text, '\n')
-	}
-	c.text = append(append(c.text, item...), '\n')
 }

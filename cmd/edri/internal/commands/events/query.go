@@ -55,7 +55,10 @@ compared, and about times that count on another day than their own UTC offset sh
 				return err
 			}
 			q.Reverse = reverse
-			return query(ctx, a, q)
+			if q.Stream == event.AuditStream && a.Output == output.Text {
+				a.Note("'edri audit' also shows who acted")
+			}
+			return query(ctx, a, q, (*output.ListWriter).Event)
 		}),
 	}
 	f.register(cmd.Flags())
@@ -64,7 +67,7 @@ compared, and about times that count on another day than their own UTC offset sh
 	return cmd
 }
 
-func query(ctx context.Context, a *app.App, q client.Query) error {
+func query(ctx context.Context, a *app.App, q client.Query, write func(*output.ListWriter, *event.Recorded) error) error {
 	c, err := a.Connect(a.Timeout)
 	if err != nil {
 		return err
@@ -84,7 +87,7 @@ func query(ctx context.Context, a *app.App, q client.Query) error {
 	for r.Next() {
 		answered()
 		e := r.Event()
-		if err := out.Event(&e); err != nil {
+		if err := write(out, &e); err != nil {
 			return err
 		}
 	}

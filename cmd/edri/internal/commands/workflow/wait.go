@@ -47,11 +47,13 @@ func notEnded(ctx context.Context, c *client.Client, run client.RunID, within ti
 func waitCommand(a *app.App) *cobra.Command {
 	var within time.Duration
 	cmd := &cobra.Command{
-		Use:   "wait RUN",
-		Short: "Wait for a run to end and print its result",
-		Long: `Wait for a run to end and print its result. If the run continues as a new run, wait for
-the new run too. The exit code is 6 if the run did not complete successfully. While the
-run is paused or has no worker, a note on standard error says so.`,
+		Use:     "wait RUN",
+		Aliases: []string{"result"},
+		Short:   "Wait for a run to end and print its result",
+		Long: `Wait for a run to end and print its result, which is the value that the workflow returned.
+If the run has already ended, print the result at once. If the run continues as a new run,
+wait for the new run too. The exit code is 6 if the run did not complete successfully.
+While the run is paused or has no worker, a note on standard error says so.`,
 		Example: `  edri workflow wait order-7
   edri workflow wait order-7 --within 1m -o jsonl`,
 		Args: cobra.ExactArgs(1),

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -35,14 +36,17 @@ select one specific run. An argument such as order/7 can mean either: it selects
 whose id is "order/7" if that run exists, and otherwise run number 7 of "order".`,
 	}
 	a.Group(cmd)
-	cmd.AddCommand(
-		startCommand(a), listCommand(a), showCommand(a), historyCommand(a),
-		signalCommand(a), queryCommand(a), updateCommand(a), cancelCommand(a),
-		terminateCommand(a), pauseCommand(a), resumeCommand(a), resetCommand(a),
-		failuresCommand(a), retryAllCommand(a), dismissCommand(a), dismissAllCommand(a), dismissForgottenCommand(a), stopRepairCommand(a),
-		retryCommand(a), completeCommand(a), removeCommand(a), waitCommand(a), checkCommand(a), answerCommand(a),
-		definitionsCommand(a), versionsCommand(a), hostCommand(a), testServerCommand(a), conformCommand(a),
-	)
+	cli.AddTask(cmd, "Start and inspect runs",
+		startCommand(a), listCommand(a), showCommand(a), waitCommand(a), outputCommand(a), historyCommand(a))
+	cli.AddTask(cmd, "Control a run",
+		signalCommand(a), queryCommand(a), updateCommand(a), pauseCommand(a), resumeCommand(a), cancelCommand(a), terminateCommand(a))
+	cli.AddTask(cmd, "Repair failures",
+		failuresCommand(a), retryCommand(a), retryAllCommand(a), dismissCommand(a), dismissAllCommand(a), stopRepairCommand(a),
+		completeCommand(a), resetCommand(a))
+	cli.AddTask(cmd, "Deploy new code",
+		checkCommand(a), answerCommand(a), versionsCommand(a), definitionsCommand(a))
+	cli.AddTask(cmd, cli.RareTask,
+		removeCommand(a), dismissForgottenCommand(a), hostCommand(a), testServerCommand(a), conformCommand(a))
 	acceptWhere(cmd)
 	return cmd
 }
