@@ -30,12 +30,12 @@ func TestCommandsOfTheEncryptionPageRun(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read("../docs/encryption.md")
 	must(t, err)
-	runArchiveChapters(t, append([]guide.Chapter{*chapterOf(t, archivePage, "Turn on continuous backup")}, chapters...))
+	runArchiveChapters(t, chapters)
 }
 
 func runArchiveChapters(t *testing.T, chapters []guide.Chapter) {
 	folder := t.TempDir()
-	page := guide.Chapter{Blocks: []guide.Block{{Language: "sh", Lines: []string{"export EDRI_ARCHIVE_LAG=200ms"}}}}
+	page := guide.Chapter{Blocks: []guide.Block{{Language: "sh", Lines: []string{"archived"}}}}
 	for _, chapter := range chapters {
 		for _, b := range chapter.Blocks {
 			for i, line := range b.Lines {
@@ -46,7 +46,7 @@ func runArchiveChapters(t *testing.T, chapters []guide.Chapter) {
 			}
 		}
 	}
-	runChapter(t, page)
+	runChapterWith(t, strings.ReplaceAll(productionConfig(t), "/mnt/backup/edri", folder)+"archive-lag: 200ms\n", page)
 }
 
 // The nodes have the page's settings for a bucket. The server refuses their key for a while, and no node restarts.

@@ -113,7 +113,7 @@ func TestSystemdUnitOfTheGuideIsValid(t *testing.T) {
 	s := newShell(t)
 	here := strings.NewReplacer("/usr/bin", binaries, "/etc/edri", s.dir)
 	s.write(t, "edri.service", here.Replace(string(unit)))
-	s.write(t, "edri.yaml", onLoopback(nodeFile(t, "n1")))
+	s.write(t, "edri.yaml", onLoopback(nodeFile("n1", configWithoutArchive(t))))
 	commands := []string{"edri certs create n1=127.0.0.1", `$(sed -n 's/^ExecStart=//p' edri.service) --print-config`}
 	if _, err := exec.LookPath("systemd-analyze"); err == nil {
 		// An unknown key is only a warning.

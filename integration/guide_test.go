@@ -65,17 +65,36 @@ func onLoopback(text string) string {
 
 // pathsOf replaces the paths of a machine by those of testdata/nodes.sh.
 func pathsOf(host, text string) string {
-	return strings.NewReplacer("/etc/edri/edri.yaml", host+".yaml", "/etc/edri/tls", "certs/"+host, "/var/lib/edri", host).Replace(text)
+	return strings.NewReplacer("/etc/edri/edri.yaml", host+".yaml", "/etc/edri/tls", "certs/"+host,
+		"/etc/edri/secrets", "secrets/"+host, "/var/lib/edri", host).Replace(text)
 }
 
-// nodeFile returns the configuration of the page on production, for a node of testdata/nodes.sh.
-func nodeFile(t *testing.T, host string) string {
+// productionConfig returns n1's configuration from the page on production.
+func productionConfig(t *testing.T) string {
 	t.Helper()
-	return pathsOf(host, settingsOf(host, chapterOf(t, productionPage, threeMachines).Files()["/etc/edri/edri.yaml"]))
+	return chapterOf(t, productionPage, threeMachines).Files()["/etc/edri/edri.yaml"]
 }
+
+// configWithoutArchive lacks the last paragraph of productionConfig. It is for the pages that hold for any cluster.
+func configWithoutArchive(t *testing.T) string {
+	t.Helper()
+	config, _, found := strings.Cut(productionConfig(t), "\n# Back up continuously")
+	if !found {
+		t.Fatalf("the configuration has no paragraph about the archive:\n%s", config)
+	}
+	return config
+}
+
+// nodeFile returns a configuration for a node of testdata/nodes.sh.
+func nodeFile(host, config string) string { return pathsOf(host, settingsOf(host, config)) }
 
 // runChapter types the commands for three machines on this one.
 func runChapter(t *testing.T, chapter guide.Chapter) {
+	t.Helper()
+	runChapterWith(t, configWithoutArchive(t), chapter)
+}
+
+func runChapterWith(t *testing.T, nodeConfig string, chapter guide.Chapter) {
 	t.Helper()
 	commands := append([]string{". ./nodes.sh", "deploy"}, onHosts(chapter.Blocks, func(host, command string) string {
 		return "host=" + host + "; " + pathsOf(host, command)
@@ -88,7 +107,7 @@ func runChapter(t *testing.T, chapter guide.Chapter) {
 	must(t, err)
 	files["nodes.sh"] = string(script)
 	for _, host := range []string{"n1", "n2", "n3", "n4"} {
-		files[host+".yaml"] = nodeFile(t, host)
+		files[host+".yaml"] = nodeFile(host, nodeConfig)
 	}
 	free := freeAddressesFor(t, onLoopback(fmt.Sprint(commands, files)))
 	s := newShell(t)

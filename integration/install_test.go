@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,9 +76,9 @@ func TestTheFirstWorkflowIsDeployed(t *testing.T) {
 	typed := func(lines ...string) guide.Block { return guide.Block{Language: "sh", Lines: lines} }
 	program := chapterOf(t, "../docs/python-workflows.md", "Write a workflow").Blocks[0]
 	blocks := []guide.Block{typed("export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH='"+pythonSDK(t)+"'", saves(program))}
-	for _, b := range chapterOf(t, productionPage, "Deploy a worker").Blocks {
+	for _, b := range slices.Concat(chapterOf(t, productionPage, "Create tokens").Blocks, chapterOf(t, productionPage, "Deploy a worker").Blocks) {
 		blocks = append(blocks, b, typed("settle"))
 	}
-	blocks = append(blocks, typed("edri events query --stream ledger --actor client/shop | grep order.charged"))
+	blocks = append(blocks, typed("edri events query --stream ledger --actor token/shop | grep order.charged"))
 	runChapter(t, guide.Chapter{Blocks: blocks})
 }

@@ -16,25 +16,14 @@ const threeMachines = "Three machines"
 
 var machines = []string{"n1", "n2", "n3"}
 
-// The deployment commands of each page are typed as they stand, on hosts with their own addresses.
+// The deployment commands of the page on security are typed as they stand, on hosts with their own addresses.
 // Then the cluster does some work, loses a node, and is repaired and restored by the commands of
 // the pages on these incidents.
 func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	security := chapterOf(t, securityPage, threeSecureNodes)
-	production := chapterOf(t, productionPage, threeMachines)
-	typed := onHosts(production.Blocks, on)
-	export := slices.IndexFunc(typed, startsWith("export "))
-	if export < 0 {
-		t.Fatal("the pages have other commands than this test expects")
-	}
-	incident := func(page, title string) []string {
-		blocks := chapterOf(t, "../docs/incidents/"+page, title).Blocks
-		shown := slices.DeleteFunc(blocks, func(b guide.Block) bool { return b.Hidden })
-		return append(onHosts(shown, on), "until edri cluster ready; do sleep 0.2; done")
-	}
-	work := slices.Concat(typed[export:], []string{
+	typed := slices.Concat(chapterOf(t, securityPage, threeSecureNodes).Commands(), []string{
+		"export EDRI_URL=10.0.0.1,10.0.0.2,10.0.0.3 EDRI_TLS=certs/admin",
 		"until edri cluster ready; do sleep 0.2; done",
 		"edri subscriptions create billing --type order.placed",
 		"edri events append --type order.placed --stream order/1",
@@ -43,26 +32,31 @@ func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
 		"lose n3",
 		"edri subscriptions consume billing --limit 1 | grep order/1",
 		"./bin/hello again",
-	}, incident("lost-disk.md", ""), []string{
+	}, incident(t, "lost-disk.md", ""), []string{
 		"edri backup sunday.edri && edri backup monday.edri --since sunday.edri",
 		"lose n1 && lose n2 && lose n3 && cp *.edri hosts/n1/home",
-	}, incident("restore.md", "Restore the cluster"))
-	for page, deploy := range map[string][]string{"security": security.Commands(), "production": typed[:export]} {
-		t.Run(page, func(t *testing.T) {
-			s := newMachines(t, production.Files()["/etc/edri/edri.yaml"])
-			var commands []string
-			for _, command := range slices.Concat(deploy, work) {
-				commands = append(commands, withItsActs(command)...)
-			}
-			s.runOnMachines(t, append(commands,
-				"crash n1", // the nodes that joined have it all
-				"edri events query --stream order/1 | grep order.placed",
-				"./bin/hello all | grep 'hello, all'",
-				"test $(edri workflow ls --status completed -o jsonl | wc -l) = 3",
-				"test $(curl -s -o /dev/null -w '%{http_code}' --cacert certs/admin/ca.crt https://10.0.0.2:7420/v1/events) = 401",
-			))
-		})
+	}, incident(t, "restore.md", "Restore the cluster"))
+	var commands []string
+	for _, command := range typed {
+		commands = append(commands, withItsActs(command)...)
 	}
+	newMachines(t, configWithoutArchive(t)).runOnMachines(t, append(commands,
+		"crash n1", // the nodes that joined have it all
+		"edri events query --stream order/1 | grep order.placed",
+		"./bin/hello all | grep 'hello, all'",
+		"test $(edri workflow ls --status completed -o jsonl | wc -l) = 3",
+		anonymousIsRefused,
+	))
+}
+
+const anonymousIsRefused = "test $(curl -s -o /dev/null -w '%{http_code}' --cacert certs/admin/ca.crt https://10.0.0.2:7420/v1/events) = 401"
+
+// incident returns the commands that a chapter about an incident shows, and waits for the cluster.
+func incident(t *testing.T, page, title string) []string {
+	t.Helper()
+	blocks := chapterOf(t, "../docs/incidents/"+page, title).Blocks
+	shown := slices.DeleteFunc(blocks, func(b guide.Block) bool { return b.Hidden })
+	return append(onHosts(shown, on), "until edri cluster ready; do sleep 0.2; done")
 }
 
 // withItsActs returns a command of a page with the acts that the text around it asks for.

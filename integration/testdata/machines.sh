@@ -7,7 +7,8 @@ set -e
 top=$PWD
 mkdir real-etc etc etc/edri
 mount --rbind /etc real-etc
-find real-etc -mindepth 1 -maxdepth 1 ! -name edri -exec ln -s "$top/{}" etc \;
+find real-etc -mindepth 1 -maxdepth 1 ! -name edri ! -name passwd -exec ln -s "$top/{}" etc \;
+{ grep -v ^edri: real-etc/passwd; echo edri:x:0:0::/:/bin/false; } >etc/passwd # the namespace has only one user
 mount --bind etc /etc
 mount -t tmpfs tmpfs /run
 ip link set lo up
@@ -31,15 +32,26 @@ on() {
     'mount --bind ../etc /etc/edri && mount --bind ../lib /var/lib && eval "$0"' "$2")
 }
 
-# serve COMMAND runs the host's node in the background.
+# serve COMMAND runs the host's node in the background. The file node.exit gets its exit code.
 serve() {
-  "$@" 2>>node.log &
-  echo $! >node.pid
+  rm -f node.pid node.exit
+  {
+    "$@" &
+    echo $! >node.pid
+    wait $!
+    echo $? >node.exit
+  } 2>>node.log &
+  until [ -s node.pid ]; do sleep 0.01; done
 }
 
-# systemctl start edri runs the command of the unit in $UNIT.
+# systemctl starts the command of the unit in $UNIT, stops it, or tells whether it has failed.
 systemctl() {
-  [[ "$*" = "start edri" || "$*" = "enable --now edri" ]] && serve $(sed -n 's,^ExecStart=/usr/bin/,,p' "$UNIT")
+  case "$*" in
+  "start edri" | "enable --now edri") serve $(sed -n 's,^ExecStart=/usr/bin/,,p' "$UNIT") ;;
+  "stop edri") kill "$(cat node.pid)" && until [ -s node.exit ]; do sleep 0.05; done ;;
+  "is-failed edri") [ "$(cat node.exit)" != 0 ] ;;
+  *) false ;;
+  esac
 }
 export -f serve systemctl
 
@@ -48,7 +60,7 @@ crash() {
   local pid
   pid=$(cat "hosts/$1/home/node.pid") || return
   kill -9 "$pid" 2>/dev/null
-  while [ -e "/proc/$pid/fd/0" ]; do sleep 0.05; done
+  until [ -s "hosts/$1/home/node.exit" ]; do sleep 0.05; done
 }
 
 # lose HOST destroys the host's node with its disk.

@@ -1,5 +1,5 @@
 # Stands in for the machines of docs/production.md, and causes the incidents of docs/incidents.
-# The node n1 has the file n1.yaml, the data directory n1, and its process id in $n1.
+# The node n1 has the file n1.yaml, the data directory n1, its secrets in secrets/n1, and its process id in $n1.
 # The test replaces all addresses in this file, as it does in the pages.
 
 await() { until eval "$1"; do sleep 0.1; done; }
@@ -22,6 +22,7 @@ deploy() {
   export EDRI_URL=10.0.0.1:7420,10.0.0.2:7420,10.0.0.3:7420 EDRI_TLS=certs/admin
   sed -i.old 's/^peers:.*/join: [10.0.0.1:7420]/' n4.yaml &&
     edri certs create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 &&
+    edri archive keygen backup.key && mkdir -p secrets/n{1,2,3} && tee secrets/n{1,2,3}/backup.key <backup.key >/dev/null &&
     launch n1 && launch n2 && launch n3 && ready n1 && ready n2 && ready n3 &&
     edri events append --type order.placed --stream order/1 --data '{"total":7}' &&
     edri events append --type order.paid --stream order/1 --data '{"by":"card"}' &&
