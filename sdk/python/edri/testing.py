@@ -71,7 +71,8 @@ class Cluster:
             stack.callback(test_clusters.remove, self.url)
             self._server = Server(self.url, None, None)
             declared = self._declaration
-            client = Client(self.url, timeout=self._timeout, defaults=declared.version, silence=list(declared.silence))
+            servers = cast(Any, [self._server])  # unlike a URL, they take no credentials from the environment
+            client = Client(servers, timeout=self._timeout, defaults=declared.version, silence=list(declared.silence))
             self.client = stack.enter_context(client)
             self._start_app(stack)
             self._stack = stack.pop_all()
