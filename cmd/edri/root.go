@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/commands/links"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/losses"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/producers"
+	"github.com/edri-io/edri/cmd/edri/internal/commands/project"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/queues"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/request"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/retention"
@@ -99,6 +100,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 	cli.AddTask(root, "Build and run applications",
 		console.Command(a),
 		gateway.Command(a),
+		project.Command(a),
 		queues.Command(a),
 		schedule.Command(a),
 		worker.Command(a),

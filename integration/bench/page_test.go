@@ -70,6 +70,9 @@ func TestMakeCommandsOfTheDocsAreValid(t *testing.T) {
 	t.Parallel()
 	makefile := read(t, root+"/Makefile")
 	for _, words := range shown(t, "make ", 20) {
+		if words[1] == "-C" {
+			continue // the Makefile of edri new
+		}
 		if !strings.Contains(makefile, "\n"+words[1]+":") {
 			t.Errorf("%q: the Makefile has no such target", words)
 		}

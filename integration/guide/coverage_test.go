@@ -75,6 +75,8 @@ var runBy = map[blocks]string{
 	{"links.md", "mermaid"}:              "TestCommandsOfTheLinksPageRun",
 	{"links.md", "sh"}:                   "TestCommandsOfTheLinksPageRun",
 	{"links.md", "yaml"}:                 "TestCommandsOfTheLinksPageRun",
+	{"new.md", "sh"}:                     "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
+	{"new.md", "text"}:                   "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
 	{"operations.md", "sh"}:              "TestCommandsOfTheOperationsGuideRun",
 	{"operations.md", "yaml"}:            "TestCommandsOfTheOperationsGuideRun",
 	{"output.md", "js"}:                  "TestTypeScriptWorkers",

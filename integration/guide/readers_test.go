@@ -40,7 +40,7 @@ func TestEachPageOnTheWayToADeployedWorkflowLeadsToTheNext(t *testing.T) {
 }
 
 var (
-	needsCheckout = regexp.MustCompile(`^(go|make) |\bsdk/|PYTHONPATH`)
+	needsCheckout = regexp.MustCompile(`^go |^make [^-]|\bsdk/|PYTHONPATH`) // make -C is for the reader's own project
 	scaffolding   = regexp.MustCompile(`^(until|sleep) |do sleep |--retry-all-errors|test \$[?(]`)
 )
 

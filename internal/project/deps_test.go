@@ -136,6 +136,8 @@ var layers = map[string]string{
 	"cmd/edri/internal/...":          "COMMAND",
 	"cmd/edri/internal/commands/...": "COMMAND internal/worker/host schema/check gateway server bench traces cmd/internal/...",
 
+	"cmd/edri/internal/commands/project": "COMMAND examples/starter",
+
 	// For tests.
 	"cmd/internal/clitest":      "integration/reference",
 	"internal/node/machinetest": "FORMATS PROTO core",
