@@ -32,6 +32,15 @@ func (d *dist) gatherDocuments() error {
 	return nil
 }
 
+// markdownManual returns the manual that the SDKs' packages contain. make site has written it.
+func (d *dist) markdownManual() ([]file, error) {
+	files, err := readFolder(filepath.Join(d.root, "bin/manual"), 0o644)
+	if err != nil {
+		return nil, fmt.Errorf("read the result of make site: %w", err)
+	}
+	return under("manual", files), nil
+}
+
 // writeExamples writes a folder in which a reader without Go can type the manual's commands.
 func (d *dist) writeExamples(t target) error {
 	folder := filepath.Join(d.work, "examples-"+t.os+"-"+t.arch)

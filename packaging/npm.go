@@ -30,6 +30,11 @@ func (d *dist) writeNPMPackage() error {
 	if files, err = readTarGzip(filepath.Join(dir, name)); err != nil {
 		return err
 	}
+	manual, err := d.markdownManual()
+	if err != nil {
+		return err
+	}
+	files = append(files, under("package", manual)...)
 	return d.write(name, func(w io.Writer) error { return writeTarGzip(w, sorted(files), d.time) })
 }
 

@@ -52,7 +52,11 @@ func (d *dist) writeWheel() error {
 	if err != nil {
 		return err
 	}
-	return d.wheel(d.python, []string{"any"}, under("edri", files))
+	manual, err := d.markdownManual()
+	if err != nil {
+		return err
+	}
+	return d.wheel(d.python, []string{"any"}, under("edri", append(files, manual...)))
 }
 
 // writeBinaryWheel has pip put the programs beside the environment's Python.

@@ -74,3 +74,21 @@ func TestTheNPMPackagesInstallOfflineAndRunTheExamples(t *testing.T) {
 		PATH=$PWD/node_modules/.bin:$PATH
 		billing='node billing.js' documents='node documents.js'`+useExamples, offline...)
 }
+
+// The README of a new project says where the installed package has the manual.
+func TestNewProjectsTakeTheSDKAndTheManualFromDist(t *testing.T) {
+	for language, manual := range map[string]string{
+		"python":     ".venv/lib/python3.*/site-packages/edri/manual",
+		"typescript": "node_modules/edri/manual",
+	} {
+		t.Run(language, func(t *testing.T) {
+			run(t, t.TempDir(), withoutEdri+`
+				tar --strip-components 1 -xzf `+archiveOf(host)+`
+				bin/edri new shop --language `+language+` --sdk `+inCheckout("dist")+`
+				make -C shop test demo
+				cd shop
+				grep -F '`+manual+`/docs' README.md
+				ls `+manual+`/{llms.txt,docs/new.md,docs/event-sourcing.md}`)
+		})
+	}
+}

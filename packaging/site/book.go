@@ -18,7 +18,7 @@ var settings embed.FS
 
 // buildSite replaces the folder out.
 func buildSite(mdbook, out string) error {
-	b := &book{checkout: os.DirFS(root), files: files{}}
+	b := &book{checkout: os.DirFS(root), files: files{}, apiLinks: apiLinks}
 	b.addPages()
 	if b.err != nil {
 		return b.err
@@ -38,6 +38,13 @@ func buildSite(mdbook, out string) error {
 	if printed, err := exec.Command(mdbook, "build", "--dest-dir", out, work).CombinedOutput(); err != nil {
 		return fmt.Errorf("run %s: %w\n%s", mdbook, err, printed)
 	}
+	manual, err := markdownManual()
+	if err != nil {
+		return err
+	}
+	if err := manual.write(out); err != nil {
+		return err
+	}
 	site, err := readFolder(out)
 	if err != nil {
 		return err
@@ -55,7 +62,8 @@ func buildSite(mdbook, out string) error {
 type book struct {
 	checkout fs.FS
 	files    files
-	err      error // of all files that could not be read
+	apiLinks map[string]string // nil if the book has no API reference
+	err      error             // of all files that could not be read
 }
 
 var indexEntry = regexp.MustCompile(`^- \[(.+)\]\((.+)\)$`)
@@ -78,8 +86,7 @@ func (b *book) addPages() {
 	}
 	decisions, _ := fs.Glob(b.checkout, "docs/adr/[0-9]*.md") // the pattern is valid
 	for _, name := range decisions {
-		title, _, _ := strings.Cut(strings.TrimPrefix(b.read(name), "# "), "\n")
-		summary = append(summary, "  - "+b.addPage(title, name))
+		summary = append(summary, "  - "+b.addPage(titleOf(b.read(name)), name))
 	}
 	b.files["SUMMARY.md"] = strings.Join(summary, "\n") + "\n"
 }
@@ -89,8 +96,8 @@ func (b *book) addPage(title, name string) string {
 	b.files[name] = forReaders(b.read(name), func(l link) string {
 		target := path.Join(path.Dir(name), l.file)
 		switch info, err := fs.Stat(b.checkout, target); {
-		case name == "docs/api.md" && apiLinks[target] != "":
-			l.file = apiLinks[target]
+		case name == "docs/api.md" && b.apiLinks[target] != "":
+			l.file = b.apiLinks[target]
 		case err == nil && info.IsDir():
 			return l.text // a site has no lists of files
 		case path.Ext(target) == ".md":

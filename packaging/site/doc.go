@@ -4,6 +4,9 @@
 // lists of docs/README.md are its navigation, and its paths are those of the checkout. A link that
 // leads nowhere fails the build. The API reference in api/ comes from Sphinx, TypeDoc and go/doc.
 //
+// Beside each page, the site has its Markdown, and llms.txt lists these files for language models. The same files are
+// also written to a folder of their own, which make dist puts into the wheel and the npm package.
+//
 // search.js replaces the ranking of mdBook's search, so that a reader can type a whole question. It
 // weighs headings most, and knows the similar terms in synonyms.js. If a question does not find its
 // answer, first put the reader's words into a heading, a first sentence or docs/faq.md. Then add

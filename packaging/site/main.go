@@ -16,6 +16,7 @@ type files map[string]string
 func main() {
 	mdbook := flag.String("mdbook", "mdbook", "the program mdBook")
 	out := flag.String("out", root+"/bin/site", "the folder that the site replaces")
+	markdown := flag.String("markdown", root+"/bin/manual", "the folder that the manual in Markdown replaces")
 	tools := flag.String("tools", "bin", "the directory in which make installs Sphinx and TypeDoc, from the root of the checkout")
 	console := flag.Bool("console", false, "write the console's pages instead")
 	flag.Parse()
@@ -24,6 +25,9 @@ func main() {
 		err = writeConsolePages()
 	} else {
 		err = buildSite(*mdbook, *out)
+		if err == nil {
+			err = writeMarkdownManual(*markdown)
+		}
 		if err == nil {
 			err = writeAPIReference(*tools, *out+"/api")
 		}
