@@ -110,6 +110,7 @@ func TestAManifestNamesTheSDKOnlyWithItsAddress(t *testing.T) {
 		{"python", "", `["edri @ file://` + own + `/sdk/python"]`},
 		{"python", other, `["edri @ file://` + other + `/sdk/python"]`},
 		{"python", git, `["edri @ git+` + git + `#subdirectory=sdk/python"]`},
+		{"python", "file:///srv/my edri", `["edri @ git+file://localhost/srv/my%20edri#subdirectory=sdk/python"]`},
 		{"python", dist, `["edri @ file://` + dist + "/" + wheel + `"]`},
 		{"typescript", other, `"edri": "file:` + other + `"`},
 		{"typescript", git, `"edri": "git+` + git + `"`},

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"os"
@@ -70,7 +71,8 @@ func fromGit(language, address string) (sdk, error) {
 	manual := "the directory `docs` of " + address
 	switch language {
 	case "python":
-		return sdk{SDK: "git+" + address + "#subdirectory=sdk/python", Manual: manual}, nil
+		repository.Host = cmp.Or(repository.Host, "localhost") // older versions of pip refuse git+file:///
+		return sdk{SDK: "git+" + repository.String() + "#subdirectory=sdk/python", Manual: manual}, nil
 	case "typescript":
 		return sdk{SDK: "git+" + address, Manual: manual}, nil
 	}
