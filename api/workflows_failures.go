@@ -32,15 +32,15 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 	defer v.Close()
 	response := &edriv1.ListFailuresResponse{Complete: list.Complete, RepairsInBulk: v.Feature >= feature.ResolveFailures}
 	for _, g := range list.Groups {
-		u := g.Example
-		d, err := engine.DetailsOf(v, u.Number, false)
+		group, err := groupMessage(v, g)
 		if err != nil {
 			return nil, err
 		}
-		response.Groups = append(response.Groups, &edriv1.FailureGroup{
-			Id: g.ID, Workflow: u.Workflow, State: string(u.State), Runs: uint64(g.Runs), Unfinished: unfinishedMessages(&d),
-			ExampleId: u.ID, ExampleNumber: u.Number, Error: u.Error, Step: u.Step, Time: u.Time, OtherErrors: list.OtherErrors[g.ID],
-		})
+		group.OtherErrors = list.OtherErrors[g.ID]
+		for _, step := range list.Steps[g.ID] {
+			group.Steps = append(group.Steps, &edriv1.FailedStep{Name: step.Name, Runs: step.Runs, Compensated: step.Compensated})
+		}
+		response.Groups = append(response.Groups, group)
 	}
 	for _, f := range list.Forgotten {
 		response.Forgotten = append(response.Forgotten, &edriv1.ForgottenFailures{Workflow: f.Workflow, Runs: f.Runs, Time: f.Last.UnixNano()})
@@ -53,10 +53,24 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 			Number: p.Number, Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, State: string(p.State),
 			Started: p.Started.UnixNano(), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
 			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedId: p.RefusedID, RefusedNumber: p.RefusedNumber,
-			Accept: p.Accept.Names(), Skipped: skippedMessages(&p.Skipped),
+			Accept: p.Accept.Names(), Skipped: skippedMessages(&p.Skipped), Cutoff: cutoffMessage(p.Cutoff),
 		})
 	}
 	return response, nil
+}
+
+func groupMessage(v *core.View, g engine.FailureGroup) (*edriv1.FailureGroup, error) {
+	u := g.Example
+	m := &edriv1.FailureGroup{
+		Id: g.ID, Workflow: u.Workflow, State: string(u.State), Runs: uint64(g.Runs),
+		ExampleId: u.ID, ExampleNumber: u.Number, Error: u.Error, Step: u.Step, Time: u.Time,
+	}
+	if !u.State.Ended() {
+		return m, nil // An open run has left nothing undone. It may still complete, or run its compensations.
+	}
+	d, err := engine.DetailsOf(v, u.Number, false)
+	m.Unfinished = unfinishedMessages(&d)
+	return m, err
 }
 
 func unfinishedMessages(d *engine.Details) (list []*edriv1.UnfinishedWork) {

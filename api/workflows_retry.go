@@ -156,6 +156,9 @@ func (s *service) previewRepair(ctx context.Context, f *wire.Frame[edriv1.Previe
 	if err != nil {
 		return nil, invalid(err)
 	}
+	if bulk := m.GetBulk(); bulk != nil {
+		return s.previewBulkRepair(ctx, bulk)
+	}
 	var plan engine.Plan
 	switch retry, reset := m.GetRetry(), m.GetReset_(); {
 	case retry != nil:
@@ -167,14 +170,14 @@ func (s *service) previewRepair(ctx context.Context, f *wire.Frame[edriv1.Previe
 			plan, err = s.planReset(reset)
 		}
 	default:
-		err = event.Errorf(event.CodeInvalid, "retry and reset: one of them is needed")
+		err = event.Errorf(event.CodeInvalid, "retry, reset and bulk: one of them is needed")
 	}
 	if err != nil {
 		return nil, err
 	}
 	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings, ChecksRisks: true}
 	for _, risk := range plan.Risks {
-		preview.Risks = append(preview.Risks, &edriv1.RepairRisk{Kind: risk.Kind.String(), Run: risk.Run, Why: risk.Why})
+		preview.Risks = append(preview.Risks, riskMessage(risk))
 	}
 	for _, risk := range plan.Unaccepted {
 		preview.Warnings = append(preview.Warnings, risk.Why)

@@ -26,6 +26,9 @@ type Failures struct {
 	Counts []workflows.FailureCount // totals over all groups, including unlisted groups
 	// OtherErrors maps a group's ID to up to three more error messages, if the errors of its runs differ.
 	OtherErrors map[string][]string
+	// Steps maps a group's ID to the steps at which its runs have failed, the most frequent first. After many failures,
+	// or a change of the leader, the counts may need several calls to add up to the group's Runs.
+	Steps map[string][]workflows.FailedStep
 	// Complete is false while a new leader is still counting the failed runs. The counts are too low then.
 	Complete bool
 	// Repairs lists the last 20 bulk repairs of each workflow, the newest first. A bulk repair retries or dismisses
@@ -44,7 +47,7 @@ type FailureGroup struct {
 	Workflow string
 	State    workflows.FailureState
 	Runs     uint64
-	// Unfinished describes the work that the Example run has left undone, if any.
+	// Unfinished describes the work that the Example run has left undone. It is empty if that run has not ended.
 	Unfinished string
 	// Example is the newest run of the group. Its ID is empty if that run has just changed.
 	Example     RunID
@@ -67,13 +70,13 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
 	}
 	f := Failures{Complete: m.GetComplete(), RepairsInBulk: m.GetRepairsInBulk()}
-	f.OtherErrors = map[string][]string{}
+	f.OtherErrors, f.Steps = map[string][]string{}, map[string][]workflows.FailedStep{}
 	for _, g := range m.GetGroups() {
+		f.Groups = append(f.Groups, failureGroupOf(g))
 		f.OtherErrors[g.Id] = g.OtherErrors
-		f.Groups = append(f.Groups, FailureGroup{
-			ID: g.Id, Workflow: g.Workflow, State: workflows.FailureState(g.State), Runs: g.Runs, Unfinished: describeUnfinished(g.Unfinished),
-			Example: RunID{ID: g.ExampleId, Number: g.ExampleNumber}, Error: g.Error, Step: g.Step, Time: timeOf(g.Time),
-		})
+		for _, step := range g.Steps {
+			f.Steps[g.Id] = append(f.Steps[g.Id], workflows.FailedStep{Name: step.Name, Runs: step.Runs, Compensated: step.Compensated})
+		}
 	}
 	for _, n := range m.GetForgotten() {
 		f.Forgotten = append(f.Forgotten, workflows.ForgottenFailures{Workflow: n.Workflow, Runs: n.Runs, Last: timeOf(n.Time)})
@@ -87,7 +90,7 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 			*skipped.Of(risksOf(s.Kind)) = workflows.SkippedRuns{Runs: s.Runs, ID: s.Id, Number: s.Number}
 		}
 		f.Repairs = append(f.Repairs, workflows.BulkProgress{
-			BulkRepair: workflows.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, Accept: risksOf(p.Accept...)},
+			BulkRepair: workflows.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, Accept: risksOf(p.Accept...), Cutoff: cutoffOf(p.Cutoff)},
 			Number:     p.Number, State: workflows.BulkState(p.State), Started: timeOf(p.Started), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
 			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedID: p.RefusedId, RefusedNumber: p.RefusedNumber, Skipped: skipped,
 		})
@@ -95,23 +98,20 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 	return f, err
 }
 
+func failureGroupOf(m *edriv1.FailureGroup) FailureGroup {
+	g := FailureGroup{
+		ID: m.Id, Workflow: m.Workflow, State: workflows.FailureState(m.State), Runs: m.Runs,
+		Example: RunID{ID: m.ExampleId, Number: m.ExampleNumber}, Error: m.Error, Step: m.Step, Time: timeOf(m.Time),
+	}
+	if g.State.Ended() { // An older node also reports the work that an open run would leave if it were terminated.
+		g.Unfinished = describeUnfinished(m.Unfinished)
+	}
+	return g
+}
+
 // DismissRun says that a run which has failed, timed out or left unfinished work needs no repair. The run keeps its status, and
 // can still be retried. For any other run the error is check_failed.
 func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DismissRun, &edriv1.DismissRun{Id: run.ID, Number: run.Number, Note: note}))
-	return err
-}
-
-// StartBulkRepair makes the cluster retry or dismiss failed runs in the background, with the client's rights. It
-// returns the repair's number, under which Failures reports its progress. If the same repair is already running, it
-// returns the number of that repair.
-func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
-	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note, Accept: b.Accept.Names()}))
-	return r.bulkRepair, err
-}
-
-// StopBulkRepair stops a bulk repair after at most 128 more runs.
-func (c *Client) StopBulkRepair(ctx context.Context, workflow string, number uint64) error {
-	_, err := c.commitOne(ctx, keyOp(ops.StopBulkRepair, &edriv1.StopBulkRepair{Workflow: workflow, Number: number}))
 	return err
 }

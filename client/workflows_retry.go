@@ -163,7 +163,7 @@ func (c *Client) previewReset(ctx context.Context, request *edriv1.ResetRun) (Re
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Reset_{Reset_: request}})
 }
 
-func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepairRequest) (RepairPreview, error) {
+func (c *Client) askPreview(ctx context.Context, request *edriv1.PreviewRepairRequest) (*edriv1.RepairPreview, error) {
 	var m *edriv1.RepairPreview
 	err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
 		m, err = repairsPreview.call(ctx, n, request)
@@ -175,9 +175,18 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	if err == nil && m == nil {
 		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
 	}
+	return m, err
+}
+
+func riskOf(m *edriv1.RepairRisk) workflows.Risk {
+	return workflows.Risk{Kind: risksOf(m.GetKind()), Run: m.GetRun(), Why: m.GetWhy()}
+}
+
+func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepairRequest) (RepairPreview, error) {
+	m, err := c.askPreview(ctx, request)
 	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings(), ChecksRisks: m.GetChecksRisks()}
 	for _, risk := range m.GetRisks() {
-		preview.Risks = append(preview.Risks, workflows.Risk{Kind: risksOf(risk.Kind), Run: risk.Run, Why: risk.Why})
+		preview.Risks = append(preview.Risks, riskOf(risk))
 		// The node repeats risks as warnings for older clients. Remove the duplicate.
 		preview.Warnings = slices.DeleteFunc(preview.Warnings, func(line string) bool { return line == risk.Why })
 	}

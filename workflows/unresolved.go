@@ -60,6 +60,8 @@ type BulkRepair struct {
 	// Accept has the risks that the operator accepts, such as repeated work. The repair skips a run that
 	// has any other risk.
 	Accept Risks `json:"accept,omitempty"`
+	// Cutoff leaves out the runs that have failed after it. A preview has the cut-off that selects its runs.
+	Cutoff BulkCutoff `json:"cutoff,omitzero"`
 }
 
 // Covers reports whether the repair can change a run whose failure is in the state s.

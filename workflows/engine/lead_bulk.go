@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -43,8 +44,8 @@ type StrictRepairer interface {
 }
 
 // bulkRunner executes bulk repairs, which retry or dismiss many failed runs. It handles each run in the ordinary way,
-// as the person who started the repair. It changes only runs that failed before the repair started, so a new leader can
-// safely repeat a batch.
+// as the person who started the repair. It changes only runs that failed before the repair's start and its cut-off, so a
+// new leader can safely repeat a batch.
 type bulkRunner struct {
 	engine *Engine
 	node   Node
@@ -92,10 +93,12 @@ func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
 func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	runs, known := r.runs[b.Number]
 	if !known {
-		var err error
-		if runs, err = r.engine.runsOfBulk(ctx, b); err != nil {
+		groups, err := r.engine.groupsOfBulk(ctx, r.node.View, b)
+		if err != nil {
 			return err
 		}
+		runs = slices.Concat(groups...)
+		slices.Sort(runs)
 		r.runs[b.Number] = runs
 	}
 	next, _ := slices.BinarySearch(runs, b.Cursor+1)
@@ -223,24 +226,44 @@ func (r *bulkRunner) failure(b *bulk.Repair, number uint64) (u Unresolved, wante
 	defer v.Close()
 	f, err := failures.UnresolvedOf(v, number)
 	u = publicFailure(f)
-	return u, b.Selects(u.State, u.Group()) && u.Time <= b.Started.UnixNano(), err
+	if err != nil || !b.Selects(u.State, u.Group()) {
+		return u, false, err
+	}
+	late, err := b.IsTooLate(v, number, u.Time)
+	return u, !late, err
 }
 
-// runsOfBulk returns the numbers of the runs that b must retry or dismiss, in ascending order.
-func (e *Engine) runsOfBulk(ctx context.Context, b *bulk.Repair) (runs []uint64, _ error) {
+// groupsOfBulk returns the numbers of the runs that b must retry or dismiss, with one list for each group of failures.
+// No list is empty.
+func (e *Engine) groupsOfBulk(ctx context.Context, view func() *core.View, b *bulk.Repair) (groups [][]uint64, _ error) {
+	var candidates [][]failedRun
 	complete, err := e.eachFailureGroup(ctx, func(g *failureGroup) {
-		if g.workflow != b.Workflow || !b.Selects(g.state, g.id) {
-			return
+		if g.workflow == b.Workflow && b.Selects(g.state, g.id) {
+			candidates = append(candidates, slices.Clone(g.runs))
 		}
-		for _, r := range g.runs {
-			if r.number < b.Number && r.time <= b.Started.UnixNano() {
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !complete {
+		return nil, event.Errorf(event.CodeUnavailable, "the leader still counts the failures")
+	}
+	v := view()
+	defer v.Close()
+	for _, group := range candidates {
+		var runs []uint64
+		for _, r := range group {
+			late, err := b.IsTooLate(v, r.number, r.time)
+			if err != nil {
+				return nil, err
+			}
+			if !late {
 				runs = append(runs, r.number)
 			}
 		}
-	})
-	if err == nil && !complete {
-		err = event.Errorf(event.CodeUnavailable, "the leader still counts the failures")
+		if len(runs) > 0 {
+			groups = append(groups, runs)
+		}
 	}
-	slices.Sort(runs)
-	return runs, err
+	return groups, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"time"
+	"unique"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -17,11 +18,11 @@ import (
 
 const (
 	maxGroupsListed = 100
-	// notesTimeout is how long eachFailureGroup waits for the dispatcher to handle its pending change notifications.
+	// notesTimeout is how long withFailureIndex waits for the dispatcher to handle its pending change notifications.
 	notesTimeout = 5 * time.Second
 )
 
-// failureIndex keeps all failures that nobody has dealt with in the leader's memory, using about 60 bytes for each run.
+// failureIndex keeps all failures that nobody has dealt with in the leader's memory, using about 70 bytes for each run.
 // A change notification only says which run to read again, so the index cannot drift from the rows. The index stores no
 // error messages.
 type failureIndex struct {
@@ -51,6 +52,7 @@ type failedRun struct {
 	number uint64
 	time   int64
 	sums   errorSums
+	at     knownPlace
 }
 
 func (g *failureGroup) place(number uint64) int {
@@ -108,7 +110,10 @@ func (x *failureIndex) read(v *core.View, number uint64) error {
 		g.onlyInterrupted = u.OnlyInterrupted
 		x.groups[id] = g
 	}
-	failed := failedRun{number, u.Time, sumsOf(u.Error)}
+	failed := failedRun{number: number, time: u.Time, sums: sumsOf(u.Error)}
+	if !u.State.Ended() {
+		failed.at = unique.Make(failurePlace{step: u.Step})
+	}
 	if x.groupOf[number] == g {
 		g.runs[g.place(number)] = failed
 		return nil
@@ -138,10 +143,18 @@ func (x *failureIndex) remove(number uint64) {
 	}
 }
 
-// eachFailureGroup waits until the dispatcher has handled its pending change notifications. It then calls f for each
-// group of runs that failed in the same way, under the dispatcher's lock. It reports whether the leader has finished
-// its initial scan of the runs.
+// eachFailureGroup calls f for each group of runs that failed in the same way; see withFailureIndex.
 func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (complete bool, _ error) {
+	return e.withFailureIndex(ctx, func(x *failureIndex) {
+		for _, g := range x.groups {
+			f(g)
+		}
+	})
+}
+
+// withFailureIndex waits until the dispatcher has handled its pending change notifications. It then calls f under the
+// dispatcher's lock. It reports whether the leader has finished its initial scan of the runs.
+func (e *Engine) withFailureIndex(ctx context.Context, f func(*failureIndex)) (complete bool, _ error) {
 	d, err := e.leader()
 	if err != nil {
 		return false, err
@@ -157,9 +170,7 @@ func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (c
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, g := range d.troubles.index.groups {
-		f(g)
-	}
+	f(&d.troubles.index)
 	return d.troubles.survey == nil, nil
 }
 
@@ -173,6 +184,8 @@ type FailureList struct {
 	// OtherErrors has a few more error messages for each element of Groups, keyed by the group's id. They differ from
 	// the message of the group's example run.
 	OtherErrors map[string][]string
+	// Steps has the steps at which the runs of each element of Groups have failed, keyed by the group's id.
+	Steps map[string][]workflows.FailedStep
 }
 
 // FailureGroup counts the runs that failed in the same way, and has one of them as an example.
@@ -187,6 +200,7 @@ type FailureGroup struct {
 func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
 	counts := map[[2]string]workflows.FailureCount{}
 	others := map[string][]failedRun{}
+	tally := newStepTally()
 	list.Complete, err = e.eachFailureGroup(ctx, func(g *failureGroup) {
 		if !shows(g.workflow) {
 			return
@@ -194,6 +208,7 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 		if len(g.runs) > 1 {
 			others[g.id] = g.otherExamples()
 		}
+		tally.addGroup(g)
 		newest := g.runs[len(g.runs)-1]
 		list.Groups = append(list.Groups, FailureGroup{g.id, len(g.runs), Unresolved{Number: newest.number, Workflow: g.workflow, State: g.state}})
 		key := [2]string{g.workflow, string(g.state)}
@@ -218,10 +233,14 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 		return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(b.Example.Number, a.Example.Number))
 	})
 	list.Groups = list.Groups[:min(len(list.Groups), maxGroupsListed)]
+	if err := e.rememberPlaces(ctx, tally.read(view, list.Groups)); err != nil {
+		return list, err
+	}
 	v := view()
 	defer v.Close()
-	list.OtherErrors = map[string][]string{}
+	list.OtherErrors, list.Steps = map[string][]string{}, map[string][]workflows.FailedStep{}
 	for i, g := range list.Groups {
+		list.Steps[g.ID] = tally.steps(g.ID)
 		list.OtherErrors[g.ID], err = errorsOf(v, g.ID, others[g.ID])
 		if err != nil {
 			return list, err

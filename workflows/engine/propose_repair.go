@@ -26,6 +26,7 @@ type Plan struct {
 	// the person has not accepted.
 	Risks, Unaccepted []workflows.Risk
 
+	summary repair.Summary
 	op      *runop.Reset
 	refusal error // the error that Op returns because a risk was not accepted
 }
@@ -72,7 +73,7 @@ func (p *Plan) Op() ([]byte, error) {
 }
 
 func publicPlan(p repair.Plan) Plan {
-	plan := Plan{Repeats: p.Repeats, Warnings: p.Warnings, Risks: p.Risks, Unaccepted: p.Unaccepted, op: p.Op, refusal: p.Refusal}
+	plan := Plan{Repeats: p.Repeats, Warnings: p.Warnings, Risks: p.Risks, Unaccepted: p.Unaccepted, summary: p.Summary, op: p.Op, refusal: p.Refusal}
 	for _, u := range p.Undecided {
 		plan.Undecided = append(plan.Undecided, Undecided(u))
 	}

@@ -19,7 +19,7 @@ func TestPublicCopiesHaveEveryField(t *testing.T) {
 	plan := repair.Plan{
 		Repeats: []string{"repeat"}, Undecided: []repair.Undecided{{Name: "a#1"}}, Warnings: []string{"warning"},
 		Risks: make([]workflows.Risk, 2), Unaccepted: make([]workflows.Risk, 1),
-		Op: &runop.Reset{}, Refusal: errors.New("refused"),
+		Summary: repair.Summary{StartsOver: true}, Op: &runop.Reset{}, Refusal: errors.New("refused"),
 	}
 	checkFieldsCopied(t, plan, publicPlan(plan))
 

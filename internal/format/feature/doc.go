@@ -317,6 +317,8 @@ const (
 	FailingRequests = 7
 	// AuditedRisks adds an audit event for a retry or a reset whose caller has accepted a risk.
 	AuditedRisks = 7
+	// BulkCutoffs lets a bulk repair leave out the runs that have failed after a given point.
+	BulkCutoffs = 7
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
 	// worker sets the other limits.
 	DeclaredLimits = 7

@@ -32,14 +32,21 @@ const MaxKept = 20
 //
 //	version | dismiss | uvarints: started, cursor, total, left, refused, first refused run |
 //	texts: workflow, group, state, started by, stopped by, note |
-//	only in version 2: accepted risks | for each kind of risk, uvarints: skipped runs, the first of them
+//	from version 2 on: accepted risks | for each kind of risk, uvarints: skipped runs, the first of them |
+//	only in version 3: uvarints: the cut-off's stamp and position
 type Repair struct {
 	workflows.BulkProgress
 	Cursor uint64 // the number of the last run that the repair has processed
 	Note   string // the person's note; stored only while the repair is running
 }
 
-const bulkWithRisks = 2
+// A row has the lowest version that can hold it, so that older binaries read the rows of older feature levels.
+const (
+	bulkWithRisks  = 2
+	bulkWithCutoff = 3
+)
+
+func (b *Repair) hasCutoff() bool { return b.Cutoff != workflows.BulkCutoff{} }
 
 func skippedNumbers(s *workflows.Skipped) (list []*uint64) {
 	for kind := range workflows.AllRisks.Kinds() {
@@ -63,12 +70,16 @@ func putBulk(tx *core.Tx, b *Repair) {
 	for _, text := range [...]string{b.Workflow, b.Group, string(b.State), b.StartedBy, b.StoppedBy, b.Note} {
 		row = wire.AppendText(row, text)
 	}
-	if b.Accept|b.Skipped.Risks() != 0 {
+	if b.Accept|b.Skipped.Risks() != 0 || b.hasCutoff() {
 		row[0] = bulkWithRisks
 		row = append(row, byte(b.Accept))
 		for _, n := range skippedNumbers(&b.Skipped) {
 			row = binary.AppendUvarint(row, *n)
 		}
+	}
+	if b.hasCutoff() {
+		row[0] = bulkWithCutoff
+		row = binary.AppendUvarint(binary.AppendUvarint(row, uint64(b.Cutoff.Stamp)), uint64(b.Cutoff.Position))
 	}
 	tx.Put(bulkKey(b.Workflow, b.Number), row)
 }
@@ -76,7 +87,7 @@ func putBulk(tx *core.Tx, b *Repair) {
 func parseBulk(number uint64, row []byte) (*Repair, error) {
 	r := wire.ReadRow(row)
 	version := r.Byte()
-	if version != rows.Version && version != bulkWithRisks {
+	if version < rows.Version || version > bulkWithCutoff {
 		r.Fail()
 	}
 	b := new(Repair)
@@ -84,11 +95,14 @@ func parseBulk(number uint64, row []byte) (*Repair, error) {
 	b.Cursor, b.Total, b.Left, b.Refused, b.RefusedNumber = r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint()
 	b.Workflow, b.Group, b.State = string(r.Text()), string(r.Text()), workflows.BulkState(r.Text())
 	b.StartedBy, b.StoppedBy, b.Note = string(r.Text()), string(r.Text()), string(r.Text())
-	if version == bulkWithRisks {
+	if version >= bulkWithRisks {
 		b.Accept = workflows.Risks(r.Byte())
 		for _, n := range skippedNumbers(&b.Skipped) {
 			*n = r.Uvarint()
 		}
+	}
+	if version == bulkWithCutoff {
+		b.Cutoff = workflows.BulkCutoff{Stamp: int64(r.Uvarint()), Position: event.Position(r.Uvarint())}
 	}
 	return b, r.Done(rows.ErrCorrupt, "bulk repair")
 }
@@ -140,11 +154,33 @@ func DecodeStart(body []byte) (b Repair, _ error) {
 			kind, err := workflows.ParseRisks(string(f.Bytes))
 			f.Fail(err)
 			b.Accept |= kind
+		case 6:
+			f.WantBytes()
+			f.Fail(decodeCutoff(f.Bytes, &b.Cutoff))
 		default:
 			f.Unknown()
 		}
 	}
 	return b, f.Err()
+}
+
+// decodeCutoff reads an edri.v1.BulkCutoff. It refuses an empty one, which would otherwise select all runs.
+func decodeCutoff(body []byte, c *workflows.BulkCutoff) error {
+	f := wire.Walk(body)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetInt64(&c.Stamp)
+		case 2:
+			f.SetUint64((*uint64)(&c.Position))
+		default:
+			f.Unknown()
+		}
+	}
+	if c.Stamp <= 0 {
+		f.Fail(check.Invalid("cutoff: its stamp must be a time after 1970, in nanoseconds"))
+	}
+	return f.Err()
 }
 
 // DecodeStop reads an edri.v1.StopBulkRepair.
@@ -173,7 +209,12 @@ func Check(b Repair) error {
 
 // LevelOfStart returns the feature level that the start of a bulk repair needs. A bulk repair retries or dismisses many
 // failed runs.
-func LevelOfStart(b Repair) uint32 { return levelOfRisks(b.Accept) }
+func LevelOfStart(b Repair) uint32 {
+	if b.hasCutoff() {
+		return feature.BulkCutoffs
+	}
+	return levelOfRisks(b.Accept)
+}
 
 // LevelOfAdvance returns the feature level that a progress report needs.
 func LevelOfAdvance(a Advance) uint32 { return levelOfRisks(a.Skipped.Risks()) }
@@ -318,6 +359,14 @@ func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
 // Selects reports whether the repair covers a failure with this state and group.
 func (b *Repair) Selects(state workflows.FailureState, group string) bool {
 	return b.Covers(state) && (b.Group == "" || b.Group == group)
+}
+
+// IsTooLate reports whether a run has failed after the repair's start or cut-off. The stamp is that of the failure.
+func (b *Repair) IsTooLate(v *core.View, number uint64, stamp int64) (bool, error) {
+	if number >= b.Number || stamp > b.Started.UnixNano() {
+		return true, nil
+	}
+	return failures.FailedAfter(v, number, stamp, b.Cutoff)
 }
 
 // List returns the bulk repairs, newest first. A bulk repair retries or dismisses many failed runs. The callback

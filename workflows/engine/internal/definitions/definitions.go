@@ -55,6 +55,15 @@ func ResolveVersion(tx *core.Tx, o *runop.Start) (runop.Definition, error) {
 	return d, nil
 }
 
+// CheckKnown returns not_found unless a workflow is defined.
+func CheckKnown(v *core.View, name []byte) error {
+	row, err := v.Get(rows.Table, rows.NameKey(rows.KindDefinition, name))
+	if row == nil && err == nil {
+		return UnknownWorkflow(name)
+	}
+	return err
+}
+
 // UnknownWorkflow returns the not_found error for a workflow that was never defined.
 func UnknownWorkflow(typ []byte) *event.Error {
 	return event.Errorf(event.CodeNotFound, "there is no workflow %s: no worker has ever defined it", typ)

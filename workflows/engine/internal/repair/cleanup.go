@@ -102,6 +102,7 @@ func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (cause
 			p.confirm(workflows.RiskUndone, r, name, why)
 		}
 		p.repeats("step %s when the code comes to it again, with the same effect id if its input is the same", name)
+		p.runsAgain(name, false)
 	}
 	return slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision < last.revision }), last.revision, nil
 }

@@ -49,6 +49,7 @@ type failedWork struct {
 	revision        event.Revision
 	time            time.Time // when the attempt failed; zero if the operation count (asked) is exact
 	kind, name, err string
+	message         string // of the error, if the event has one
 	seq             uint64
 	asked           uint64 // a lower bound for the number of operations begun before the failure
 }
@@ -134,6 +135,7 @@ func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) 
 		return
 	}
 	f := failedWork{revision: revision, kind: kind, name: cmp.Or(r.Name, n.names[r.Seq]), err: r.ErrorType, seq: r.Seq, asked: max(n.highest, r.Asked)}
+	f.message = jsonread.TextIn(jsonread.Member(e.Data, "error").Raw, "message")
 	if r.Asked == 0 {
 		f.time = e.Time
 	}

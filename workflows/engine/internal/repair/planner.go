@@ -31,8 +31,24 @@ type Plan struct {
 	// the user has not accepted.
 	Risks, Unaccepted []workflows.Risk
 
+	Summary Summary
+
 	Op      *runop.Reset
 	Refusal error // set if an unaccepted risk forbids the retry or reset
+}
+
+// Summary describes a retry in a form that the preview of a bulk repair can add up.
+type Summary struct {
+	Steps         []Step   // the steps that run again
+	StartsOver    bool     // the run itself starts from its beginning
+	Compensated   bool     // a run that starts over, which may be a child, has compensated
+	Compensations []string // the steps that have run as these compensations, if they are known
+}
+
+// Step is a step that a retry runs again.
+type Step struct {
+	Name  string
+	NewID bool // it gets a new effect id
 }
 
 // Undecided is a step or a child that may have taken effect.

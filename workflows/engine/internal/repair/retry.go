@@ -259,6 +259,7 @@ func (p *planner) continueStep(r *rows.Run, open *openWork, o *operation) {
 		p.risk(workflows.RiskRepeat, r, "the step %s is meant to run at most once, and would run again, although its failed attempt may have taken effect", o.name)
 	}
 	p.repeats("step %s, with the same effect id", o.name)
+	p.runsAgain(o.name, false)
 }
 
 // decide returns the user's decision about work that may have taken effect: a result, or a repeat. Without a decision,

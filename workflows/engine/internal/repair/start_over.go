@@ -18,6 +18,7 @@ import (
 // startOver plans a retry from the beginning of the run. That is necessary if the run has reacted to its failure, and
 // so cannot continue from the failure.
 func (p *planner) startOver(r *rows.Run, refusal error) error {
+	p.plan.Summary.StartsOver = true
 	work := &begunWork{forRetry: true}
 	if _, err := p.readBegun(r, work); err != nil {
 		return err
@@ -83,6 +84,11 @@ func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ erro
 	all, err := readOpenWork(p.v, r, r.History[len(r.History)-1].To, nil)
 	if err != nil {
 		return 0, err
+	}
+	if work.forRetry {
+		if err := p.noteStartOver(r, all); err != nil {
+			return 0, err
+		}
 	}
 	for _, o := range all.sorted() {
 		work.add(o, p.ask.Repeat)

@@ -1,0 +1,80 @@
+package repair
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// FailedAt returns the name of the step, request or child whose failure has ended a run, and whether the run has then
+// compensated. The name is empty if the run has failed outside of any step.
+func FailedAt(v *core.View, number uint64) (name string, compensated bool, _ error) {
+	r, err := rows.ViewRun(v, number)
+	if err != nil {
+		return "", false, err
+	}
+	p := planner{v: v}
+	n, cause, err := p.causeOfEnd(r)
+	if cause == nil {
+		return "", n.compensated, err
+	}
+	return cause.name, n.compensated, err
+}
+
+// causeOfEnd finds the failure that has ended a run. It returns a nil failure if there is none.
+//
+// A history does not mark that failure. It is the last one that the run's error quotes, or that no new work has
+// followed. The failures of compensations do not count.
+func (p *planner) causeOfEnd(r *rows.Run) (*ending, *failedWork, error) {
+	n, err := p.ending(r, 0)
+	if err != nil || r.Status != rows.StatusFailed {
+		return n, nil, err
+	}
+	end, err := rows.OutcomeOf(p.v, r.Number)
+	if err != nil {
+		return n, nil, err
+	}
+	left, err := rows.ParseUnfinished(p.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, r.Number)))
+	var failedCompensations uint64
+	for _, u := range left.Only(unfinished.CompensationFailed) {
+		failedCompensations += u.Count
+	}
+	message := jsonread.TextIn(end.Failure, "message")
+	for i, f := range slices.Backward(n.failures) {
+		switch {
+		case f.wasCanceled() || f.name == "":
+		case failedCompensations > 0:
+			failedCompensations--
+		case i >= n.quiet || strings.Contains(message, f.message):
+			return n, &f, err
+		}
+	}
+	return n, nil, err
+}
+
+// runsAgain adds a step to Plan.Summary.Steps.
+func (p *planner) runsAgain(name string, newID bool) {
+	if step := (Step{name, newID}); !slices.Contains(p.plan.Summary.Steps, step) {
+		p.plan.Summary.Steps = append(p.plan.Summary.Steps, step)
+	}
+}
+
+// noteStartOver adds the steps of a run that starts over to the plan. It tells them from the run's compensations.
+func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
+	n, cause, err := p.causeOfEnd(r)
+	p.plan.Summary.Compensated = p.plan.Summary.Compensated || n.compensated
+	for _, o := range all.sorted() {
+		switch {
+		case o.sort != sortStep:
+		case n.compensated && cause != nil && o.seq > cause.asked:
+			p.plan.Summary.Compensations = append(p.plan.Summary.Compensations, o.name)
+		default:
+			p.runsAgain(o.name, true)
+		}
+	}
+	return err
+}

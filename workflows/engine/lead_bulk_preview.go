@@ -1,0 +1,214 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/bulk"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/repair"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+const (
+	// previewTime is how long the preview of a bulk repair checks runs.
+	previewTime = 3 * time.Second
+	// maxPreviewed limits the steps and the compensations that a preview names.
+	maxPreviewed = 100
+)
+
+// PreviewBulkRepair tells what the retry or dismissal of many failed runs would do. Only the leader can answer.
+func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, ask workflows.BulkRepair) (p workflows.BulkPreview, _ error) {
+	b, level, err := previewedRepair(view, ask)
+	if err != nil {
+		return p, err
+	}
+	groups, err := e.groupsOfBulk(ctx, view, b)
+	if err != nil {
+		return p, err
+	}
+	runs := slices.Concat(groups...)
+	p.Runs = uint64(len(runs))
+	if level >= feature.BulkCutoffs {
+		p.Cutoff = b.Cutoff
+	}
+	if b.Dismiss {
+		p.Unfinished, err = unfinishedIn(view, groups)
+		return p, err
+	}
+	return p, e.previewRetries(ctx, view, runs, &retryTally{accept: b.Accept, preview: &p})
+}
+
+// previewedRepair returns a repair that selects the runs which have failed until now, and the cluster's feature level.
+func previewedRepair(view func() *core.View, ask workflows.BulkRepair) (*bulk.Repair, uint32, error) {
+	b := new(bulk.Repair)
+	b.BulkRepair = ask
+	if err := bulk.Check(*b); err != nil {
+		return nil, 0, err
+	}
+	v := view()
+	defer v.Close()
+	if err := definitions.CheckKnown(v, []byte(b.Workflow)); err != nil {
+		return nil, 0, err
+	}
+	b.Number, b.Started = math.MaxUint64, time.Unix(0, v.Stamp)
+	if b.Cutoff == (workflows.BulkCutoff{}) || b.Cutoff.Stamp > v.Stamp {
+		b.Cutoff = workflows.BulkCutoff{Stamp: v.Stamp, Position: v.Journal().Last()}
+	}
+	return b, v.Feature, nil
+}
+
+// unfinishedIn counts the runs that have left each kind of work undone. All runs of a group have left the same work.
+func unfinishedIn(view func() *core.View, groups [][]uint64) (list []workflows.Unfinished, _ error) {
+	v := view()
+	defer v.Close()
+	counts := map[workflows.Unfinished]uint64{}
+	for _, runs := range groups {
+		left, err := rows.ParseUnfinished(v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, runs[len(runs)-1])))
+		if err != nil {
+			return nil, err
+		}
+		for _, u := range left {
+			counts[workflows.Unfinished{Kind: u.Kind, Name: u.Name}] += uint64(len(runs))
+		}
+	}
+	for u, runs := range counts {
+		list = append(list, workflows.Unfinished{Kind: u.Kind, Name: u.Name, Count: runs})
+	}
+	slices.SortFunc(list, func(a, b workflows.Unfinished) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	return list, nil
+}
+
+// previewRetries plans the retries of as many runs as previewTime allows.
+func (e *Engine) previewRetries(ctx context.Context, view func() *core.View, runs []uint64, t *retryTally) error {
+	patience, cancel := context.WithTimeout(ctx, previewTime)
+	defer cancel()
+	var group sync.WaitGroup
+	for begin := range bulkAtOnce {
+		group.Go(func() {
+			for i := begin; i < len(runs) && patience.Err() == nil; i += bulkAtOnce {
+				plan, err := e.planOneOfMany(patience, view, runs[i])
+				if patience.Err() == nil { // else the plan may lack the answer of a worker
+					t.add(plan, err)
+				}
+			}
+		})
+	}
+	group.Wait()
+	t.sort()
+	return ctx.Err()
+}
+
+// planOneOfMany plans the retry of a run as a bulk repair would make it, if all risks were accepted.
+func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, number uint64) (Plan, error) {
+	v := view()
+	u, err := failures.UnresolvedOf(v, number)
+	v.Close()
+	switch {
+	case err != nil:
+		return Plan{}, err
+	case u.State == "":
+		return Plan{}, event.Errorf(event.CodeCheckFailed, "a run has just been repaired")
+	case u.State == workflows.FailureRetrying:
+		return Plan{summary: repair.Summary{Steps: []repair.Step{{Name: u.Step}}}}, nil
+	}
+	return e.PlanRetry(ctx, view, Retry{Run: u.ID, Number: number, Preview: true, Accept: workflows.AllRisks})
+}
+
+// retryTally sums the plans of many retries in a preview.
+type retryTally struct {
+	accept workflows.Risks
+
+	mu      sync.Mutex
+	preview *workflows.BulkPreview
+}
+
+func (t *retryTally) add(plan Plan, refusal error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := t.preview
+	p.Checked++
+	switch {
+	case refusal != nil:
+		p.Refused++
+		p.Refusal = cmp.Or(p.Refusal, event.AsError(refusal).Message)
+		return
+	case len(plan.Undecided) > 0:
+		p.Refused++
+		p.Refusal = cmp.Or(p.Refusal, plan.Undecided[0].Why)
+		return
+	case plan.summary.StartsOver:
+		p.StartingOver++
+	default:
+		p.Continuing++
+	}
+	if plan.summary.Compensated {
+		p.Compensated++
+	}
+	for _, name := range plan.summary.Compensations {
+		if len(p.Compensations) < maxPreviewed && !slices.Contains(p.Compensations, name) {
+			p.Compensations = append(p.Compensations, name)
+		}
+	}
+	for _, step := range plan.summary.Steps {
+		t.addStep(step)
+	}
+	t.addRisks(plan.Risks)
+}
+
+func (t *retryTally) addStep(step repair.Step) {
+	p := t.preview
+	i := slices.IndexFunc(p.Steps, func(s workflows.RepeatedStep) bool { return s.Name == step.Name && s.NewID == step.NewID })
+	if i >= 0 {
+		p.Steps[i].Runs++
+	} else if len(p.Steps) < maxPreviewed {
+		p.Steps = append(p.Steps, workflows.RepeatedStep{Name: step.Name, NewID: step.NewID, Runs: 1})
+	}
+}
+
+// addRisks counts one run for each kind among its risks.
+func (t *retryTally) addRisks(risks []workflows.Risk) {
+	p := t.preview
+	var counted workflows.Risks
+	for _, risk := range risks {
+		if counted&risk.Kind != 0 {
+			continue
+		}
+		counted |= risk.Kind
+		if i := slices.IndexFunc(p.Risks, func(r workflows.BulkRisk) bool { return r.Example.Kind == risk.Kind }); i >= 0 {
+			p.Risks[i].Runs++
+		} else {
+			p.Risks = append(p.Risks, workflows.BulkRisk{Example: risk, Runs: 1})
+		}
+	}
+	if counted&^t.accept != 0 {
+		p.Skipped++
+	}
+}
+
+// sort puts the lists into an order that does not depend on the order of the plans.
+func (t *retryTally) sort() {
+	p := t.preview
+	slices.Sort(p.Compensations)
+	slices.SortFunc(p.Risks, func(a, b workflows.BulkRisk) int { return cmp.Compare(a.Example.Kind, b.Example.Kind) })
+	slices.SortFunc(p.Steps, func(a, b workflows.RepeatedStep) int {
+		switch {
+		case a.NewID == b.NewID:
+			return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(a.Name, b.Name))
+		case a.NewID:
+			return -1
+		}
+		return 1
+	})
+}
