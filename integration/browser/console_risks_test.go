@@ -1,94 +1,60 @@
 package browser
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"log/slog"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
-
-// refundingShop has a workflow that charges, and refunds if it cannot ship.
-type refundingShop struct {
-	ships   atomic.Bool
-	charges atomic.Int32
-}
-
-func (s *refundingShop) workflow() *workflows.Function[int, int] {
-	charge := workflows.NewStep("charge", func(context.Context, int) (int, error) { return int(s.charges.Add(1)), nil })
-	refund := workflows.NewStep("refund", func(context.Context, int) (int, error) { return 0, nil })
-	ship := workflows.NewStep("ship", func(context.Context, int) (int, error) {
-		if s.ships.Load() {
-			return 0, nil
-		}
-		return 0, workflows.Final(errors.New("the carrier answers 503"))
-	})
-	return workflows.Define("order", 1, func(ctx workflows.Context, n int) (int, error) {
-		if _, err := charge.Do(ctx, n); err != nil {
-			return 0, err
-		}
-		workflows.Compensate(ctx, func(ctx workflows.Context) error {
-			_, err := refund.Do(ctx, n)
-			return err
-		})
-		return ship.Do(ctx, n)
-	})
-}
 
 func TestRetryAllAsksBeforeItChargesAgain(t *testing.T) {
 	t.Parallel()
 	tab := openConsole(t, "")
 	c := startConsoleCluster(t)
 	tab.serve(c.leader(t).URL())
-	var shop refundingShop
-	order := shop.workflow()
-	runner, err := workflows.NewRunner(workflows.Config{Logger: slog.New(slog.DiscardHandler)}, order)
-	must(t, err)
-	var worker sync.WaitGroup
-	worker.Go(func() { _ = runner.Run(t.Context(), c.client) })
-	t.Cleanup(worker.Wait)
-
-	const orders = 3
-	allEnd := func(status workflows.Status, charges int32) {
+	shop := consoletest.OpenShop(t, c.client)
+	allEnd := func(runs []client.RunID, status workflows.Status, charges int) {
 		t.Helper()
-		for n := range orders {
-			if run, err := c.client.WaitRun(t.Context(), client.RunID{ID: fmt.Sprint("order-", n)}); run.Status != status {
-				t.Fatalf("order %d is %s, want %s (%v)", n, run.Status, status, err)
+		for _, run := range runs {
+			if r, err := c.client.WaitRun(t.Context(), client.RunID{ID: run.ID}); r.Status != status {
+				t.Fatalf("%s is %s, want %s (%v)", run.ID, r.Status, status, err)
 			}
 		}
-		if got := shop.charges.Load(); got != charges {
+		if got := shop.Charges(); got != charges {
 			t.Fatalf("%d charges, want %d", got, charges)
 		}
 	}
-	for n := range orders {
-		_, err := order.Start(t.Context(), c.client, n, workflows.StartOptions{ID: fmt.Sprint("order-", n)})
-		must(t, err)
-	}
-	allEnd(workflows.Failed, orders)
-	shop.ships.Store(true)
+	refunded, uncharged := shop.Order("ship", 3), shop.Order("charge", 2)
+	must(t, c.client.TerminateRun(t.Context(), shop.Order("panic", 1)[0], ""))
+	shop.Mend()
 
-	tab.visit("run?id=order-0")
+	tab.visit("run?id=order-1")
 	tab.checkClean("risk-run")
 	tab.visit("failures")
-	tab.awaitText("main", "3 unresolved")
-	tab.act("runs.retry")
+	tab.awaitText("main", "ship: 3 runs, compensated")
+	tab.checkClean("risk-steps")
+	tab.click("#totals [data-action='runs.dismiss']")
+	tab.awaitText("#dialog[open]", "In 1 run, a compensation is owed")
+	tab.checkClean("risk-dismissal")
+	tab.click("#dialog [data-close]")
+
+	tab.click("[data-action='runs.retry']")
+	tab.awaitText("#dialog[open]", "3 runs were compensated by refund")
+	tab.checkClean("risk-preview")
+	tab.confirm()
 	tab.visit("failures")
 	tab.awaitText("#repairs", "could run again with new idempotency keys")
 	tab.checkClean("risk-skipped")
-	allEnd(workflows.Failed, orders)
+	allEnd(uncharged, workflows.Completed, 6)
+	allEnd(refunded, workflows.Failed, 6)
 
 	tab.click("#repairs [data-action]")
 	tab.awaitText("#dialog[open]", "Accept this risk")
-	tab.checkClean("risk-dialog")
 	if said := tab.confirm("accept:repeat", "on"); strings.Contains(said, "skipped") {
 		t.Fatal(said)
 	}
 	tab.awaitText("#repairs", "Retried 3 runs")
-	allEnd(workflows.Completed, 2*orders)
+	allEnd(refunded, workflows.Completed, 9)
 }

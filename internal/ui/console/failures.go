@@ -50,6 +50,7 @@ type failureKind struct {
 type failureRow struct {
 	client.FailureGroup
 	Others  []string // errors with other texts
+	Steps   []string // where the runs have failed, with their counts
 	Filter  string
 	Retry   string // the action that retries the runs; empty: none
 	Dismiss bool
@@ -108,7 +109,7 @@ func newFailureKind(f client.Failures, state workflows.FailureState) failureKind
 	for _, g := range f.Groups {
 		if g.State == state {
 			row := newFailureRow(g, f.RepairsInBulk)
-			row.Others = f.OtherErrors[g.ID]
+			row.Others, row.Steps = f.OtherErrors[g.ID], explain.FailedSteps(g, f.Steps[g.ID])
 			kind.Groups = append(kind.Groups, row)
 			listed += g.Runs
 		}
@@ -217,9 +218,7 @@ func explainRepairs(v *visit, rows []repairRow) {
 		}
 		row.Reasons = explain.WhyLeft(ctx, v.client, row.BulkProgress)
 		if row.Skipped.Risks() != 0 {
-			for name, values := range afterBulk(row.BulkProgress) {
-				row.Again = append(row.Again, name, values[0])
-			}
+			row.Again = []any{"type", row.Workflow, "group", cmp.Or(row.Group, allGroups)}
 		}
 	}
 }

@@ -102,9 +102,7 @@ func TestRetryAllSaysWhyItSkipsRunsAndOffersToAcceptThat(t *testing.T) {
 	h.expect(h.do("runs.retry", "run", a, "run", b), http.StatusOK, "Skipped 2 runs", why)
 	h.expect(h.do("runs.retry", "type", "order", "group", "all"), http.StatusOK)
 	h.expect(h.await("failures", why), http.StatusOK, "2 runs were skipped for the risk repeat", "Accept and retry")
-	f, err := h.client.Failures(t.Context(), "order")
-	h.must(err)
-	h.expect(h.get(fmt.Sprint("do/runs.retry?type=order&group=all&after=", f.Repairs[0].Number)), http.StatusOK, "Accept this risk", why)
+	h.expect(h.get("do/runs.retry?type=order&group=all"), http.StatusOK, "Accept this risk", why)
 	h.expect(h.do("runs.retry", "type", "order", "group", "all", "accept:repeat", "on"), http.StatusOK)
 	h.await("failures", "Retried 2 runs")
 }

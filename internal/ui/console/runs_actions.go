@@ -5,13 +5,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
@@ -21,36 +18,29 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-const (
-	// runsPreviewed is how many matching runs a dialog counts at most.
-	runsPreviewed = 1000
-	// batchTime is for how long a change of many runs begins new pages. The reader can then go on.
-	batchTime  = 10 * time.Second
-	runsAtOnce = 16
-	// riskyRunsOffered is how many skipped runs the next dialog offers to retry. Their ids stand in its address.
-	riskyRunsOffered = 100
-)
+// runsAtOnce is how many selected runs are changed at a time.
+const runsAtOnce = 16
 
 // runChange is a change of the runs that the arguments name: some by "run", all that match "filter", or
 // the failures of a "group".
 type runChange struct {
 	verb, done, text string
 	flag             string // of the command, for the note; empty: there is no note
-	bulk             string // the command for a group; empty: there is none
+	bulk             bool   // a group of failures gets a bulk repair
 	harmful          bool
 	do               func(c *client.Client, ctx context.Context, run client.RunID, note string) error // nil for a retry
 	needless         func(client.Run) string
 }
 
 var runChanges = []runChange{
-	{verb: "retry", bulk: "workflow retry-all", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
+	{verb: "retry", bulk: true, done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
 		text: "The failed steps get all their attempts again. A paused run continues. A failed run continues as a new run that keeps its results and effect ids."},
-	{verb: "retry-now", bulk: "workflow retry-all", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
+	{verb: "retry-now", bulk: true, done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
 		text: "Steps that wait for their next attempt make it at once.",
 		do: func(c *client.Client, ctx context.Context, run client.RunID, _ string) error {
 			return c.RetryStep(ctx, run, 0)
 		}},
-	{verb: "dismiss", bulk: "workflow dismiss-all", done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
+	{verb: "dismiss", bulk: true, done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
 		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and a retry asks first."},
 	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
 		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
@@ -112,8 +102,8 @@ func selectedRuns(a url.Values) (runs []client.RunID, err error) {
 }
 
 func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
-	if b, ok := ch.bulkOf(a); ok {
-		return ch.askBulk(v, b, a.Get("after"))
+	if ch.isBulk(a) {
+		return ch.askBulk(v, a)
 	}
 	runs, err := selectedRuns(a)
 	if err != nil {
@@ -126,18 +116,7 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 	}
 	switch len(runs) {
 	case 0:
-		page, err := firstRuns(v, a.Get("filter"), client.ListOptions{Page: runsPreviewed, Cursor: a.Get("cursor")})
-		if err != nil {
-			return d, err
-		}
-		count := plural(len(page.Runs), "matching run")
-		if page.Cursor != "" {
-			count = "at least " + count
-		}
-		d.Title, d.Text = ch.label()+": "+count, strings.TrimSpace(a.Get("so-far")+" "+d.Text)
-		if ch.harmful && !a.Has("cursor") {
-			d.Retype = ch.verb
-		}
+		err = ch.askMatching(v, a, &d)
 	case 1:
 		d.Title = ch.label() + " " + runs[0].ID
 		if ch.verb == "retry" {
@@ -151,12 +130,16 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 			d.askRisk(kind, sentence(explain.RiskMeaning[kind])+".")
 		}
 	}
+	if err == nil && ch.verb == "dismiss" && !v.confirms() {
+		err = previewDismissal(v, runs, &d)
+	}
 	return d, err
 }
 
 func (ch runChange) command(a url.Values) string {
-	if b, ok := ch.bulkOf(a); ok {
-		return shell.Edri(ch.bulk, b.Workflow).Flag("group", b.Group).Flag("accept", b.Accept.String()).Flag("note", a.Get("note")).String()
+	if ch.isBulk(a) {
+		b, _ := ch.bulkOf(a) // the action reports a wrong cut-off
+		return explain.BulkCommand(b, a.Get("note"))
 	}
 	c := withFlags(shell.Edri("workflow "+strings.Replace(ch.verb, "-", " --", 1)), a, "filter", "cursor").Flag("accept", acceptedIn(a).String())
 	runs := a["run"]
@@ -168,8 +151,8 @@ func (ch runChange) command(a url.Values) string {
 }
 
 func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
-	if b, ok := ch.bulkOf(a); ok {
-		return startBulk(v, b, a.Get("note"))
+	if ch.isBulk(a) {
+		return ch.startBulk(v, a)
 	}
 	runs, err := selectedRuns(a)
 	if err != nil {
@@ -193,88 +176,20 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 		}
 	}
 	var count runTally
-	one := func(ctx context.Context, run client.RunID) error {
-		count.add(run, explain.SkipIfNeedless(ctx, v.client, run, ch.do(v.client, ctx, run, note), ch.needless))
-		return nil
+	one := func(run client.RunID) {
+		count.add(run, explain.SkipIfNeedless(v.ctx, v.client, run, ch.do(v.client, v.ctx, run, note), ch.needless))
 	}
-	if len(runs) > 0 {
-		for some := range slices.Chunk(runs, runsAtOnce) {
-			var group sync.WaitGroup
-			for _, run := range some {
-				group.Go(func() { _ = one(v.ctx, run) }) // the tally has the errors
-			}
-			group.Wait()
-		}
-		return count.outcome(ch.done)
+	if len(runs) == 0 {
+		return ch.changeMatching(v, a, &count, one)
 	}
-	began := time.Now()
-	for page, err := range v.client.Batch(v.ctx, a.Get("filter"), client.BatchOptions{Cursor: a.Get("cursor")}, one) {
-		if err = cmp.Or(err, v.ctx.Err()); err != nil {
-			return outcome{}, event.Errorf(event.CodeOf(err), "%s Then: %v", count.text(ch.done), err)
+	for some := range slices.Chunk(runs, runsAtOnce) {
+		var group sync.WaitGroup
+		for _, run := range some {
+			group.Go(func() { one(run) })
 		}
-		if page.Cursor != "" && time.Since(began) > batchTime {
-			rest := url.Values{"filter": {a.Get("filter")}, "cursor": {page.Cursor}, "note": {note}, "so-far": {count.text(ch.done) + " More runs match."}}
-			return outcome{Text: count.text(ch.done), Next: ask("runs."+ch.verb, rest)}, nil
-		}
+		group.Wait()
 	}
 	return count.outcome(ch.done)
-}
-
-// runTally counts the results of a change of many runs.
-type runTally struct {
-	mu                    sync.Mutex
-	done, skipped, failed int
-	first                 error          // of the first run that failed
-	risky                 []client.RunID // runs that were skipped for a risk
-	risks                 workflows.Risks
-	why                   string // of the first risky run
-}
-
-func (t *runTally) add(run client.RunID, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	var skipped *explain.SkippedError
-	switch {
-	case err == nil:
-		t.done++
-	case errors.As(err, &skipped) && skipped.Risks != 0:
-		t.risky, t.risks, t.why = append(t.risky, run), t.risks|skipped.Risks, cmp.Or(t.why, skipped.Why)
-	case errors.As(err, &skipped):
-		t.skipped++
-	default:
-		t.failed++
-		if t.first == nil {
-			t.first = fmt.Errorf("%s: %w", run.ID, err)
-		}
-	}
-}
-
-func (t *runTally) text(done string) string {
-	text := done + " " + plural(t.done, "run") + "."
-	if t.skipped > 0 {
-		text += " " + number(t.skipped) + " did not need it."
-	}
-	if len(t.risky) > 0 {
-		text += fmt.Sprintf(" Skipped %s with a risk, such as this: %s.", plural(len(t.risky), "run"), t.why)
-	}
-	if t.failed > 0 {
-		text += fmt.Sprintf(" %s gave an error, such as %v", number(t.failed), t.first)
-	}
-	return text
-}
-
-func (t *runTally) outcome(done string) (outcome, error) {
-	if t.failed > 0 {
-		return outcome{}, event.Errorf(event.CodeOf(t.first), "%s", t.text(done))
-	}
-	if len(t.risky) == 0 {
-		return outcome{Text: t.text(done)}, nil
-	}
-	again := url.Values{"risks": {t.risks.String()}, "so-far": {t.text(done)}}
-	for _, run := range t.risky[:min(len(t.risky), riskyRunsOffered)] {
-		again.Add("run", fmt.Sprintf("%s/%d", run.ID, run.Number))
-	}
-	return outcome{Text: t.text(done), Next: ask("runs.retry", again)}, nil
 }
 
 func runLink(run client.RunID) string { return link("run", "id", run.ID, "number", run.Number) }

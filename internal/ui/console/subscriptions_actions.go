@@ -88,28 +88,31 @@ func addDeadLetterActions() {
 		Name: "dead.redrive", Label: "Redrive", Needs: controlsSubscription,
 		Command: func(a url.Values) string { return onSubscription("redrive", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
-			return changeDeadLetters(a, "Redrove", func(positions []event.Position) (int, error) {
+			return changeDeadLetters(v, a, "Redrove", func(positions []event.Position) (int, error) {
 				return v.client.Redrive(v.ctx, a.Get("name"), positions...)
 			})
 		},
 	}
 	addAction(redrive)
 	redrive.Name, redrive.Label, redrive.Main = "dead.redrive-all", "Redrive all", true
-	redrive.Ask = func(_ *visit, a url.Values) (dialog, error) {
-		return dialog{Title: "Redrive all dead letters of " + a.Get("name"), Text: "They are delivered again, and their attempts count from zero."}, nil
+	redrive.Ask = func(v *visit, a url.Values) (dialog, error) {
+		d := dialog{Text: "They are delivered again, and their attempts count from zero."}
+		err := askAllDead(v, a.Get("name"), "Redrive", &d)
+		return d, err
 	}
 	addAction(redrive)
 	addAction(action{
 		Name: "dead.dismiss", Label: "Dismiss", Destructive: true, Needs: controlsSubscription,
-		Ask: func(_ *visit, a url.Values) (dialog, error) {
-			d := dialog{
+		Ask: func(v *visit, a url.Values) (d dialog, err error) {
+			d = dialog{
 				Title: "Dismiss " + plural(len(a["position"]), "dead letter"), Harmful: true, Fields: []field{reasonField},
 				Text: "A dismissed event is never handled, and cannot be redriven. It stays in the history.",
 			}
 			if a.Has("all") {
-				d.Title, d.Retype = "Dismiss all dead letters of "+a.Get("name"), a.Get("name")
+				d.Retype = a.Get("name")
+				err = askAllDead(v, a.Get("name"), "Dismiss", &d)
 			}
-			return d, nil
+			return d, err
 		},
 		Command: func(a url.Values) string {
 			return onSubscription("dismiss", a).Flag("reason", a.Get("reason")).String()
@@ -119,7 +122,7 @@ func addDeadLetterActions() {
 			if err != nil {
 				return outcome{}, err
 			}
-			return changeDeadLetters(a, "Dismissed", func(positions []event.Position) (int, error) {
+			return changeDeadLetters(v, a, "Dismissed", func(positions []event.Position) (int, error) {
 				return v.client.Dismiss(v.ctx, a.Get("name"), reason, positions...)
 			})
 		},
@@ -145,7 +148,7 @@ func seekSubscription(v *visit, a url.Values) (outcome, error) {
 }
 
 // changeDeadLetters changes the dead letters that the arguments name. It takes all only if they say so.
-func changeDeadLetters(a url.Values, done string, change func([]event.Position) (int, error)) (outcome, error) {
+func changeDeadLetters(v *visit, a url.Values, done string, change func([]event.Position) (int, error)) (outcome, error) {
 	var positions []event.Position
 	for _, text := range a["position"] {
 		p, err := strconv.ParseUint(text, 10, 64)
@@ -156,6 +159,10 @@ func changeDeadLetters(a url.Values, done string, change func([]event.Position) 
 	}
 	if a.Has("all") == (len(positions) > 0) {
 		return outcome{}, event.Errorf(event.CodeInvalid, "choose some dead letters, or all")
+	}
+	if a.Has("all") && a.Has("shown") {
+		count, err := changeShownDead(v, a, change)
+		return outcome{Text: fmt.Sprintf("%s %s.", done, plural(count, "dead letter"))}, err
 	}
 	count, err := explain.EachThousand(positions, func() (int, error) { return change(positions) })
 	if err == nil && count == 0 && len(positions) > 0 {

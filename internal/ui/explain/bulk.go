@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
@@ -33,6 +34,15 @@ func FollowBulk(ctx context.Context, c *client.Client, workflow string, number u
 			return p, nil
 		}
 	}
+}
+
+// BulkCommand returns the command that starts a bulk repair.
+func BulkCommand(b workflows.BulkRepair, note string) string {
+	name := "workflow retry-all"
+	if b.Dismiss {
+		name = "workflow dismiss-all"
+	}
+	return shell.Edri(name, b.Workflow).Flag("group", b.Group).Flag("cutoff", b.Cutoff.String()).Flag("accept", b.Accept.String()).Flag("note", note).String()
 }
 
 // BulkText says how far a bulk repair has come.

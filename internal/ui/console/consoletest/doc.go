@@ -3,4 +3,6 @@
 //
 // When Fill returns, the scene stands still: retries are an hour away, and no schedule is due. Its members
 // and workers run until the test ends.
+//
+// OpenShop runs one workflow with a charge and a refund, for the tests of repairs.
 package consoletest
