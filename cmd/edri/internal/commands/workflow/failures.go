@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,6 +33,7 @@ type unresolvedJSON struct {
 	Unfinished string                 `json:"unfinished,omitempty"`
 	Example    changedJSON            `json:"example"`
 	Others     []string               `json:"other_errors,omitempty"`
+	Steps      []workflows.FailedStep `json:"steps,omitempty"`
 }
 
 func failuresCommand(a *app.App) *cobra.Command {
@@ -40,8 +42,9 @@ func failuresCommand(a *app.App) *cobra.Command {
 		Short: "Count unresolved failures by their causes",
 		Long: `Count unresolved failures by their causes, the largest group first. A failed run counts
 until it is retried, reset or dismissed. A run that ended with unfinished work, such as a
-refund that never ran, is also counted. The progress of bulk repairs, and the count of
-unresolved runs that retention has deleted, are printed to standard error.`,
+refund that never ran, is also counted. Each group lists the steps at which its runs have
+failed. The progress of bulk repairs, and the count of unresolved runs that retention has
+deleted, are printed to standard error.`,
 		Example: `  edri workflow failures
   edri workflow ls --filter 'failure_group = "5e0c9a41d27b83f6"'`,
 		Args: cobra.MaximumNArgs(1),
@@ -78,10 +81,13 @@ func listUnresolved(ctx context.Context, a *app.App, workflow string) error {
 			for _, text := range f.OtherErrors[g.ID] {
 				b = fmt.Appendf(b, "\n%77s %s", "also:", explain.Printable(gist.Error(text)))
 			}
+			for _, text := range explain.FailedSteps(g, f.Steps[g.ID]) {
+				b = fmt.Appendf(b, "\n%77s %s", "at:", explain.Printable(text))
+			}
 			return b
 		},
 		func(g client.FailureGroup) any {
-			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, g.Unfinished, changedJSON{ID: g.Example.ID, Number: g.Example.Number}, f.OtherErrors[g.ID]}
+			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, g.Unfinished, changedJSON{ID: g.Example.ID, Number: g.Example.Number}, f.OtherErrors[g.ID], f.Steps[g.ID]}
 		},
 	)
 	if err == nil {
@@ -129,10 +135,26 @@ func dismissCommand(a *app.App) *cobra.Command {
 		use: "dismiss RUN", short: "Mark a failed run as needing no repair", reason: "note", done: "is dismissed",
 		about: `The run keeps its status, but 'edri workflow failures' no longer counts it. If you later
 retry or reset the run, edri warns that you are overruling a dismissal. This risk is named
-"decided".`,
+"decided". The command names any work that the run has left unfinished, such as a refund.`,
 		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
-		do:      simple((*client.Client).DismissRun), needless: explain.NeedsNoDismissal, warnings: unreadSignalWarnings,
+		do:      dismissRun, needless: explain.NeedsNoDismissal, warnings: unreadSignalWarnings,
 	})
+}
+
+// dismissRun dismisses a run. If the run has left work undone, it returns a text that says so.
+func dismissRun(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
+	if err := c.DismissRun(ctx, run, note); err != nil {
+		return "", err
+	}
+	r, _ := c.Run(ctx, run, client.Linearizable) // The change has succeeded, and the user may have no permission to read the run.
+	if len(r.Unfinished) == 0 {
+		return "", nil
+	}
+	left := make([]string, len(r.Unfinished))
+	for i, u := range r.Unfinished {
+		left[i] = explain.Printable(u.String())
+	}
+	return "is dismissed, although " + strings.Join(left, "; "), nil
 }
 
 func retryAllCommand(a *app.App) *cobra.Command {
@@ -145,7 +167,7 @@ func dismissAllCommand(a *app.App) *cobra.Command {
 
 func bulkCommand(a *app.App, name, short string, b workflows.BulkRepair) *cobra.Command {
 	var note string
-	var detach bool
+	var detach, dryRun bool
 	cmd := &cobra.Command{
 		Use:   name + " WORKFLOW",
 		Short: short,
@@ -153,8 +175,11 @@ func bulkCommand(a *app.App, name, short string, b workflows.BulkRepair) *cobra.
 
 The operation runs inside the cluster with your permissions, so it continues even if you
 interrupt the command. The cluster handles each run once, and ignores runs that fail
-later. The command prints the progress, and fails if any run could not be handled.`,
-		Example: "  edri workflow " + name + " fulfil --group 5e0c9a41d27b83f6",
+later. The command prints the progress, and fails if any run could not be handled.
+
+With --dry-run, the command only shows what it would do. It also prints a cut-off. Pass
+that to --cutoff, to leave out the runs that have failed since you looked.`,
+		Example: "  edri workflow " + name + " fulfil --dry-run\n  edri workflow " + name + " fulfil --group 5e0c9a41d27b83f6",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.Action(func(ctx context.Context, args []string) error {
 			b.Workflow = args[0]
@@ -163,6 +188,12 @@ later. The command prints the progress, and fails if any run could not be handle
 				return err
 			}
 			defer c.Close()
+			if dryRun {
+				return previewBulk(ctx, a, c, b, note)
+			}
+			if b.Dismiss {
+				warnOfUnfinished(ctx, a, c, b)
+			}
 			n, err := c.StartBulkRepair(ctx, b, note)
 			if err != nil {
 				return err
@@ -173,6 +204,8 @@ later. The command prints the progress, and fails if any run could not be handle
 	flagvalue.SelectVar(cmd.Flags(), &b.Group, "group", "only the runs of this group from 'edri workflow failures'")
 	cmd.Flags().StringVar(&note, "note", "", "reason to record with each run")
 	cmd.Flags().BoolVar(&detach, "detach", false, "do not wait for the end")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would be done")
+	cmd.Flags().Var(cutoffFlag{&b.Cutoff}, "cutoff", "leave out the runs that have failed after this cut-off from --dry-run, or after this time, such as 2026-05-04T14:30:00Z")
 	if !b.Dismiss {
 		cmd.Long += riskHelp
 		acceptVar(cmd, &b.Accept)
@@ -204,8 +237,9 @@ func followBulk(ctx context.Context, a *app.App, c *client.Client, workflow stri
 	case err != nil || detach || p.State == workflows.BulkFinished && p.Refused == 0:
 		return err
 	case p.Skipped.Risks() != 0:
-		again := shell.Edri("workflow retry-all", workflow).Flag("group", p.Group).Flag("accept", (p.Accept | p.Skipped.Risks()).String())
-		return fmt.Errorf("runs are left; if that is right for all of them: %s", again.String())
+		again := p.BulkRepair
+		again.Accept |= p.Skipped.Risks()
+		return fmt.Errorf("runs are left; if that is right for all of them: %s", explain.BulkCommand(again, ""))
 	case p.RefusedID != "":
 		return fmt.Errorf("runs are left; to see why: %s", shell.Edri("workflow show", p.RefusedID).String())
 	}

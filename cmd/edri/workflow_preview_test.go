@@ -1,0 +1,47 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/ui/console/consoletest"
+)
+
+func TestADryRunPreviewsABulkRepairAndGivesItsCutoff(t *testing.T) {
+	slow.Test(t)
+	r := newRestorable(t)
+	shop := consoletest.OpenShop(t, r.client(io.Discard))
+	shop.Order("charge", 2)
+	shop.Order("ship", 3)
+	r.says(exitOK, "workflow failures", "5  failed", "at: ship: 3 runs, compensated", "at: charge: 2 runs")
+	r.says(exitOK, "workflow failures -o jsonl", `"steps":[{"name":"ship","runs":3,"compensated":true},{"name":"charge","runs":2}]`)
+	r.says(exitOK, "workflow retry-all order --dry-run", "3 runs would be skipped, unless you add --accept repeat")
+	r.says(exitOK, "workflow retry-all order --dry-run -o jsonl", `"continuing":2,"starting_over":3`, `"compensations":["refund"]`)
+	preview := r.says(exitOK, "workflow retry-all order --dry-run --accept repeat", "5 runs are selected", "2 runs would continue", "3 runs would start over",
+		"3 runs were compensated by refund", "Step charge would run again in 3 runs, with a new", "Step charge would run again in 2 runs, with the same")
+	r.says(3, "workflow retry-all nothing --dry-run")
+	r.says(2, "workflow retry-all order --cutoff=", "must not be empty")
+	r.says(2, "workflow retry-all order --cutoff yesterday", "must be the cut-off of a preview")
+
+	shop.Order("ship", 3)
+	shop.Mend()
+	_, exact, _ := strings.Cut(strings.TrimSpace(preview), "For exactly these runs: edri ")
+	r.says(exitOK, exact, "Retried 5 runs")
+	r.says(exitOK, "workflow failures", "3  failed")
+}
+
+func TestOnlyAnEndedRunOwesARefundAndItsDismissalSaysSo(t *testing.T) {
+	slow.Test(t)
+	r := newRestorable(t)
+	consoletest.OpenShop(t, r.client(io.Discard)).Order("panic", 4)
+	if out := r.says(exitOK, "workflow failures -o jsonl", `"paused"`); strings.Contains(out, "owed") {
+		t.Errorf("a paused run owes something: %s", out)
+	}
+	r.says(exitOK, "workflow terminate --filter paused=true")
+	r.says(exitOK, "workflow dismiss order-1", "is dismissed, although a compensation is owed")
+	r.says(exitOK, `workflow dismiss --filter id="order-2"`, "is dismissed, although a compensation is owed")
+	r.says(exitOK, "workflow dismiss-all order --dry-run", "In 2 runs, a compensation is owed")
+	r.says(exitOK, "workflow dismiss-all order", "warning: In 2 runs, a compensation is owed", "Dismissed 2 runs")
+}
