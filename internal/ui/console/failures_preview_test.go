@@ -72,6 +72,14 @@ func TestRetryAllShowsAPreviewAndRetriesOnlyThoseRuns(t *testing.T) {
 	}
 }
 
+func TestAPreviewNamesTheRefundOfARunThatFailedOutsideItsSteps(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	consoletest.OpenShop(t, h.client).Order("error", 1)
+	h.await("failures", "the workflow's own code: 1 run, compensated")
+	h.openDialog("runs.retry?type=order&group=all", "1 run was compensated by refund")
+}
+
 // withoutPreviews is the transport to a node that refuses the preview of a bulk repair, as release 0.6 does.
 type withoutPreviews struct{ *http.Transport }
 

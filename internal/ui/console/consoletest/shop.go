@@ -53,6 +53,9 @@ func (s *Shop) run(ctx workflows.Context, trouble string) (int, error) {
 	if trouble == "panic" && !s.mended.Load() {
 		panic("the order has no address")
 	}
+	if trouble == "error" && !s.mended.Load() {
+		return 0, errors.New("sold out")
+	}
 	return s.step("ship").Do(ctx, trouble)
 }
 
@@ -68,8 +71,8 @@ func (s *Shop) step(name string) workflows.Step[string, int] {
 	})
 }
 
-// Order starts some orders, and waits until they have failed. The trouble is the name of the step that fails, or
-// "panic" for a bug that pauses the run after its charge.
+// Order starts some orders, and waits until they have failed. The trouble is the name of the step that fails. After
+// the charge, the trouble "panic" pauses the run, and "error" makes the workflow's own code fail.
 func (s *Shop) Order(trouble string, count int) (runs []client.RunID) {
 	s.t.Helper()
 	for range count {

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -66,11 +68,21 @@ func (p *planner) runsAgain(name string, newID bool) {
 // noteStartOver adds the steps of a run that starts over to the plan. It tells them from the run's compensations.
 func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
 	n, cause, err := p.causeOfEnd(r)
+	if err != nil {
+		return err
+	}
+	marked := map[uint64]bool{} // Workers before 0.7.0 do not mark the calls of compensations.
+	err = history.EachEvent(p.v, r, func(_ event.Revision, e *event.Event) error {
+		if string(jsonread.Member(e.Data, "compensation").Raw) == "true" {
+			marked[jsonread.NumberOf(e.Data, "seq")] = true
+		}
+		return nil
+	})
 	p.plan.Summary.Compensated = p.plan.Summary.Compensated || n.compensated
 	for _, o := range all.sorted() {
 		switch {
 		case o.sort != sortStep:
-		case n.compensated && cause != nil && o.seq > cause.asked:
+		case marked[o.seq], len(marked) == 0 && n.compensated && cause != nil && o.seq > cause.asked:
 			p.plan.Summary.Compensations = append(p.plan.Summary.Compensations, o.name)
 		default:
 			p.runsAgain(o.name, true)
