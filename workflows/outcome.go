@@ -112,7 +112,11 @@ func (r *live) logBlock(b *Block) {
 		}
 	}
 	r.h.stats.blocked.Add(1)
-	r.h.cfg.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", b.Reason, "details", string(b.Details))
+	reason := b.Reason
+	if reason == reasonPanic && r.def.worker != nil {
+		reason = "exception" // only Go has panics
+	}
+	r.h.cfg.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", reason, "details", string(b.Details))
 }
 
 // clearAdvance forgets the run's pending commit, whether the commit has succeeded or not.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
@@ -287,7 +288,7 @@ func (d *dispatcher) logPauses(v *core.View) error {
 			return err
 		}
 		logged++
-		d.logger.Warn("run is paused by a failure", "run", r.Name(), "workflow", p.of.Type, "version", p.of.Version, "reason", details.Note)
+		d.logger.Warn("run is paused by a failure", "run", r.Name(), "workflow", p.of.Type, "version", p.of.Version, "reason", gist.Reason(details.Note, details.Fault))
 	}
 	if others > 0 {
 		d.logger.Warn("more runs are paused by failures", "runs", others)

@@ -18,8 +18,10 @@ func Error(text string) string {
 	if typ == "error" {
 		return message
 	}
-	if exception, ok := Exception(message); ok && typ == "edri.panic" {
-		return exception
+	if typ == "edri.panic" || typ == reasonPanic {
+		if text, ok := exception(message); ok {
+			return text
+		}
 	}
 	return typ + ": " + message
 }

@@ -35,29 +35,15 @@ type pauseDetails struct {
 	Reason, Signal  string
 }
 
-// The history gives the reason "panic" for an exception in Python or JavaScript too.
-const (
-	reasonPanic     = "panic"
-	reasonException = "exception"
-)
-
 // name returns the reason in the words of the workflow's language.
 func (p *Pause) name() string {
 	var d pauseDetails
 	_ = json.Unmarshal(p.Details, &d) // other details have no text
-	if _, ok := gist.Exception(d.Text); ok && p.Reason == reasonPanic {
-		return reasonException
-	}
-	return p.Reason
+	return gist.Reason(p.Reason, gist.Fault(p.Reason, d.Text))
 }
 
 // RunNote returns a run's note for people. It calls an exception by that name.
-func RunNote(r client.Run) string {
-	if r.Note == reasonPanic && r.Fault != "" && !strings.HasPrefix(r.Fault, reasonPanic+": ") {
-		return reasonException
-	}
-	return r.Note
-}
+func RunNote(r client.Run) string { return gist.Reason(r.Note, r.Fault) }
 
 // BlockedStep is a failed step that has paused its run.
 type BlockedStep struct {
@@ -133,7 +119,7 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		row("risk", d.Risk)
 		next = []string{fixFirst + next[0], "or accept the risk: " + on("retry").Flag("accept", workflows.RiskRepeat.String()).String()}
 	case d.Text != "":
-		row("why", gist.Fault(p.Reason, d.Text))
+		row("why", gist.Error(gist.Fault(p.Reason, d.Text)))
 		for i, line := range Frames(d.Stack) {
 			row([]string{"stack", ""}[min(i, 1)], line)
 		}

@@ -30,7 +30,7 @@ func RunError(r client.Run) string {
 	case r.Err != nil:
 		return gist.Error(r.Err.Error())
 	case r.Fault != "":
-		return r.Fault
+		return gist.Error(r.Fault)
 	case f != nil:
 		return fmt.Sprintf("step %s failed %s: %s", f.Name, event.FormatCount(f.Attempts, "time"), gist.Error(f.Error))
 	case r.Paused:

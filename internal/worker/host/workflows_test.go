@@ -184,6 +184,18 @@ func TestQueriesUpdatesAndResultsFromOutsideAskTheCode(t *testing.T) {
 	})
 }
 
+func TestTheLogCallsAnExceptionByThatName(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		s := h.connect(script{code: func(f *flow) {
+			f.command(`"op":"crash","message":"TypeError: no input"`)
+			f.returns("7")
+		}})
+		h.start("r", "")
+		contains(t, h.paused(), "panic")
+		contains(t, s.next("log").line, "run is blocked", "exception")
+	})
+}
+
 func TestACanceledStepMaySucceedAndIsCompensated(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		s := h.connect(script{code: func(f *flow) {
@@ -210,6 +222,13 @@ func TestACanceledStepMaySucceedAndIsCompensated(t *testing.T) {
 		got := h.outcome("r")
 		equal(t, fmt.Sprint(got.Status, " ", got.Err), "canceled edri.canceled: too late")
 		contains(t, h.kinds("r"), "timer.canceled")
+		var marked []string
+		for _, e := range h.Stream(workflows.HistoryStream("r")) {
+			if r := (workflows.StepRecord{}); json.Unmarshal(e.Data, &r) == nil && r.Compensation {
+				marked = append(marked, r.Name)
+			}
+		}
+		equal(t, strings.Join(marked, " "), "refund")
 	})
 }
 

@@ -1,0 +1,20 @@
+package gist
+
+import "testing"
+
+func TestOnlyPeopleReadAnExceptionWithoutItsPanic(t *testing.T) {
+	for _, c := range []struct{ text, fault, shown, reason string }{
+		{"/srv/app.py:7: KeyError: 7", "KeyError: 7 (app.py:7)", "KeyError: 7 (app.py:7)", "exception"},
+		{"TypeError: no input", "panic: TypeError: no input", "TypeError: no input", "exception"},
+		{": Error: no", "panic: : Error: no", "Error: no", "exception"},
+		{"bin/work:3: Error", "panic: bin/work:3: Error", "bin/work:3: Error", "exception"},
+		{"runtime error: nil map", "panic: runtime error: nil map", "panic: runtime error: nil map", "panic"},
+		{"url.Error: Post", "panic: url.Error: Post", "panic: url.Error: Post", "panic"},
+		{"", "", "", "panic"},
+	} {
+		fault := Fault("panic", c.text)
+		if shown, reason := Error(fault), Reason("panic", fault); fault != c.fault || shown != c.shown || reason != c.reason {
+			t.Errorf("%q: got %q, %q and %q", c.text, fault, shown, reason)
+		}
+	}
+}
