@@ -146,11 +146,16 @@ func runFor(ctx context.Context, v *core.View, id string, number uint64, verbs .
 	if err != nil {
 		return r, err
 	}
+	return r, callerOf(ctx).needsOneToRun(r.Type, id, number, verbs...)
+}
+
+// needsOneToRun returns why the caller has none of some rights to a run. Pass the id and number as the caller gave them.
+func (c caller) needsOneToRun(workflow, id string, number uint64, verbs ...core.Verb) error {
 	rights := make([]core.Right, len(verbs))
 	for i, verb := range verbs {
-		rights[i] = engine.RightTo(verb, r.Type, id, number)
+		rights[i] = engine.RightTo(verb, workflow, id, number)
 	}
-	return r, callerOf(ctx).needsOne(rights...)
+	return c.needsOne(rights...)
 }
 
 // mayRun checks whether the caller has one of some rights to a run's workflow.

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -30,10 +31,20 @@ func (s *service) waitRun(ctx context.Context, m *edriv1.WaitRunRequest) (*edriv
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
-	ctx, stop := while(ctx, s.rightsToRun(ctx, m.Id, m.Number, core.Read, core.Start))
+	ctx, stop := while(ctx, s.rightsToRun(ctx, m.Id, s.awaitedNumber(m), core.Read, core.Start))
 	defer stop()
 	outcome, err := s.outcomeOf(ctx, m)
 	return outcome, cmp.Or(whyCut(ctx), err)
+}
+
+// awaitedNumber returns the number of the run at which a wait begins, which may be a successor of the named run.
+func (s *service) awaitedNumber(m *edriv1.WaitRunRequest) uint64 {
+	v := s.cfg.Node.View()
+	defer v.Close()
+	if r, err := engine.AwaitedRun(v, m.Id, m.Number); err == nil {
+		return r.Number
+	}
+	return m.Number
 }
 
 // outcomeOf waits for a run's end, which this node's own apply brings.
@@ -80,8 +91,8 @@ func (s *service) mayAwait(ctx context.Context, id string, number uint64) error 
 	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	if r, err := runFor(ctx, v, id, number, core.Read, core.Start); r.Type != "" {
-		return err
+	if r, err := engine.AwaitedRun(v, id, number); err == nil {
+		return callerOf(ctx).needsOneToRun(r.Type, id, number, core.Read, core.Start)
 	}
 	return nil
 }

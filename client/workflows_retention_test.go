@@ -32,4 +32,11 @@ func TestTheHandleOfADeletedFirstRunWaitsForItsLastSuccessor(t *testing.T) {
 	if o, err := c.WaitRun(ctx, first); err != nil || string(o.Result) != `"over"` {
 		t.Errorf("got %+v, %v", o, err)
 	}
+
+	if _, _, err := c.StartRun(ctx, workflows.Start{Type: "loop", ID: "ann", Input: []byte("0")}); err != nil {
+		t.Fatal(err)
+	}
+	if o, err := c.WaitRun(ctx, first); event.CodeOf(err) != event.CodeNotFound {
+		t.Errorf("after another run has taken the id: got %+v, %v", o, err)
+	}
 }

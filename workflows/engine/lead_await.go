@@ -180,11 +180,8 @@ func (e *Engine) lookAtDeleted(v *core.View, id string, number uint64) (o Outcom
 	if r, ok := e.expired.find(id, number); ok {
 		return r.outcome, r.next, nil
 	}
-	last, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number, Follow: true})
-	if err != nil {
-		return o, 0, err
-	}
-	return o, last.Number, nil
+	last, err := AwaitedRun(v, id, number)
+	return o, last.Number, err
 }
 
 // AwaitUpdate returns the answer to an update as soon as there is one, or the error of ctx. If the run hands over to a

@@ -110,6 +110,20 @@ func RunOf(v *core.View, id string, number uint64) (Run, error) {
 	return publicRun(r), nil
 }
 
+// AwaitedRun returns the run at which a wait begins. It is like RunOf, but if the first run of a chain has been deleted,
+// it returns the chain's last run.
+func AwaitedRun(v *core.View, id string, number uint64) (Run, error) {
+	r, err := RunOf(v, id, number)
+	if event.CodeOf(err) != event.CodeNotFound {
+		return r, err
+	}
+	last, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number, Follow: true})
+	if err != nil {
+		return Run{}, err
+	}
+	return publicRun(last), nil
+}
+
 // RunByNumber returns a run by its number alone.
 func RunByNumber(v *core.View, number uint64) (Run, error) {
 	r, err := rows.ViewRun(v, number)
