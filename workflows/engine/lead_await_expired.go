@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -15,6 +16,7 @@ type expiredRuns struct {
 }
 
 type expiredRun struct {
+	run     workflows.Run
 	outcome Outcome
 	next    uint64 // the number of the run's successor, or 0
 }
@@ -32,12 +34,26 @@ func (e *Engine) Remembers(id string) bool {
 	return ok
 }
 
+// Remembered returns the runs that retention has deleted, in no order. See RememberOutcomes.
+func (e *Engine) Remembered() (all []workflows.Run) {
+	e.expired.mu.Lock()
+	defer e.expired.mu.Unlock()
+	for _, runs := range e.expired.byID {
+		for _, r := range runs {
+			all = append(all, r.run)
+		}
+	}
+	return all
+}
+
 // add is called during apply, so that no reader finds the run deleted before its outcome is here.
 func (x *expiredRuns) add(r *rows.Run, o rows.Outcome) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	outcome := Outcome{Number: r.Number, Status: rows.Statuses[r.Status], Result: bytes.Clone(o.Result), Failure: bytes.Clone(o.Failure)}
-	x.byID[string(r.ID)] = append(x.byID[string(r.ID)], expiredRun{outcome, r.Next})
+	own := *r
+	own.History = slices.Clone(r.History)
+	x.byID[string(r.ID)] = append(x.byID[string(r.ID)], expiredRun{stateOf(&own), outcome, r.Next})
 }
 
 // find returns a run by its id and number. The number 0 means the id's latest run.

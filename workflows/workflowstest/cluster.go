@@ -126,14 +126,14 @@ func (c *Cluster) history(id string, ranges []workflows.Range) (found []event.Re
 	if len(ranges) == 0 {
 		return nil, nil
 	}
-	list, err := c.read(log.Query{Stream: workflows.HistoryStream(id), From: ranges[0].Since})
-	for _, e := range list {
+	err = c.scan(log.Query{Stream: workflows.HistoryStream(id), From: ranges[0].Since}, nil, func(e event.Recorded) bool {
 		for len(ranges) > 0 && e.Revision > ranges[0].To {
 			ranges = ranges[1:]
 		}
 		if len(ranges) > 0 && e.Revision >= ranges[0].From {
 			found = append(found, e)
 		}
-	}
+		return len(ranges) > 0 // the stream goes on with the id's later runs
+	})
 	return found, err
 }

@@ -44,10 +44,11 @@ func (c *Cluster) search(ctx context.Context, q *client.Query) ([]event.Recorded
 	if q.StrictWhere {
 		where = where.Strict()
 	}
-	found, err := c.readWhere(journalQuery(q), where)
-	if q.Limit != 0 && uint64(len(found)) > q.Limit {
-		found = found[:q.Limit]
-	}
+	var found []event.Recorded
+	err = c.scan(journalQuery(q), where, func(e event.Recorded) bool {
+		found = append(found, e)
+		return uint64(len(found)) != q.Limit
+	})
 	return found, err
 }
 
@@ -73,10 +74,16 @@ func stampOf(t time.Time) int64 {
 }
 
 // read returns the events that a query selects.
-func (c *Cluster) read(q log.Query) ([]event.Recorded, error) { return c.readWhere(q, nil) }
+func (c *Cluster) read(q log.Query) (found []event.Recorded, err error) {
+	err = c.scan(q, nil, func(e event.Recorded) bool {
+		found = append(found, e)
+		return true
+	})
+	return found, err
+}
 
-// readWhere is like read, with a condition that may be nil.
-func (c *Cluster) readWhere(q log.Query, where *filter.Where) (found []event.Recorded, err error) {
+// scan passes the events that a query and a condition select to yield, until it returns false. The condition may be nil.
+func (c *Cluster) scan(q log.Query, where *filter.Where, yield func(event.Recorded) bool) error {
 	v := c.state.View()
 	defer v.Close()
 	records := v.Journal().Read(q)
@@ -85,18 +92,18 @@ func (c *Cluster) readWhere(q log.Query, where *filter.Where) (found []event.Rec
 		r := records.Record().Clone()
 		header, err := event.ScanHeader(r.Event)
 		if err != nil {
-			return found, err
+			return err
 		}
 		if !where.Matches(&header, r.Stream, r.Stamp, new(filter.Cache)) {
 			continue
 		}
 		e, err := event.DecodeEvent(r.Event)
 		if err != nil {
-			return found, err
+			return err
 		}
-		found = append(found, event.Recorded{
-			Event: e, Position: r.Position, Revision: r.Revision, Stream: r.Stream, Stamp: time.Unix(0, r.Stamp).UTC(),
-		})
+		if !yield(event.Recorded{Event: e, Position: r.Position, Revision: r.Revision, Stream: r.Stream, Stamp: time.Unix(0, r.Stamp).UTC()}) {
+			break
+		}
 	}
-	return found, records.Err()
+	return records.Err()
 }

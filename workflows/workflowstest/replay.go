@@ -1,6 +1,7 @@
 package workflowstest
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,11 +12,19 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// histories returns the histories of all runs that have recorded a call, such as a step or a request.
+// histories returns the histories of all runs that have recorded a call, such as a step or a request. It includes
+// the runs that retention has deleted, whose events are still in the journal.
 func (c *Cluster) histories() (all [][]event.Recorded) {
-	numbers, _ := c.Runs()
-	for _, number := range numbers {
-		history := c.Recorded(number)
+	runs := c.engine.Remembered()
+	for _, r := range c.list() {
+		runs = append(runs, r.Run.Run)
+	}
+	slices.SortFunc(runs, func(a, b workflows.Run) int { return cmp.Compare(a.Number, b.Number) })
+	for _, r := range runs {
+		history, err := c.history(r.ID, r.History)
+		if err != nil {
+			panic(err) // reading the in-memory state cannot fail
+		}
 		if slices.ContainsFunc(history, hasCalls) {
 			all = append(all, history)
 		}

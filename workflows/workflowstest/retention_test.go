@@ -2,6 +2,7 @@ package workflowstest_test
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -55,4 +56,34 @@ func TestAResultOutlivesTheRetentionOfItsRun(t *testing.T) {
 			t.Errorf("a run that never was: got %v", err)
 		}
 	}, monthly)
+}
+
+func TestMaxTimeLetsARunLiveForYears(t *testing.T) {
+	t.Parallel()
+	if _, err := workflowstest.Execute(t, monthly, 36); err == nil || !strings.Contains(err.Error(), "Config.MaxTime") {
+		t.Errorf("without MaxTime: got %v", err)
+	}
+	if got, err := workflowstest.ExecuteWith(t, workflowstest.Config{MaxTime: 40 * thirtyDays}, monthly, 36); got != "over" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+func TestTheFinalReplayIncludesDeletedRuns(t *testing.T) {
+	t.Parallel()
+	charge := workflows.NewStep("charge", func(_ context.Context, amount int) (int, error) { return amount, nil })
+	calls := 0
+	careless := workflows.Define("careless", 1, func(ctx workflows.Context, first bool) (int, error) {
+		if !first {
+			return 0, workflows.Sleep(ctx, 3*thirtyDays)
+		}
+		calls++
+		if _, err := charge.Do(ctx, calls); err != nil {
+			return 0, err
+		}
+		return 0, workflows.ContinueAsNew(false)
+	})
+	_, err := workflowstest.Execute(t, careless, true)
+	if _, ok := errors.AsType[*workflows.Divergence](err); !ok {
+		t.Errorf("got %v, want a divergence", err)
+	}
 }

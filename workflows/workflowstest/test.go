@@ -15,13 +15,10 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// longest is the virtual time that a test may take.
-const longest = 366 * 24 * time.Hour
+// defaultMaxTime is the default of Config.MaxTime.
+const defaultMaxTime = 366 * 24 * time.Hour
 
-var (
-	errTooLong = errors.New("a run has not ended within a year")
-	errWaits   = errors.New("a run waits for something that does not come, such as a signal; use workflowstest.Test to send it")
-)
+var errWaits = errors.New("a run waits for something that does not come, such as a signal; use workflowstest.Test to send it")
 
 // Execute runs a workflow in a cluster in memory and in virtual time, and returns its result. Pass the workflows of
 // its children as the last arguments. If the run does not complete, the error is a *workflows.Error. Another error
@@ -103,7 +100,7 @@ func test(t *testing.T, cfg Config, f func(context.Context, *Cluster, *workflows
 			t.Fatal(err)
 		}
 		c := cfg.NewCluster()
-		ctx, cancel := context.WithTimeoutCause(t.Context(), longest, errTooLong)
+		ctx, cancel := cfg.limitTime(t.Context())
 		defer cancel()
 		working, stop := context.WithCancel(ctx)
 		ended := make(chan error)
@@ -116,6 +113,9 @@ func test(t *testing.T, cfg Config, f func(context.Context, *Cluster, *workflows
 			returned = true
 		}()
 		<-done
+		if ctx.Err() != nil {
+			t.Log(context.Cause(ctx)) // f has seen only that its context has ended
+		}
 		stop()
 		if err := <-ended; err != nil {
 			t.Error(err)
@@ -124,6 +124,15 @@ func test(t *testing.T, cfg Config, f func(context.Context, *Cluster, *workflows
 	if !returned {
 		runtime.Goexit()
 	}
+}
+
+// limitTime returns a context that ends after MaxTime, with a cause that names the setting.
+func (cfg Config) limitTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit, words := cfg.MaxTime, cfg.MaxTime.String()
+	if limit == 0 {
+		limit, words = defaultMaxTime, "a year"
+	}
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("a run has not ended within %s; for a longer test, set Config.MaxTime", words))
 }
 
 // work runs the worker until ctx ends, and restarts it each time the test simulates a crash.

@@ -17,9 +17,9 @@ const cluster = await testCluster({ defaults: "0.7", workflows: [monthly, report
 after(() => cluster.close());
 
 test("a result outlives the retention of its run", async () => {
-  const completes = await cluster.client.start(monthly, 2);
+  const completes = await cluster.client.start(monthly, 36);
   const fails = await cluster.client.start(monthly, -1);
-  await cluster.advance("2880h");
+  await cluster.advance("27360h");
   deepEqual((await cluster.client.runs().next()).done, true);
   deepEqual(await cluster.result(completes), "over");
   await rejects(cluster.result(fails), { type: "declined" });

@@ -32,8 +32,8 @@ async def report(size: int) -> int:
 class Years(unittest.TestCase):
     def test_a_result_outlives_the_retention_of_its_run(self) -> None:
         with testing.Cluster(app) as cluster:
-            completes, fails = cluster.client.start(monthly, 2), cluster.client.start(monthly, -1)
-            cluster.sleep(4 * MONTH)
+            completes, fails = cluster.client.start(monthly, 36), cluster.client.start(monthly, -1)
+            cluster.sleep(38 * MONTH)
             self.assertEqual(list(cluster.client.runs()), [])
             self.assertEqual(cluster.result(completes), "over")
             with self.assertRaisesRegex(edri.RunFailed, "the card has expired"):
