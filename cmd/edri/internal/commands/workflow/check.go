@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
 )
 
 func checkCommand(a *app.App) *cobra.Command {
@@ -147,10 +148,7 @@ func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint6
 // exportRun writes a run's history to its file, whole or not at all, and returns the name of
 // that within the folder.
 func exportRun(ctx context.Context, a *app.App, c *client.Client, r client.Run, dir string) (file string, err error) {
-	name := url.PathEscape(r.Type)
-	if rest, ok := strings.CutPrefix(name, "."); ok {
-		name = "%2E" + rest // neither hidden nor the folder above
-	}
+	name := folderOf(r.Type)
 	folder := filepath.Join(dir, name)
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return "", fmt.Errorf("make folder: %w", err)
@@ -169,4 +167,14 @@ func exportRun(ctx context.Context, a *app.App, c *client.Client, r client.Run, 
 		return "", fmt.Errorf("write history of run %s: %w", explain.RunName(r.RunID), err)
 	}
 	return file, nil
+}
+
+// folderOf returns the name of the folder for a workflow's histories. The name is not hidden, and means neither the
+// folder above nor the results file, even on a file system that ignores case.
+func folderOf(workflow string) string {
+	name := url.PathEscape(workflow)
+	if strings.HasPrefix(name, ".") || strings.EqualFold(name, workflows.CheckResults) {
+		return fmt.Sprintf("%%%02X%s", name[0], name[1:])
+	}
+	return name
 }
