@@ -160,8 +160,8 @@ func listVersions(ctx context.Context, a *app.App, c *client.Client, args []stri
 		j := versionsJSON{Name: w.Workflow, NewRuns: w.NewRuns, Set: w.Set}
 		for _, v := range w.Versions {
 			stay, err := stayingRuns(ctx, c, &w, v)
-			if err != nil {
-				return err
+			if err != nil { // the counts of the table do not depend on it
+				fmt.Fprintf(&notices, "cannot tell if all runs of %s will leave version %d: %s\n", explain.Printable(w.Workflow), v.Version, app.ErrorText(app.TooLong(ctx, err)))
 			}
 			stay.explain(&notices, &w, v)
 			j.Versions = append(j.Versions, versionUseJSON{v.Version, v.Workers, v.Running, v.Waiting, v.Unbegun, stay})
