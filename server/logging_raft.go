@@ -2,11 +2,12 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/transport"
 )
@@ -65,13 +66,13 @@ var routineLines = map[string]slog.Level{
 func (s *raftSink) levelOf(level hclog.Level, msg string, args []any) slog.Level {
 	routine, known := routineLines[msg]
 	switch {
-	case level <= hclog.Debug && level != hclog.NoLevel, hasError(args, transport.ErrUnreachable):
+	case level <= hclog.Debug && level != hclog.NoLevel, slices.ContainsFunc(args, isUnreachable):
 		return slog.LevelDebug
 	case known:
 		return routine
 	case level < hclog.Warn:
 		return slog.LevelInfo
-	case (msg == "failed to get log" || msg == "failed to get previous log") && hasError(args, raft.ErrLogNotFound):
+	case (msg == "failed to get log" || msg == "failed to get previous log") && strings.Contains(fmt.Sprint(args...), "log not found"):
 		return slog.LevelInfo // a follower needs earlier entries or a snapshot
 	case msg == "failed to contact quorum of nodes, stepping down" && s.stopping():
 		return slog.LevelInfo // the whole cluster stops
@@ -79,10 +80,8 @@ func (s *raftSink) levelOf(level hclog.Level, msg string, args []any) slog.Level
 	return slog.LevelWarn
 }
 
-// hasError reports whether a value of a log line is or wraps the given error.
-func hasError(args []any, target error) bool {
-	return slices.ContainsFunc(args, func(arg any) bool {
-		err, ok := arg.(error)
-		return ok && errors.Is(err, target)
-	})
+// isUnreachable reports whether a value of a log line is the error of a call to a follower that was down.
+func isUnreachable(value any) bool {
+	err, ok := value.(error)
+	return ok && errors.Is(err, transport.ErrUnreachable)
 }
