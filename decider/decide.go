@@ -20,9 +20,10 @@ type aggregate[S any] struct {
 	keys    []managers.KeyChange
 }
 
-// prepare loads a stream and decides the commands, unless their id has taken effect.
-func (d *Decider[S, C, E]) prepare(ctx context.Context, c *client.Client, stream, id string, commands []C) (*aggregate[S], error) {
-	stamp, err := identify(id, commands)
+// prepare loads a stream and decides a command, unless its id has taken effect. pending are the appends that will be
+// committed with the command's events.
+func (d *Decider[S, C, E]) prepare(ctx context.Context, c *client.Client, pending []managers.Append, stream, id string, command C) (*aggregate[S], error) {
+	stamp, err := identify(id, command)
 	if err != nil {
 		return nil, err
 	}
@@ -30,17 +31,21 @@ func (d *Decider[S, C, E]) prepare(ctx context.Context, c *client.Client, stream
 	if err != nil {
 		return nil, err
 	}
-	a.Duplicate, err = a.ids.has(ctx, c, stream, stamp)
+	stored := a.Revision
+	if err := d.applyPending(a, pending); err != nil {
+		return nil, err
+	}
+	a.Duplicate, err = a.ids.has(ctx, c, stream, d.typeNames(), stamp)
 	if err != nil || a.Duplicate {
 		return a, err
 	}
 	var snapshot []byte
-	if d.Snapshots != "" && a.Revision >= a.saved+snapshotEvery {
+	if d.Snapshots != "" && a.Revision == stored && a.Revision >= a.saved+snapshotEvery {
 		if snapshot, err = d.encodeSnapshot(a); err != nil {
 			return nil, err
 		}
 	}
-	if _, err := d.decide(a, stamp, commands); err != nil {
+	if _, err := d.decide(a, stamp, command); err != nil {
 		return nil, err
 	}
 	if snapshot != nil && len(a.appends) > 0 { // the appends' condition protects the snapshot too
@@ -49,19 +54,30 @@ func (d *Decider[S, C, E]) prepare(ctx context.Context, c *client.Client, stream
 	return a, nil
 }
 
-// decide adds the events of the commands to a, and returns them.
-func (d *Decider[S, C, E]) decide(a *aggregate[S], stamp commandID, commands []C) (all []E, _ error) {
-	for _, command := range commands {
-		events, err := d.Decide(a.State, command)
-		if err != nil {
-			return nil, refusal{err}
+// applyPending applies the events that a handler or a step has already added to the stream.
+func (d *Decider[S, C, E]) applyPending(a *aggregate[S], pending []managers.Append) error {
+	for _, each := range pending {
+		if each.Stream != a.stream || each.IsDelayed() {
+			continue
 		}
-		if err := d.add(a, stamp, events); err != nil {
-			return nil, err
+		if each.Expected >= 0 && each.Expected != event.Expected(a.Revision) { // the commit would fail
+			return event.RevisionConflict(a.stream, each.Expected, a.Revision)
 		}
-		all = append(all, events...)
+		if err := d.apply(a, each.Event); err != nil {
+			return err
+		}
+		a.ids.note(event.Recorded{Event: each.Event})
 	}
-	return all, nil
+	return nil
+}
+
+// decide adds the events of a command to a, and returns them.
+func (d *Decider[S, C, E]) decide(a *aggregate[S], stamp commandID, command C) ([]E, error) {
+	events, err := d.Decide(a.State, command)
+	if err != nil {
+		return nil, refusal{err}
+	}
+	return events, d.add(a, stamp, events)
 }
 
 // add applies new events as a later load will see them. So no event is stored that a load would fail on.
@@ -71,7 +87,7 @@ func (d *Decider[S, C, E]) add(a *aggregate[S], stamp commandID, events []E) err
 		if err != nil {
 			return err
 		}
-		e.Extensions = stamp.attributes()
+		e.Subject, e.Extensions = stamp.ID, stamp.attributes()
 		a.appends = append(a.appends, managers.Append{Stream: a.stream, Expected: event.Expected(a.Revision), Event: e})
 		if err := d.apply(a, e); err != nil {
 			return err

@@ -3,7 +3,6 @@ package decider
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -34,7 +33,7 @@ type Decider[S, C, E any] struct {
 	Source string
 }
 
-// Aggregate is the result of the events of a stream, including those of the commands that were just decided.
+// Aggregate is the result of the events of a stream, including those of the command that was just decided.
 type Aggregate[S any] struct {
 	// State is the state after the last event.
 	State S
@@ -42,7 +41,7 @@ type Aggregate[S any] struct {
 	Revision event.Revision
 	// Position is a position that includes all stored events of the aggregate, as for Client.WaitHandled.
 	Position event.Position
-	// Duplicate is true if the commands were not decided, because their id had already taken effect.
+	// Duplicate is true if the command was not decided, because its id had already taken effect.
 	Duplicate bool
 }
 
@@ -56,15 +55,15 @@ func (d *Decider[S, C, E]) Load(ctx context.Context, c *client.Client, stream st
 	return a.Aggregate, nil
 }
 
-// Execute decides the commands in order, and appends all their events or none. After a conflict with another writer
-// it starts again, until ctx ends. It returns an error of Decide unchanged.
+// Execute decides a command, and appends all its events or none. After a conflict with another writer it starts
+// again, until ctx ends. It returns an error of Decide unchanged.
 //
-// Commands with an id take effect once in their stream, so you may repeat the call after any error. The same id with
-// other commands fails with id_conflict. An id that has led to no events is not stored. Pass "" for no id.
-func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream, id string, commands ...C) (Aggregate[S], error) {
+// A command with an id takes effect once in its stream, so you may repeat the call after any error. The same id with
+// another command fails with id_conflict. An id that has led to no events is not stored. Pass "" for no id.
+func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream, id string, command C) (Aggregate[S], error) {
 	pauses := timing.Backoff{First: 2 * time.Millisecond, Max: 250 * time.Millisecond}
 	for {
-		a, err := d.prepare(ctx, c, stream, id, commands)
+		a, err := d.prepare(ctx, c, nil, stream, id, command)
 		if err == nil {
 			err = a.commit(ctx, c, cmp.Or(d.Source, defaultSource))
 		}
@@ -78,13 +77,10 @@ func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream
 }
 
 // Prepare is Execute for a handler or a step. It adds the events to the effects, which edri commits with the
-// acknowledgement or the result. A conflict then fails the attempt. Pass all commands for one stream in one call.
-// No other goroutine may use the effects meanwhile.
-func (d *Decider[S, C, E]) Prepare(ctx context.Context, c *client.Client, effects *managers.Effects, stream, id string, commands ...C) (Aggregate[S], error) {
-	if slices.ContainsFunc(effects.Appends, func(a managers.Append) bool { return a.Stream == stream && !a.IsDelayed() }) {
-		return Aggregate[S]{}, event.Errorf(event.CodeInvalid, "the effects already append to stream %q: pass all its commands in one call", stream)
-	}
-	a, err := d.prepare(ctx, c, stream, id, commands)
+// acknowledgement or the result. A conflict then fails the attempt. The state includes the stream's events that are
+// already in the effects. No other goroutine may use the effects meanwhile.
+func (d *Decider[S, C, E]) Prepare(ctx context.Context, c *client.Client, effects *managers.Effects, stream, id string, command C) (Aggregate[S], error) {
+	a, err := d.prepare(ctx, c, effects.Appends, stream, id, command)
 	if err != nil {
 		return Aggregate[S]{}, unwrapRefusal(err)
 	}

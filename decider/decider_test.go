@@ -18,11 +18,11 @@ import (
 )
 
 func TestAScenarioNeedsNoNode(t *testing.T) {
-	events, err := newAccounts().Given(deposited{50}).When(withdraw{20}, withdraw{30})
-	if err != nil || !slices.Equal(events, []any{withdrawn{20}, withdrawn{30}}) {
+	events, err := newAccounts().Given(deposited{50}, withdrawn{20}).When(withdraw{30})
+	if err != nil || !slices.Equal(events, []any{withdrawn{30}}) {
 		t.Errorf("got %v, %v", events, err)
 	}
-	if _, err := newAccounts().Given(deposited{50}).When(withdraw{20}, withdraw{31}); err != errTooLittle {
+	if _, err := newAccounts().Given(deposited{50}, withdrawn{20}).When(withdraw{31}); err != errTooLittle {
 		t.Errorf("got %v, want the refusal", err)
 	}
 }
@@ -35,12 +35,12 @@ func TestAScenarioFindsWhatCouldNotBeStored(t *testing.T) {
 		Decide:    func(hidden, int) ([]deposited, error) { return nil, nil },
 		Snapshots: "counters",
 	}
-	_, lossy := counters.Given(deposited{1}).When()
+	_, lossy := counters.Given(deposited{1}).When(0)
 	counters.Events = append(counters.Events, schema.Notification[deposited]("deposited.v2"))
-	_, shared := counters.Given().When()
+	_, shared := counters.Given().When(0)
 	counters.Events[1] = schema.Notification[withdrawn]("withdrawn")
-	_, foreign := counters.Given().When()
-	_, unlisted := newAccounts().Given(hidden{}).When()
+	_, foreign := counters.Given().When(0)
+	_, unlisted := newAccounts().Given(hidden{}).When(0)
 	for want, err := range map[string]error{"snapshot": lossy, "shares": shared, "is not a": foreign, "add it to Events": unlisted} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
@@ -52,14 +52,14 @@ func TestACommandIsDecidedAgainAfterAConflict(t *testing.T) {
 	b := setup(t)
 	b.execute("", deposit{100})
 	b.beforeDecision(func() { b.execute("", withdraw{10}) })
-	if a := b.execute("", withdraw{20}, withdraw{30}); a.State.Balance != 40 || a.Revision != 4 || a.Position == 0 {
+	if a := b.execute("", withdraw{50}); a.State.Balance != 40 || a.Revision != 3 || a.Position == 0 {
 		t.Errorf("got %+v", a)
 	}
 	b.beforeDecision(func() { b.execute("", withdraw{10}) })
-	if _, err := b.accounts.Execute(b.ctx, b.c, stream, "", withdraw{1}, withdraw{39}); err != errTooLittle {
+	if _, err := b.accounts.Execute(b.ctx, b.c, stream, "", withdraw{40}); err != errTooLittle {
 		t.Errorf("got %v, want the refusal", err)
 	}
-	b.has(30, 5)
+	b.has(30, 4)
 }
 
 func TestARefusalIsNeverTakenForAConflict(t *testing.T) {
@@ -147,16 +147,40 @@ func TestAHiddenStreamIsNotTakenForANewOne(t *testing.T) {
 	}
 }
 
+func TestACommandSeesTheEventsThatAreInTheEffects(t *testing.T) {
+	b := setup(t)
+	b.fill("", 100)
+	var effects managers.Effects
+	prepare := func(id string, cents int) (decider.Aggregate[account], error) {
+		return b.accounts.Prepare(b.ctx, b.c, &effects, stream, id, withdraw{cents})
+	}
+	b.must(prepare("a", 60))
+	b.must(b.accounts.Prepare(b.ctx, b.c, &effects, "other", "", deposit{1}))
+	if a, err := prepare("a", 60); err != nil || !a.Duplicate {
+		t.Errorf("got %+v, %v; want a duplicate", a, err)
+	}
+	if _, err := prepare("", 41); err != errTooLittle {
+		t.Errorf("got %v, want the refusal", err)
+	}
+	if a, err := prepare("", 30); err != nil || a.State.Balance != 10 || len(effects.Appends) != 3 || len(effects.Keys) != 1 {
+		t.Errorf("got %+v, %v with %d appends and %d snapshots", a, err, len(effects.Appends), len(effects.Keys))
+	}
+	b.execute("", withdraw{10})
+	if _, err := prepare("", 1); event.CodeOf(err) != event.CodeRevisionConflict {
+		t.Errorf("after another writer: got %v, want a conflict", err)
+	}
+}
+
 // Each first attempt meets another writer, and so must leave nothing behind.
 func TestHandlersAndStepsCommitTheirEventsOrFail(t *testing.T) {
 	b := setup(t)
 	b.execute("", deposit{100})
 	pay := func(ctx context.Context, effects *managers.Effects, attempt int) error {
-		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{10}, withdraw{20}); err != nil || attempt > 1 {
+		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{10}); err != nil {
 			return err
 		}
-		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{1}); event.CodeOf(err) != event.CodeInvalid {
-			t.Errorf("a second call for the stream: got %v, want invalid", err)
+		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{20}); err != nil || attempt > 1 {
+			return err
 		}
 		_, err := b.accounts.Execute(ctx, b.c, stream, "", deposit{1})
 		return err

@@ -10,10 +10,11 @@
 //
 // # Stored form
 //
-// The Python and TypeScript SDKs use the same form. The events of a command with an id have two attributes:
+// The Python and TypeScript SDKs use the same form. The events of a command with an id have three attributes:
 //
 //	commandid      the id
-//	commanddigest  the digest of [[NAME, JSON], ...], with one pair for each command of the call
+//	commanddigest  the digest of [NAME, JSON]
+//	subject        the id again, because the node has an index of subjects
 //
 // NAME is the name of the command's type. A snapshot is a key that is named after its stream. It is written in the
 // commit of a command, and has the state before that command. So the stream always has an event after its snapshot.

@@ -36,6 +36,13 @@ func (d *Decider[S, C, E]) initial() (state S) {
 	return state
 }
 
+func (d *Decider[S, C, E]) typeNames() (names []string) {
+	for _, t := range d.Events {
+		names = append(names, t.Describe().Name)
+	}
+	return names
+}
+
 func (d *Decider[S, C, E]) encode(data E) (event.Event, error) {
 	for _, t := range d.Events {
 		if each := t.Describe(); each.Data == reflect.TypeOf(data) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -20,25 +19,21 @@ const (
 	recentIDs = 1000
 )
 
-// commandID identifies the commands of one call. It is zero if they have no id.
+// commandID identifies a command. It is zero if the command has no id.
 type commandID struct {
 	ID       string         `json:"id"`
 	Digest   string         `json:"digest"`
-	Position event.Position `json:"position"` // of their first event, once it is stored
+	Position event.Position `json:"position"` // of its first event, once it is stored
 }
 
-func identify[C any](id string, commands []C) (commandID, error) {
+func identify(id string, command any) (commandID, error) {
 	if id == "" {
 		return commandID{}, nil
 	}
 	if err := event.CheckName("id of a command", id); err != nil {
 		return commandID{}, err
 	}
-	pairs := make([][2]any, len(commands))
-	for i, command := range commands {
-		pairs[i] = [2]any{nameOf(command), command}
-	}
-	encoded, err := marshal("a command with an id", pairs, lossless.OwnType)
+	encoded, err := marshal("a command with an id", []any{nameOf(command), command}, lossless.OwnType)
 	return commandID{ID: id, Digest: digestOf(encoded)}, err
 }
 
@@ -94,12 +89,12 @@ func (s commandIDs) trimmed() commandIDs {
 	return s
 }
 
-// has reports whether commands have taken effect. It fails if other commands have used their id.
-func (s commandIDs) has(ctx context.Context, c *client.Client, stream string, wanted commandID) (bool, error) {
+// has reports whether a command has taken effect. It fails if another command has used its id.
+func (s commandIDs) has(ctx context.Context, c *client.Client, stream string, types []string, wanted commandID) (bool, error) {
 	if wanted.ID == "" {
 		return false, nil
 	}
-	found, err := s.find(ctx, c, stream, wanted.ID)
+	found, err := s.find(ctx, c, stream, types, wanted.ID)
 	if err != nil || found.ID == "" {
 		return false, err
 	}
@@ -111,22 +106,38 @@ func (s commandIDs) has(ctx context.Context, c *client.Client, stream string, wa
 	return true, nil
 }
 
-var escapeInWhere = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
-
-// find lets the node search for an id that is older than the recent ones.
-func (s commandIDs) find(ctx context.Context, c *client.Client, stream, id string) (commandID, error) {
+// find asks the node's index of subjects for an id that is older than the recent ones.
+func (s commandIDs) find(ctx context.Context, c *client.Client, stream string, types []string, id string) (commandID, error) {
 	if i := slices.IndexFunc(s.Recent, func(each commandID) bool { return each.ID == id }); i >= 0 {
 		return s.Recent[i], nil
 	}
 	if s.Older == 0 {
 		return commandID{}, nil
 	}
-	where := "ext." + attrID + ` = "` + escapeInWhere.Replace(id) + `"`
-	for e, err := range c.Read(ctx, client.Query{Stream: stream, From: s.Older, Where: where, Limit: 1, Consistency: client.Linearizable}) {
-		if event.CodeOf(err) == event.CodeCompacted {
-			err = event.Errorf(event.CodeCompacted, "stream %q has lost events with old ids, so command %q may have taken effect already", stream, id)
-		}
-		return idOf(e), err
+	q := client.Query{Stream: stream, Subject: id, From: s.Older, Consistency: client.Linearizable}
+	found, inDoubt, err := search(ctx, c, q)
+	if inDoubt { // a retention rule for other types has deleted no id
+		q.Types = client.TypesOf(types...)
+		found, inDoubt, err = search(ctx, c, q)
 	}
-	return commandID{}, nil
+	if inDoubt {
+		err = event.Errorf(event.CodeCompacted, "stream %q may have lost events with old ids, so command %q may have taken effect already", stream, id)
+	}
+	return found, err
+}
+
+// search looks for the id that is q's subject. It is in doubt if it finds none, and events may have been deleted.
+func search(ctx context.Context, c *client.Client, q client.Query) (found commandID, inDoubt bool, err error) {
+	r := c.OpenRead(ctx, q)
+	defer r.Close()
+	r.OnWarning(func(string) { inDoubt = true })
+	for r.Next() {
+		if id := idOf(r.Event()); id.ID == q.Subject {
+			return id, false, nil
+		}
+	}
+	if err := r.Err(); err != nil {
+		return commandID{}, event.CodeOf(err) == event.CodeCompacted, err
+	}
+	return commandID{}, inDoubt, nil
 }

@@ -11,9 +11,9 @@ type Scenario[S, C, E any] struct {
 //	events, err := accounts.Given(Deposited{5000}).When(Withdraw{2000})
 func (d *Decider[S, C, E]) Given(events ...E) Scenario[S, C, E] { return Scenario[S, C, E]{d, events} }
 
-// When returns the events of the commands, or the error of Decide. It also fails if an event or a snapshot could not
+// When returns the events of a command, or the error of Decide. It also fails if an event or a snapshot could not
 // be stored.
-func (s Scenario[S, C, E]) When(commands ...C) ([]E, error) {
+func (s Scenario[S, C, E]) When(command C) ([]E, error) {
 	d := s.decider
 	a, err := d.newAggregate("test")
 	if err != nil {
@@ -22,7 +22,7 @@ func (s Scenario[S, C, E]) When(commands ...C) ([]E, error) {
 	if err := d.add(a, commandID{}, s.past); err != nil {
 		return nil, err
 	}
-	events, err := d.decide(a, commandID{}, commands)
+	events, err := d.decide(a, commandID{}, command)
 	if err == nil && d.Snapshots != "" {
 		_, err = d.encodeSnapshot(a)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/decider"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -18,6 +19,7 @@ type (
 	account   struct{ Balance int }
 	deposit   struct{ Cents int }
 	withdraw  struct{ Cents int }
+	refund    struct{ Cents int } // a deposit, and then its withdrawal
 	deposited struct{ Cents int }
 	withdrawn struct{ Cents int }
 
@@ -38,6 +40,9 @@ func newAccounts() *accountDecider {
 			return account{a.Balance + e.(deposited).Cents}
 		},
 		Decide: func(a account, command any) ([]any, error) {
+			if r, ok := command.(refund); ok {
+				return []any{deposited(r), withdrawn(r)}, nil
+			}
 			switch w, ok := command.(withdraw); {
 			case !ok:
 				return []any{deposited(command.(deposit))}, nil
@@ -87,16 +92,16 @@ func (b *bank) must(_ any, err error) {
 	}
 }
 
-func (b *bank) execute(id string, commands ...any) decider.Aggregate[account] {
+func (b *bank) execute(id string, command any) decider.Aggregate[account] {
 	b.Helper()
-	a, err := b.accounts.Execute(b.ctx, b.c, stream, id, commands...)
+	a, err := b.accounts.Execute(b.ctx, b.c, stream, id, command)
 	b.must(a, err)
 	return a
 }
 
-func (b *bank) refuses(code event.Code, id string, commands ...any) {
+func (b *bank) refuses(code event.Code, id string, command any) {
 	b.Helper()
-	if a, err := b.accounts.Execute(b.ctx, b.c, stream, id, commands...); event.CodeOf(err) != code {
+	if a, err := b.accounts.Execute(b.ctx, b.c, stream, id, command); event.CodeOf(err) != code {
 		b.Errorf("command %q: got %+v, %v; want %s", id, a, err, code)
 	}
 }
@@ -113,8 +118,8 @@ func (b *bank) fill(prefix string, n int) {
 	b.Helper()
 	var ops []client.Op
 	for i := range n {
-		e := event.Event{Source: "/test", Type: "deposited", Data: []byte(`{"Cents":1}`)}
-		e.Extensions = map[string]event.Value{"commandid": event.String(fmt.Sprint(prefix, i))}
+		e := event.Event{Source: "/test", Type: "deposited", Subject: fmt.Sprint(prefix, i), Data: []byte(`{"Cents":1}`)}
+		e.Extensions = map[string]event.Value{"commandid": event.String(e.Subject)}
 		ops = append(ops, client.AppendOp(stream, event.ExpectAny, e))
 	}
 	b.must(b.c.Commit(b.ctx, ops...))
@@ -123,6 +128,23 @@ func (b *bank) fill(prefix string, n int) {
 func (b *bank) purge(before event.Revision) {
 	b.Helper()
 	b.must(nil, b.c.PurgeStream(b.ctx, stream, before))
+}
+
+func (b *bank) await(what string, done func() bool) {
+	b.Helper()
+	for !done() {
+		if timing.Sleep(b.ctx, 20*time.Millisecond) != nil {
+			b.Fatalf("waited in vain for %s", what)
+		}
+	}
+}
+
+// isCompacted returns a test of whether a stream lacks an event that a load needs.
+func (b *bank) isCompacted(name string) func() bool {
+	return func() bool {
+		_, err := b.accounts.Load(b.ctx, b.c, name)
+		return event.CodeOf(err) == event.CodeCompacted
+	}
 }
 
 // beforeDecision makes the next decision wait for f.

@@ -8,7 +8,6 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // The events before the snapshot are purged, so that the balance and the id can only come from it.
@@ -48,6 +47,31 @@ func TestAnIDThatHasLeftTheSnapshotIsNeverExecutedAgain(t *testing.T) {
 	b.has(1153, 1104)
 }
 
+func TestARetentionRuleNeverLetsAnOldIDTakeEffectAgain(t *testing.T) {
+	slow.Test(t)
+	b := setup(t)
+	b.execute("kept", deposit{50})
+	b.execute("deleted", withdraw{10})
+	b.fill("", 1000)
+	b.execute("", deposit{1})
+	b.must(b.c.Append(b.ctx, "other", 0, event.Event{Source: "/test", Type: "noise"}))
+	b.must(b.accounts.Execute(b.ctx, b.c, "witness", "", refund{1}))
+
+	b.must(b.c.SetRetentionRule(b.ctx, client.RetentionRule{TypePrefix: "noise", Age: time.Second}))
+	b.await("the rule for another type", b.isCompacted("other"))
+	b.execute("new", deposit{1})
+
+	b.must(b.c.SetRetentionRule(b.ctx, client.RetentionRule{TypePrefix: "withdrawn", Age: time.Second}))
+	b.await("the rule for withdrawals", b.isCompacted("witness"))
+	b.refuses(event.CodeCompacted, "deleted", withdraw{10})
+	b.must(b.c.SetRetentionRule(b.ctx, client.RetentionRule{TypePrefix: "withdrawn"}))
+	b.refuses(event.CodeCompacted, "deleted", withdraw{10})
+	if a := b.execute("kept", deposit{50}); !a.Duplicate {
+		t.Errorf("got %+v, want a duplicate", a)
+	}
+	b.has(1042, 1004)
+}
+
 func TestASnapshotThatDoesNotFitIsIgnored(t *testing.T) {
 	b := setup(t)
 	b.fill("", 100)
@@ -74,7 +98,7 @@ func TestASnapshotThatDoesNotFitIsIgnored(t *testing.T) {
 
 func TestAStreamWithDeletedEventsIsNotLoaded(t *testing.T) {
 	b := setup(t)
-	b.execute("", deposit{1}, deposit{2})
+	b.execute("", refund{1})
 	for _, before := range []event.Revision{2, 3} {
 		b.purge(before)
 		b.refuses(event.CodeCompacted, "", deposit{1})
@@ -84,31 +108,19 @@ func TestAStreamWithDeletedEventsIsNotLoaded(t *testing.T) {
 func TestRetentionStopsALoadOnlyIfItDeletesANeededEvent(t *testing.T) {
 	slow.Test(t)
 	b := setup(t)
-	await := func(what string, done func() bool) {
-		for !done() {
-			if timing.Sleep(b.ctx, 20*time.Millisecond) != nil {
-				t.Fatalf("waited in vain for %s", what)
-			}
-		}
-	}
 	b.fill("", 100)
-	before, err := b.accounts.Execute(b.ctx, b.c, "old", "", deposit{1}, deposit{1})
+	before, err := b.accounts.Execute(b.ctx, b.c, "old", "", refund{1})
 	b.must(before, err)
 	after := b.execute("", deposit{1})
 	b.must(b.c.SetRetention(b.ctx, client.RetentionChange{Events: new(uint64(after.Position - before.Position + 1))}))
-	isCompacted := func(name string) func() bool {
-		return func() bool {
-			_, err := b.accounts.Load(b.ctx, b.c, name)
-			return event.CodeOf(err) == event.CodeCompacted
-		}
-	}
-	await("a whole stream to be missed", isCompacted("old"))
+	b.await("a whole stream to be missed", b.isCompacted("old"))
 	b.has(101, 101) // retention has passed its snapshot
 
 	b.must(b.c.SetRetention(b.ctx, client.RetentionChange{Events: new(uint64(0))}))
 	b.must(b.c.SetRetentionRule(b.ctx, client.RetentionRule{TypePrefix: "withdrawn", Age: time.Second}))
-	b.must(b.accounts.Execute(b.ctx, b.c, "end", "", deposit{1}, withdraw{1}))
-	b.must(b.accounts.Execute(b.ctx, b.c, "middle", "", deposit{1}, withdraw{1}, deposit{1}))
-	await("the end of a stream to be missed", isCompacted("end"))
-	await("the middle of a stream to be missed", isCompacted("middle"))
+	b.must(b.accounts.Execute(b.ctx, b.c, "end", "", refund{1}))
+	b.must(b.accounts.Execute(b.ctx, b.c, "middle", "", refund{1}))
+	b.must(b.c.Append(b.ctx, "middle", event.ExpectAny, event.Event{Source: "/test", Type: "deposited", Data: []byte("{}")}))
+	b.await("the end of a stream to be missed", b.isCompacted("end"))
+	b.await("the middle of a stream to be missed", b.isCompacted("middle"))
 }

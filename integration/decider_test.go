@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/decider"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -200,11 +201,10 @@ func TestADeciderNeverAddsANewHistoryToAnOldSnapshot(t *testing.T) {
 	}
 }
 
-// sharesAggregates lets each language save a snapshot, from which all three must load the state and the ids.
-func (sdk typeScriptSDK) sharesAggregates(t *testing.T) {
+// withdrawers returns a function for each language. It withdraws one cent, and returns the balance and whether the id
+// was a duplicate, or the code of an error.
+func (sdk typeScriptSDK) withdrawers(t *testing.T, ctx context.Context, url string) []func(id string) string {
 	skipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
-	ctx := within(t, 2*time.Minute)
-	url := start(t, 1).URLs()[0]
 	c := connect(t, url)
 	accounts := openBank(t, ctx, c)
 	run := func(program string, args ...string) string {
@@ -215,27 +215,38 @@ func (sdk typeScriptSDK) sharesAggregates(t *testing.T) {
 		must(t, err)
 		return strings.ToLower(strings.TrimSpace(string(out)))
 	}
-	// Each withdraws one cent, and returns the balance and whether the id was a duplicate.
-	languages := []func(id string) string{
+	return []func(id string) string{
 		func(id string) string {
 			a, err := accounts.Execute(ctx, c, bankStream, id, Withdraw{1})
-			must(t, err)
+			if err != nil {
+				return string(event.CodeOf(err))
+			}
 			return fmt.Sprint(a.State.Balance, a.Duplicate)
 		},
 		func(id string) string {
 			return run("python3", "-B", "-c", `import sys, bank, edri
-a = bank.accounts.execute(edri.Client(defaults="0.7"), "account/17", bank.Withdraw(1), id=sys.argv[1])
-print(a.state.balance, a.duplicate)`, id)
+try:
+    a = bank.accounts.execute(edri.Client(defaults="0.7"), "account/17", bank.Withdraw(1), id=sys.argv[1])
+    print(a.state.balance, a.duplicate)
+except edri.Error as error:
+    print(error.code)`, id)
 		},
 		func(id string) string {
 			return run("node", "--input-type=module", "-e", `import { Client } from "edri";
 import { accounts } from "./dist/examples/bank.js";
 const client = new Client({ defaults: "0.7" });
-const a = await accounts.execute(client, "account/17", { type: "Withdraw", cents: 1 }, { id: process.argv[1] });
-console.log(a.state.balance + " " + a.duplicate);
+const done = accounts.execute(client, "account/17", { type: "Withdraw", cents: 1 }, { id: process.argv[1] });
+console.log(await done.then((a) => a.state.balance + " " + a.duplicate, (error) => error.code));
 await client.close();`, id)
 		},
 	}
+}
+
+// sharesAggregates lets each language save a snapshot, from which all three must load the state and the ids.
+func (sdk typeScriptSDK) sharesAggregates(t *testing.T) {
+	ctx := within(t, 2*time.Minute)
+	url := start(t, 1).URLs()[0]
+	c, languages := connect(t, url), sdk.withdrawers(t, ctx, url)
 	depositInBank(t, ctx, c, 1, 2)
 	balance := 2
 	for i, write := range languages {
@@ -252,5 +263,67 @@ await client.close();`, id)
 				t.Errorf("language %d repeats a command of language %d: got %q, want %q", j, i, got, want)
 			}
 		}
+	}
+}
+
+// findsOldIDs repeats commands whose ids have left the snapshot, while retention rules delete events.
+func (sdk typeScriptSDK) findsOldIDs(t *testing.T) {
+	ctx := within(t, 3*time.Minute)
+	url := start(t, 1).URLs()[0]
+	c, languages := connect(t, url), sdk.withdrawers(t, ctx, url)
+	expect := func(language int, id, want string) {
+		t.Helper()
+		if got := languages[language](id); got != want {
+			t.Errorf("language %d, command %q: got %q, want %q", language, id, got, want)
+		}
+	}
+	expire := func(typ string) {
+		_, err := c.Append(ctx, typ, 0, event.Event{Source: "/test", Type: typ})
+		must(t, err)
+		_, err = c.SetRetentionRule(ctx, client.RetentionRule{TypePrefix: typ, Age: time.Second})
+		must(t, err)
+		for isLeft := true; isLeft; {
+			must(t, timing.Sleep(ctx, 50*time.Millisecond))
+			isLeft = false
+			for _, err := range c.Read(ctx, client.Query{Stream: typ}) {
+				isLeft = err == nil
+			}
+		}
+	}
+	// The deposits push the ids of all withdrawals out of the next snapshot.
+	deposit := func(prefix string) {
+		e, err := bankDeposited.Event(bankDeposit{1})
+		must(t, err)
+		var ops []client.Op
+		for i := range 1000 {
+			e.Source, e.Extensions = "/test", map[string]event.Value{"commandid": event.String(fmt.Sprint(prefix, i))}
+			ops = append(ops, client.AppendOp(bankStream, event.ExpectAny, e))
+		}
+		_, err = c.Commit(ctx, ops...)
+		must(t, err)
+	}
+	depositInBank(t, ctx, c, 1, 3)
+	for i := range languages {
+		expect(i, fmt.Sprint("old ", i), fmt.Sprint(2-i, false))
+	}
+	deposit("a")
+	expect(0, "", "999 false")
+	expire("noise")
+	for i := range languages {
+		expect(i, fmt.Sprint("old ", (i+1)%3), fmt.Sprint(999-i, true))
+		expect(i, fmt.Sprint("new ", i), fmt.Sprint(998-i, false))
+	}
+
+	deposit("b")
+	accounts := openBank(t, ctx, c)
+	accounts.Decide = func(bankAccount, Withdraw) ([]any, error) { return []any{bankDeposit{1}}, nil }
+	_, err := accounts.Execute(ctx, c, bankStream, "", Withdraw{}) // the snapshot now includes all withdrawals
+	must(t, err)
+	expire(string(bankWithdrawn))
+	for i := range languages {
+		expect(i, "old 1", "compacted")
+	}
+	if a, err := accounts.Load(ctx, c, bankStream); err != nil || a.State.Balance != 1997 {
+		t.Errorf("got %+v, %v; want 1997 cents", a, err)
 	}
 }

@@ -55,6 +55,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"version":      sdk.showsVersion,
 		"tunnels":      sdk.playsDrawnConversations,
 		"deciders":     sdk.sharesAggregates,
+		"old ids":      sdk.findsOldIDs,
 		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {

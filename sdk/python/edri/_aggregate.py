@@ -14,13 +14,13 @@ from ._mismatch import Unsendable
 from ._ops import Append, Put
 from ._typed import from_plain
 from ._types import type_name
-from ._values import Event, Message
+from ._values import Event, Message, as_event
 
 S = TypeVar("S")
 
 
 class Aggregate(Generic[S]):
-    """The result of the events of a stream, including those of the commands that were just decided."""
+    """The result of the events of a stream, including those of the command that was just decided."""
 
     def __init__(self, state: Any) -> None:
         self.state: S = state
@@ -30,9 +30,8 @@ class Aggregate(Generic[S]):
         self.position = 0
         """A position that includes all stored events of the aggregate, as for Client.wait_handled."""
         self.duplicate = False
-        """The commands were not decided, because their id had already taken effect."""
-        self.effects: list[Append | Put] = []
-        """After Decider.prepare: the writes for a handler to return, or for a step to commit."""
+        """The command was not decided, because its id had already taken effect."""
+        self._writes: list[Append | Put] = []  # decided, and not yet committed
         self._stream = ""
         self._saved = 0  # the revision of the snapshot
         self._ids = CommandIDs([], 0)
@@ -54,6 +53,7 @@ class Rules(Generic[S]):
     ) -> None:
         self._initial, self._evolve, self._decide = initial, evolve, decide
         self._classes = {type_name(cls): cls for cls in events}
+        self.types = list(self._classes)
         self.snapshots = snapshots
         if len(self._classes) < len(events):
             raise TypeError("two events of a decider have the same type: give each class its own @edri.event")
@@ -63,16 +63,25 @@ class Rules(Generic[S]):
         aggregate._stream = stream
         return aggregate
 
-    def decide(self, aggregate: Aggregate[S], commands: Sequence[Any], attributes: Mapping[str, str]) -> list[Any]:
-        """Adds the events of the commands to an aggregate, and returns them."""
-        decided = []
-        for command in commands:
-            events = self._decide(aggregate.state, command)
-            if not isinstance(events, Iterable):
-                raise TypeError(f"decide has returned {events!r:.80}: return a list of events, which may be empty")
-            listed = list(events)  # a generator must end before the state changes
-            self.add(aggregate, listed, attributes)
-            decided += listed
+    def apply_pending(self, aggregate: Aggregate[S], effects: Iterable[Any]) -> None:
+        """Applies the events that a handler or a step has already added to the stream."""
+        for effect in effects:
+            if not isinstance(effect, Append) or effect.stream != aggregate._stream:
+                continue
+            if isinstance(effect.expected, int) and effect.expected != aggregate.revision:  # the commit would fail
+                conflict = f"stream {effect.stream!r} is at revision {aggregate.revision}, expected {effect.expected}"
+                raise Error("revision_conflict", conflict)
+            event = as_event(effect.event)
+            self.apply(aggregate, event.type, from_json(to_json(event.data)))
+            aggregate._ids.note(event.attributes, 0)
+
+    def decide(self, aggregate: Aggregate[S], command: object, attributes: Mapping[str, str]) -> list[Any]:
+        """Adds the events of a command to an aggregate, and returns them."""
+        events = self._decide(aggregate.state, command)
+        if not isinstance(events, Iterable) or type(events) in self._classes.values():  # a Pydantic model is iterable
+            raise TypeError(f"decide has returned {events!r:.80}: return a list of events, which may be empty")
+        decided = list(events)  # a generator must end before the state changes
+        self.add(aggregate, decided, attributes)
         return decided
 
     def add(self, aggregate: Aggregate[S], events: Iterable[Any], attributes: Mapping[str, str]) -> None:
@@ -81,7 +90,7 @@ class Rules(Generic[S]):
             if type(event) not in self._classes.values():
                 raise TypeError(f"the decider has no event type for {type(event).__name__}: add the class to events")
             name = type_name(type(event))
-            aggregate.effects.append(Append(aggregate._stream, Event(name, event, attributes=attributes), aggregate.revision))
+            aggregate._writes.append(Append(aggregate._stream, Event(name, event, attributes=attributes), aggregate.revision))
             self.apply(aggregate, name, from_json(to_json(event)))
 
     def apply(self, aggregate: Aggregate[S], name: str, data: Any) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TypeVar
 
 from ._aggregate import Aggregate, Rules
+from ._aggregate_ids import read_quietly
 from ._async_client import Calls
 from ._errors import Error
 
@@ -41,7 +42,7 @@ async def _last_revision(calls: Calls, stream: str) -> int:
 
 async def _read(rules: Rules[S], calls: Calls, aggregate: Aggregate[S], start: int) -> None:
     """Applies the events that follow the aggregate's revision, up to the first gap."""
-    events = calls.read(aggregate._stream, start=start)
+    events = read_quietly(calls, {"stream": aggregate._stream, "from": start}, [])  # the revisions show what is missing
     try:
         async for event in events:
             if event.revision > aggregate.revision + 1:
@@ -49,6 +50,6 @@ async def _read(rules: Rules[S], calls: Calls, aggregate: Aggregate[S], start: i
             if event.revision > aggregate.revision:
                 rules.apply(aggregate, event.type, event.data)
                 aggregate.position = event.position
-                aggregate._ids.note(event)
+                aggregate._ids.note(event.attributes, event.position)
     finally:
         await events.aclose()

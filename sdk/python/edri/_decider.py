@@ -64,45 +64,49 @@ class Decider(Generic[S, In, E]):
         return _run(client, lambda calls: load(self._rules, calls, stream))
 
     @overload
-    def execute(self, client: Client, stream: str, *commands: In, id: str = "") -> Aggregate[S]: ...
+    def execute(self, client: Client, stream: str, command: In, *, id: str = "") -> Aggregate[S]: ...
     @overload
     def execute(
-        self, client: AsyncClient, stream: str, *commands: In, id: str = ""
+        self, client: AsyncClient, stream: str, command: In, *, id: str = ""
     ) -> Coroutine[Any, Any, Aggregate[S]]: ...
-    def execute(self, client: Any, stream: str, *commands: In, id: str = "") -> Any:
-        """Decides the commands in order, and appends all their events or none.
+    def execute(self, client: Any, stream: str, command: In, *, id: str = "") -> Any:
+        """Decides a command, and appends all its events or none.
 
         After a conflict with another writer it starts again, until the client's timeout.
 
-        id: Commands with an id take effect once in their stream, so you may repeat the call after any error.
-            The same id with other commands raises Error "id_conflict". An id that has led to no events is not stored.
+        id: A command with an id takes effect once in its stream, so you may repeat the call after any error.
+            The same id with another command raises Error "id_conflict". An id that has led to no events is not stored.
         """
-        return _run(client, lambda calls: self._execute(calls, stream, commands, id))
+        return _run(client, lambda calls: self._execute(calls, stream, command, id))
 
     @overload
-    def prepare(self, client: Client, stream: str, *commands: In, id: str = "") -> Aggregate[S]: ...
+    def prepare(self, client: Client, effects: list[Any], stream: str, command: In, *, id: str = "") -> Aggregate[S]: ...
     @overload
     def prepare(
-        self, client: AsyncClient, stream: str, *commands: In, id: str = ""
+        self, client: AsyncClient, effects: list[Any], stream: str, command: In, *, id: str = ""
     ) -> Coroutine[Any, Any, Aggregate[S]]: ...
-    def prepare(self, client: Any, stream: str, *commands: In, id: str = "") -> Any:
-        """Decides like execute, but commits nothing. A handler or a step commits the result's effects.
+    def prepare(self, client: Any, effects: list[Any], stream: str, command: In, *, id: str = "") -> Any:
+        """Decides like execute, but only adds the writes to effects. A handler returns that list, and a step commits it.
 
-        A conflict then fails the attempt. Pass all commands for one stream in one call.
+        A conflict then fails the attempt. The state includes the stream's events that are already in the list.
 
         See Decider.execute for the options.
         """
-        return _run(client, lambda calls: self._prepare(calls, stream, commands, id))
+        return _run(client, lambda calls: self._prepare(calls, effects, stream, command, id))
 
     def given(self, *events: Any) -> Scenario[In, E]:
         """Begins a test that needs no node: accounts.given(Deposited(5000)).when(Withdraw(2000)) returns the events."""
         return Scenario(self._rules, events)
 
-    async def _execute(self, calls: Calls, stream: str, commands: Sequence[In], id: str) -> Aggregate[S]:
+    async def _execute(self, calls: Calls, stream: str, command: In, id: str) -> Aggregate[S]:
         tries, pause = Tries(calls._transport.timeout), 0.002
         while True:
             try:
-                return await _commit(calls, await self._prepare(calls, stream, commands, id))
+                effects: list[Any] = []
+                aggregate = await self._prepare(calls, effects, stream, command, id)
+                if effects:
+                    aggregate.position = await calls.commit(*effects)
+                return aggregate
             except Error as error:
                 is_outdated = error.violations.get(0, error).code in ("revision_conflict", "epoch_changed")
                 if not is_outdated or tries.left() <= 0:
@@ -110,16 +114,21 @@ class Decider(Generic[S, In, E]):
             await calls._transport.io.sleep(pause * random.uniform(0.5, 1))
             pause = min(2 * pause, _MAX_PAUSE_SECONDS)
 
-    async def _prepare(self, calls: Calls, stream: str, commands: Sequence[In], id: str) -> Aggregate[S]:
-        rules, attributes = self._rules, identify(id, commands)
+    async def _prepare(self, calls: Calls, effects: list[Any], stream: str, command: In, id: str) -> Aggregate[S]:
+        rules, attributes = self._rules, identify(id, command)
         aggregate = await load(rules, calls, stream)
-        aggregate.duplicate = await aggregate._ids.has(calls, stream, attributes)
+        await aggregate._ids.fetch(calls, stream, rules.types, id)
+        # Nothing is awaited from here on, so concurrent tasks may share the effects.
+        stored = aggregate.revision
+        rules.apply_pending(aggregate, effects)
+        aggregate.duplicate = aggregate._ids.has(stream, attributes)
         if aggregate.duplicate:
             return aggregate
-        is_due = rules.snapshots and aggregate.revision >= aggregate._saved + _SNAPSHOT_EVERY
+        is_due = rules.snapshots and aggregate.revision == stored and stored >= aggregate._saved + _SNAPSHOT_EVERY
         snapshot = rules.encode_snapshot(aggregate) if is_due else None
-        if rules.decide(aggregate, commands, attributes) and snapshot:  # the appends' condition protects the snapshot
-            aggregate.effects.append(Put(stream, snapshot, rules.snapshots))
+        if rules.decide(aggregate, command, attributes) and snapshot:  # the appends' condition protects the snapshot
+            aggregate._writes.append(Put(stream, snapshot, rules.snapshots))
+        effects.extend(aggregate._writes)
         return aggregate
 
 
@@ -129,11 +138,11 @@ class Scenario(Generic[In, E]):
     def __init__(self, rules: Rules[Any], past: Sequence[E]) -> None:
         self._rules, self._past = rules, past
 
-    def when(self, *commands: In) -> list[E]:
-        """Returns the events of the commands. It also raises if an event or a snapshot could not be stored."""
+    def when(self, command: In) -> list[E]:
+        """Returns the events of a command. It also raises if an event or a snapshot could not be stored."""
         aggregate = self._rules.new_aggregate("test")
         self._rules.add(aggregate, self._past, {})
-        events = self._rules.decide(aggregate, commands, {})
+        events = self._rules.decide(aggregate, command, {})
         if self._rules.snapshots:
             self._rules.encode_snapshot(aggregate)
         return events
@@ -145,10 +154,3 @@ def _run(client: object, call: Callable[[Calls], Awaitable[T]]) -> T | Awaitable
     if isinstance(client, AsyncClient):
         return call(client)
     raise TypeError(f"the client of a decider is {client!r:.80}: pass an edri.Client or an edri.AsyncClient")
-
-
-async def _commit(calls: Calls, aggregate: Aggregate[S]) -> Aggregate[S]:
-    if aggregate.effects:
-        aggregate.position = await calls.commit(*aggregate.effects)
-        aggregate.effects = []
-    return aggregate

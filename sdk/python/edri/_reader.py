@@ -20,9 +20,9 @@ from ._http import Response
 from ._io import Receiver
 from ._json import from_json
 from ._older_nodes import skip_older_node
+from ._read_warnings import warn_of_read
 from ._transport import Attempt, Transport, Tries
 from ._values import Batch, Message, Recorded
-from ._warnings import warn
 
 # A node sends a cursor this often, even without events.
 _PROGRESS_SECONDS = 5
@@ -52,6 +52,7 @@ async def read_batches(
     whole: bool = True,
     receiver: Receiver | None = None,
     stopping: Callable[[], bool] = lambda: False,
+    on_mark: Callable[[str, Message], None] = warn_of_read,
 ) -> AsyncGenerator[Batch, None]:
     """whole keeps the events that were appended after the read began: the batch's cursor has passed them."""
     timeout = math.inf if query.get("follow") else transport.timeout
@@ -70,7 +71,7 @@ async def read_batches(
                         transport.epochs.saw_empty_read(attempt.epoch, query.get("stream", ""))
                     first = False
                     with Following(transport.declaration):
-                        _warn_of_read(query.get("stream") or "the history", mark)
+                        on_mark(query.get("stream") or "the history", mark)
                     for event in events:
                         reached = _place(query, event.position)
                         transport.epochs.saw(attempt.epoch, stream_name(event.stream), event.revision)
@@ -86,13 +87,6 @@ async def read_batches(
         except Error as error:
             if limit != 0 and reached < goal:
                 await transport.back_off(tries, skip_older_node(transport, tries, error))
-
-
-def _warn_of_read(name: str, mark: Message) -> None:
-    if warning := mark.get("warning"):
-        warn("deleted-events", f"read of {name}: {warning}")
-    for warning in mark.get("where_warnings", []):
-        warn("doubtful-where", f"read of {name}: {warning}")
 
 
 def _path(parameters: Message) -> str:

@@ -31,15 +31,15 @@ class WithoutNode(unittest.TestCase):
     def test_given_when_then(self):
         events = accounts.given(Deposited(5000)).when(Withdraw(2000))
         assert events == [Withdrawn(2000)]
-        self.assertRaisesRegex(ValueError, "only 30", accounts.given(Deposited(50)).when, Withdraw(20), Withdraw(31))
+        self.assertRaisesRegex(ValueError, "only 30", accounts.given(Deposited(50), Withdrawn(20)).when, Withdraw(31))
 
     def test_a_scenario_finds_what_could_not_be_stored(self):
-        self.assertRaisesRegex(TypeError, "add the class", accounts.given(CardPaid("a", 1)).when)
+        self.assertRaisesRegex(TypeError, "add the class", accounts.given(CardPaid("a", 1)).when, Withdraw(0))
         self.assertRaisesRegex(TypeError, "same type", edri.Decider, Account, evolve, decide, [Deposited, Deposited])
         forgetful = edri.Decider(Account, evolve, lambda *_: None, EVENTS)
         self.assertRaisesRegex(TypeError, "return a list", forgetful.given().when, Withdraw(1))
-        lossy = edri.Decider(dict, lambda state, event: {"last": event}, decide, EVENTS, snapshots="b")
-        self.assertRaisesRegex(Exception, "snapshot", lossy.given(Deposited(1)).when)
+        lossy = edri.Decider(dict, lambda state, event: {"last": event}, lambda *_: [], EVENTS, snapshots="b")
+        self.assertRaisesRegex(Exception, "snapshot", lossy.given(Deposited(1)).when, Withdraw(0))
 
 
 class Accounts(AppCase):
@@ -66,11 +66,11 @@ class Accounts(AppCase):
         subprocess.run(purge, env=env, check=True, capture_output=True)
 
     async def test_concurrent_withdrawals_take_only_the_money_that_is_there(self):
-        calls = [accounts.execute(self.aio, self.name, Withdraw(10), Withdraw(20)) for _ in range(4)]
-        calls += [asyncio.to_thread(accounts.execute, self.client, self.name, Withdraw(10), Withdraw(20)) for _ in range(4)]
+        calls = [accounts.execute(self.aio, self.name, Withdraw(30)) for _ in range(4)]
+        calls += [asyncio.to_thread(accounts.execute, self.client, self.name, Withdraw(30)) for _ in range(4)]
         outcomes = await asyncio.gather(*calls, return_exceptions=True)
         self.assertEqual(sorted(type(each).__name__ for each in outcomes), ["Aggregate"] * 3 + ["ValueError"] * 5)
-        self.has(10, 7)
+        self.has(10, 4)
 
     def test_a_command_with_an_id_takes_effect_once(self):
         client = self.client
@@ -93,7 +93,8 @@ class Accounts(AppCase):
         self.has(40, 2)
 
     def test_a_repeat_loses_against_a_commit_that_was_on_its_way(self):
-        sent = accounts.prepare(self.client, self.name, Withdraw(10), id="a").effects
+        sent = []
+        accounts.prepare(self.client, sent, self.name, Withdraw(10), id="a")
 
         def decide_late(account, command):
             self.client.commit(*sent)
@@ -184,13 +185,29 @@ class Accounts(AppCase):
         client._transport.timeout = 300
         self.assertEqual(accounts.execute(client, self.name, Withdraw(9)).state, Account(90))
 
+    async def test_a_command_sees_the_events_that_are_in_the_effects(self):
+        def prepare(cents, id=""):
+            return accounts.prepare(self.aio, effects, self.name, Withdraw(cents), id=id)
+
+        self.fill(100)
+        effects = [edri.Append(self.name + "/other", Deposited(7)), edri.Append(self.name, Deposited(5))]
+        outcomes = await asyncio.gather(prepare(60, "a"), prepare(60, "a"), prepare(100))
+        self.assertEqual(sum(each.duplicate for each in outcomes), 1)
+        with self.assertRaisesRegex(ValueError, "only 45"):
+            await prepare(46)
+        await self.aio.commit(*effects)
+        self.has(45, 104)
+        with self.fails("revision_conflict"):
+            await prepare(1)
+
     async def test_a_handler_commits_its_events_with_the_acknowledgement(self):
         app, client = self.app, self.aio
 
         @app.handler("cards", ordering_key="stream", concurrency=8)
         async def pay(paid: CardPaid):
-            account = await accounts.prepare(client, paid.account, Withdraw(paid.cents))
-            return account.effects
+            effects = []
+            await accounts.prepare(client, effects, paid.account, Withdraw(paid.cents))
+            return effects
 
         await self.serve()
         for _ in range(5):
@@ -200,10 +217,12 @@ class Accounts(AppCase):
 
     async def test_a_conflict_fails_the_attempt_of_a_handler_or_a_step(self):
         def effects(attempt):
-            account = accounts.prepare(self.client, self.name, Withdraw(10), Withdraw(20))
+            writes = []
+            for cents in (10, 20):
+                accounts.prepare(self.client, writes, self.name, Withdraw(cents))
             if attempt == 1:
                 self.client.append(self.name, Deposited(1))
-            return account.effects
+            return writes
 
         @self.app.step(retry=edri.RetryPolicy(initial=0.01))
         def pay():

@@ -2,17 +2,20 @@
 
 import { Buffer } from "node:buffer";
 import type { Client } from "./client.js";
+import type { Named } from "./definitions.js";
 import { digestOf } from "./digests.js";
 import { EdriError, hasCode } from "./errors.js";
+import { settingsOf } from "./hosts.js";
 import { toJSON } from "./json.js";
-import type { Recorded } from "./types.js";
+import { readBatches } from "./reader.js";
+import type { Attributes, ReadQuery, Recorded } from "./types.js";
 
 // How many ids a snapshot keeps.
 const recentIds = 1000;
 const maxIdBytes = 255;
 
-/** Commands without an id have none of these. */
-export type CommandAttributes = Record<string, never> | { commandid: string; commanddigest: string };
+/** A command without an id has none of these. */
+export type CommandAttributes = Record<string, never> | { commandid: string; commanddigest: string; subject: string };
 
 interface CommandId {
   id: string;
@@ -25,16 +28,13 @@ export interface SavedIds {
   olderIds: number;
 }
 
-/** Returns the attributes for the events of these commands. */
-export function identify(id: string | undefined, commands: readonly { type: string }[]): CommandAttributes {
+/** Returns the attributes for the events of a command. */
+export function identify(id: string | undefined, command: { type: string }): CommandAttributes {
   if (!id) return {};
   if (Buffer.byteLength(id) > maxIdBytes) throw new EdriError("invalid", `the id of a command is longer than ${maxIdBytes} bytes`);
-  const pairs = commands.map((command) => {
-    if (typeof command?.type !== "string") throw new TypeError("a command has no type: pass an object with the member type");
-    const { type, ...fields } = command;
-    return [type, fields];
-  });
-  return { commandid: id, commanddigest: digest(pairs) };
+  if (typeof command?.type !== "string") throw new TypeError("a command has no type: pass an object with the member type");
+  const { type, ...fields } = command;
+  return { commandid: id, commanddigest: digest([type, fields]), subject: id };
 }
 
 /** Does not depend on the order of an object's members, or on the language that wrote the value. */
@@ -50,9 +50,9 @@ export class CommandIds {
     private readonly older = 0,
   ) {}
 
-  note(event: Recorded): void {
-    const { commandid } = event.attributes;
-    if (commandid !== undefined && commandid !== this.recent.at(-1)?.id) this.recent.push(idOf(event));
+  note(attributes: Attributes, position: number): void {
+    const { commandid } = attributes;
+    if (commandid !== undefined && commandid !== this.recent.at(-1)?.id) this.recent.push(idOf(attributes, position));
   }
 
   /** Returns the ids for a snapshot. */
@@ -61,10 +61,10 @@ export class CommandIds {
     return { ids: this.recent.slice(-recentIds), olderIds: this.older || firstDropped };
   }
 
-  /** Reports whether commands have taken effect. Throws if other commands have used their id. */
-  async has(client: Client, stream: string, { commandid: id, commanddigest }: CommandAttributes): Promise<boolean> {
+  /** Reports whether a command has taken effect. Throws if another command has used its id. */
+  async has(client: Client, stream: string, types: readonly Named[], { commandid: id, commanddigest }: CommandAttributes): Promise<boolean> {
     if (!id) return false;
-    const found = this.recent.find((each) => each.id === id) ?? (await this.#findOlder(client, stream, id));
+    const found = this.recent.find((each) => each.id === id) ?? (await this.#findOlder(client, stream, types, id));
     if (found && found.digest !== commanddigest) {
       const conflict = `another command with the id "${id}" has taken effect in stream "${stream}"`;
       throw new EdriError("id_conflict", conflict, undefined, found.position);
@@ -72,20 +72,30 @@ export class CommandIds {
     return found !== undefined;
   }
 
-  /** Lets the node search for an id that is older than the recent ones. */
-  async #findOlder(client: Client, stream: string, id: string): Promise<CommandId | undefined> {
+  /** Asks the node's index of subjects for an id that is older than the recent ones. */
+  async #findOlder(client: Client, stream: string, own: readonly Named[], id: string): Promise<CommandId | undefined> {
     if (!this.older) return undefined;
-    const where = `ext.commandid = "${id.replace(/[\\"]/g, "\\$&")}"`;
-    try {
-      for await (const event of client.read({ stream, start: this.older, where, limit: 1 })) return idOf(event);
-    } catch (error) {
-      if (!hasCode(error, "compacted")) throw error;
-      throw new EdriError("compacted", `stream "${stream}" has lost events with old ids, so command "${id}" may have taken effect already`);
+    // A retention rule for other types has deleted no id.
+    for (const types of [undefined, own]) {
+      const warnings: string[] = [];
+      try {
+        for await (const { attributes, position } of readQuietly(client, { stream, subject: id, start: this.older, types }, warnings))
+          if (attributes.commandid === id) return idOf(attributes, position);
+        if (!warnings.length) return undefined;
+      } catch (error) {
+        if (!hasCode(error, "compacted")) throw error;
+      }
     }
-    return undefined;
+    throw new EdriError("compacted", `stream "${stream}" may have lost events with old ids, so command "${id}" may have taken effect already`);
   }
 }
 
-function idOf({ attributes, position }: Recorded): CommandId {
+/** Collects the node's warnings about deleted events, instead of logging them. */
+export async function* readQuietly(client: Client, query: ReadQuery, warnings: string[] = []): AsyncGenerator<Recorded, void> {
+  const batches = readBatches(settingsOf(client).transport, query, false, true, (warning) => warnings.push(warning));
+  for await (const { events } of batches) yield* events;
+}
+
+function idOf(attributes: Attributes, position: number): CommandId {
   return { id: String(attributes.commandid), digest: String(attributes.commanddigest ?? ""), position };
 }

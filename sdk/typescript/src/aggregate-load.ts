@@ -1,6 +1,7 @@
 // Reads the snapshot of a stream, and the events after it.
 
 import type { AggregateEvent, Loaded, Snapshot } from "./aggregate.js";
+import { readQuietly } from "./aggregate-ids.js";
 import type { Client } from "./client.js";
 import { EdriError, hasCode } from "./errors.js";
 import { settingsOf } from "./hosts.js";
@@ -21,12 +22,12 @@ export async function load<State, Command, Event extends AggregateEvent>(
 
   /** Applies the events that follow the aggregate's revision, up to the first gap. */
   const read = async (start: number) => {
-    for await (const event of client.read({ stream, start })) {
+    for await (const event of readQuietly(client, { stream, start })) {
       if (event.revision > aggregate.revision + 1) return;
       if (event.revision <= aggregate.revision) continue;
       await aggregate.apply(event.type, event.data);
       aggregate.position = event.position;
-      aggregate.ids.note(event);
+      aggregate.ids.note(event.attributes, event.position);
     }
   };
 

@@ -5,8 +5,9 @@ import { type CommandAttributes, CommandIds, digest, type SavedIds } from "./agg
 import { type Defined, nameOf, parse } from "./definitions.js";
 import { describe, EdriError } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
-import type { Op } from "./types.js";
+import type { Effect, Op } from "./types.js";
 import { unsendable } from "./unsendable.js";
+import type { Write } from "./workflow.js";
 
 /** An event as a decider sees it. */
 export interface AggregateEvent {
@@ -46,7 +47,7 @@ export class Loaded<State, Command, Event extends AggregateEvent> {
   saved = 0;
   ids = new CommandIds();
   /** These writes are decided, and not yet committed. */
-  readonly effects: Extract<Op, { op: "append" | "put" }>[] = [];
+  readonly effects: Op[] = [];
 
   constructor(
     readonly options: DeciderOptions<State, Command, Event>,
@@ -56,25 +57,35 @@ export class Loaded<State, Command, Event extends AggregateEvent> {
   }
 
   result() {
-    const { state, revision, position, effects } = this;
-    return { state, revision, position, effects, duplicate: false };
+    const { state, revision, position } = this;
+    return { state, revision, position, duplicate: false };
   }
 
-  /** Adds the events of the commands, and returns them. */
-  async decide(commands: readonly Command[], attributes: CommandAttributes): Promise<Event[]> {
-    const decided: Event[] = [];
-    for (const command of commands) {
-      const events = this.options.decide(this.state, command);
-      if (!Array.isArray(events)) throw new TypeError(`decide has returned ${describe(events)}: return an array of events`);
-      await this.add(events, attributes);
-      decided.push(...events);
+  /** Applies the events that a handler or a step has already added to the stream. */
+  async applyPending(effects: readonly (Effect | Write)[]): Promise<void> {
+    for (const effect of effects) {
+      if (effect.op !== "append" || effect.stream !== this.stream) continue;
+      if (typeof effect.expected === "number" && effect.expected !== this.revision)
+        throw new EdriError("revision_conflict", `stream "${this.stream}" is at revision ${this.revision}, expected ${effect.expected}`);
+      await this.apply(effect.event.type, copy(effect.event.data));
+      this.ids.note(effect.event.attributes ?? {}, 0);
     }
-    return decided;
+  }
+
+  /** Adds the events of a command, and returns them. */
+  async decide(command: Command, attributes: CommandAttributes): Promise<Event[]> {
+    const events = this.options.decide(this.state, command);
+    if (!Array.isArray(events)) throw new TypeError(`decide has returned ${describe(events)}: return an array of events`);
+    await this.add(events, attributes);
+    return events;
   }
 
   /** Applies new events as a later load will see them. So no event is stored that a load would fail on. */
   async add(events: readonly Event[], attributes: CommandAttributes): Promise<void> {
-    for (const { type, data } of events) {
+    for (const event of events) {
+      const { type, data } = event;
+      const lost = Object.keys(event).find((name) => !["type", "data", "schema"].includes(name)); // an eventType adds its schema
+      if (lost) throw new TypeError(`the member ${lost} of event "${type}" would not be stored: move it into the member data`);
       this.effects.push({ op: "append", stream: this.stream, expected: this.revision, event: { type, data: copy(data), attributes } });
       await this.apply(type, copy(data));
     }

@@ -11,12 +11,16 @@ import { settingsOf } from "./hosts.js";
 import * as rules from "./options.js";
 import { callback, checked, condition, listOf, nonEmpty, optional, shape, text } from "./rules.js";
 import { Tries } from "./tries.js";
-import type { Op } from "./types.js";
+import type { Effect, Op } from "./types.js";
+import type { Write } from "./workflow.js";
 
 const snapshotEvery = 100;
 const maxPauseMs = 250;
 
-/** The result of the events of a stream, including those of the commands that were just decided. */
+// The last call of prepare for each array of effects.
+const preparing = new WeakMap<object, Promise<unknown>>();
+
+/** The result of the events of a stream, including those of the command that was just decided. */
 export interface Aggregate<State> {
   /** The state after the last event. */
   state: State;
@@ -24,43 +28,40 @@ export interface Aggregate<State> {
   revision: number;
   /** A position that includes all stored events of the aggregate, as for waitHandled. */
   position: number;
-  /** The commands were not decided, because their id had already taken effect. */
+  /** The command was not decided, because its id had already taken effect. */
   duplicate: boolean;
-  /** After prepare: the writes for a handler to return, or for a step to commit. */
-  effects: Extract<Op, { op: "append" | "put" }>[];
 }
 
 export interface CommandOptions {
   /**
-   * Commands with an id take effect once in their stream, so you may repeat the call after any error.
-   * The same id with other commands fails with "id_conflict". An id that has led to no events is not stored.
+   * A command with an id takes effect once in its stream, so you may repeat the call after any error.
+   * The same id with another command fails with "id_conflict". An id that has led to no events is not stored.
    */
   id?: string;
 }
-
-type Deciding<State, Command> = (
-  client: Client,
-  stream: string,
-  commands: Command | readonly Command[],
-  options?: CommandOptions,
-) => Promise<Aggregate<State>>;
 
 /** The rules of one kind of aggregate, such as a bank account. */
 export interface Decider<State, Command, Event> {
   /** Returns an aggregate with all acknowledged events. Fails with "compacted" if an event that it needs was deleted. */
   readonly load: (client: Client, stream: string) => Promise<Aggregate<State>>;
   /**
-   * Decides the commands in order, and appends all their events or none.
+   * Decides a command, and appends all its events or none.
    * After a conflict with another writer it starts again, until the client's timeout.
    */
-  readonly execute: Deciding<State, Command>;
+  readonly execute: (client: Client, stream: string, command: Command, options?: CommandOptions) => Promise<Aggregate<State>>;
   /**
-   * Decides like execute, but commits nothing. A handler or a step commits the result's effects.
-   * A conflict then fails the attempt. Pass all commands for one stream in one call.
+   * Decides like execute, but only adds the writes to effects. A handler returns that array, and a step commits it.
+   * A conflict then fails the attempt. The state includes the stream's events that are already in the array.
    */
-  readonly prepare: Deciding<State, Command>;
+  readonly prepare: (
+    client: Client,
+    effects: (Effect | Write)[],
+    stream: string,
+    command: Command,
+    options?: CommandOptions,
+  ) => Promise<Aggregate<State>>;
   /** Begins a test that needs no node. `when` returns the events, and also throws if they could not be stored. */
-  readonly given: (...events: Event[]) => { when: (...commands: Command[]) => Promise<Event[]> };
+  readonly given: (...events: Event[]) => { when: (command: Command) => Promise<Event[]> };
 }
 
 /** Defines a kind of aggregate. Each command and each event names its kind in the member `type`. */
@@ -75,22 +76,21 @@ export function decider<State, Command extends { type: string }, Event extends A
 
   const loadStream = (client: Client, stream: string) => load(client, new Loaded(options, checked(text, stream, "stream of a decider")));
 
-  const prepare: Deciding<State, Command> = async (client, stream, given, more = {}) => {
-    const commands: Command[] = [given].flat() as Command[];
+  const prepare: Decider<State, Command, Event>["prepare"] = async (client, effects, stream, command, more = {}) => {
     const { id } = checked(shape<CommandOptions>({ id: condition(nonEmpty(text)) }), more, "options of a command", settingsOf(client).judge);
-    const attributes = identify(id, commands);
-    return decide(client, await loadStream(client, stream), commands, attributes);
+    const attributes = identify(id, command);
+    return decide(client, effects, await loadStream(client, stream), command, attributes);
   };
 
   return {
-    prepare,
+    prepare: (client, effects, ...rest) => inTurn(effects, () => prepare(client, effects, ...rest)),
     load: async (client, stream) => (await loadStream(client, stream)).result(),
-    execute: (client, ...rest) => execute(client, () => prepare(client, ...rest)),
+    execute: (client, ...rest) => execute(client, (effects) => prepare(client, effects, ...rest)),
     given: (...past) => ({
-      async when(...commands) {
+      async when(command) {
         const aggregate = new Loaded(options, "test");
         await aggregate.add(past, {});
-        const events = await aggregate.decide(commands, {});
+        const events = await aggregate.decide(command, {});
         if (options.snapshots) aggregate.snapshot();
         return events;
       },
@@ -98,30 +98,41 @@ export function decider<State, Command extends { type: string }, Event extends A
   };
 }
 
-/** Decides the commands, unless their id has taken effect. */
+/** Runs the calls for one array of effects one at a time, so that each sees the events of the calls before it. */
+async function inTurn<T>(effects: unknown, call: () => Promise<T>): Promise<T> {
+  if (!Array.isArray(effects)) throw new TypeError("the second argument of prepare is not an array: pass the array of effects");
+  const turn = (preparing.get(effects) ?? Promise.resolve()).then(call, call);
+  preparing.set(effects, turn);
+  return turn;
+}
+
+/** Adds the writes of a command to the effects, unless its id has taken effect. */
 async function decide<State, Command, Event extends AggregateEvent>(
   client: Client,
+  effects: (Effect | Write)[],
   aggregate: Loaded<State, Command, Event>,
-  commands: Command[],
+  command: Command,
   attributes: CommandAttributes,
 ): Promise<Aggregate<State>> {
-  const { stream, options } = aggregate;
-  if (await aggregate.ids.has(client, stream, attributes)) return { ...aggregate.result(), duplicate: true };
-  const isDue = options.snapshots && aggregate.revision >= aggregate.saved + snapshotEvery;
+  const { stream, options, revision: stored } = aggregate;
+  await aggregate.applyPending(effects);
+  if (await aggregate.ids.has(client, stream, options.events, attributes)) return { ...aggregate.result(), duplicate: true };
+  const isDue = options.snapshots && aggregate.revision === stored && stored >= aggregate.saved + snapshotEvery;
   const snapshot = isDue ? aggregate.snapshot() : undefined;
-  const events = await aggregate.decide(commands, attributes);
+  const events = await aggregate.decide(command, attributes);
+  effects.push(...aggregate.effects);
   // The appends' condition protects the snapshot too.
-  if (snapshot && events.length) aggregate.effects.push({ op: "put", bucket: options.snapshots, key: stream, value: snapshot });
+  if (snapshot && events.length) effects.push({ op: "put", bucket: options.snapshots, key: stream, value: snapshot });
   return aggregate.result();
 }
 
-async function execute<State>(client: Client, prepare: () => Promise<Aggregate<State>>): Promise<Aggregate<State>> {
+async function execute<State>(client: Client, prepare: (effects: Op[]) => Promise<Aggregate<State>>): Promise<Aggregate<State>> {
   const tries = new Tries(settingsOf(client).transport.timeoutMs);
   for (let pauseMs = 2; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
     try {
-      const aggregate = await prepare();
-      if (!aggregate.effects.length) return aggregate;
-      return { ...aggregate, position: await client.commit(aggregate.effects), effects: [] };
+      const effects: Op[] = [];
+      const aggregate = await prepare(effects);
+      return effects.length ? { ...aggregate, position: await client.commit(effects) } : aggregate;
     } catch (error) {
       const first = (error instanceof EdriError && error.violations.get(0)) || error;
       if (!hasCode(first, "revision_conflict", "epoch_changed") || tries.leftMs === 0) throw error;

@@ -36,6 +36,7 @@ export async function* readBatches<T>(
   query: ReadQuery & Resume,
   follow: boolean,
   whole = true,
+  onWarning?: (warning: string) => void,
 ): AsyncGenerator<Batch<T>, void> {
   const { stream, streamPrefix, start, reverse, cursor, signal } = query;
   const parameters = typeParameters(transport, query);
@@ -64,7 +65,8 @@ export async function* readBatches<T>(
         if (first && stream && !events.length) transport.epochs.sawEmptyRead(options.tries.epoch, stream);
         first = false;
         const headline = `read of ${stream ?? "the history"}`;
-        if (mark.warning) warn(transport.judge, "deleted-events", mark.warning, { headline });
+        if (mark.warning && onWarning) onWarning(mark.warning);
+        else if (mark.warning) warn(transport.judge, "deleted-events", mark.warning, { headline });
         for (const warning of mark.where_warnings ?? []) warn(transport.judge, "doubtful-where", warning, { headline });
         for (const event of events) {
           reached = place(event);

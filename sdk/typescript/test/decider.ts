@@ -2,7 +2,7 @@
 import { deepEqual, rejects, throws } from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { env } from "node:process";
-import { type Client, decider, type DeciderOptions, eventType, handler, OutcomeUnknown, step, work, workflow } from "edri";
+import { type Client, decider, type DeciderOptions, eventType, handler, type Op, OutcomeUnknown, step, work, workflow, type Write } from "edri";
 import { type Account, accounts, type Change, type Withdraw } from "../examples/bank.js";
 import { type Case, control, range, test } from "./harness.js";
 
@@ -56,24 +56,26 @@ test("a scenario of a decider needs no node", async () => {
   const account = accounts.given({ type: "account.deposited.v2", data: { cents: 5000 } });
   const events = await account.when({ type: "Withdraw", cents: 2000 });
   deepEqual(events, [{ type: "account.withdrawn", data: { cents: 2000 } }]);
-  await rejects(account.when(withdraw(2000), withdraw(3001)), RangeError);
+  await rejects(account.when(withdraw(5001)), RangeError);
 });
 
 test("a scenario finds what could not be stored", async () => {
-  await rejects(counter({ events: [] }).given(deposited(1)).when(), /unknown type/);
-  await rejects(counter({ evolve: () => new Date(), snapshots: bucket }).given(deposited(1)).when(), /snapshot/);
+  await rejects(counter({ events: [] }).given(deposited(1)).when(withdraw(0)), /unknown type/);
+  await rejects(counter({ evolve: () => new Date(), snapshots: bucket }).given(deposited(1)).when(withdraw(0)), /snapshot/);
   await rejects(counter({ decide: (async () => []) as never }).given().when(withdraw(1)), /return an array/);
+  const flat = { type: "account.deposited.v2", cents: 1 } as never;
+  await rejects(counter({ decide: () => [flat] }).given().when(withdraw(1)), /cents .* would not be stored/);
   const refusing = eventType("account.deposited.v2", { "~standard": { validate: () => ({ issues: [{ message: "too much" }] }) } });
-  await rejects(counter({ events: [refusing] }).given(deposited(1)).when(), /too much/);
+  await rejects(counter({ events: [refusing] }).given(deposited(1)).when(withdraw(0)), /too much/);
   throws(() => counter({ events: [refusing, "account.deposited.v2"] }), /same type/);
 });
 
 test("concurrent withdrawals take only the money that is there", async (t) => {
   const { client, has } = await open(t);
-  const calls = range(8).map(() => accounts.execute(client, t.name, [withdraw(10), withdraw(20)]).then(() => "paid", String));
-  const refusal = "RangeError: the account has only 0 cents";
+  const calls = range(8).map(() => accounts.execute(client, t.name, withdraw(30)).then(() => "paid", String));
+  const refusal = "RangeError: the account has only 10 cents";
   deepEqual((await Promise.all(calls)).sort(), [...range(5).map(() => refusal), "paid", "paid", "paid"]);
-  await has(10, 7);
+  await has(10, 4);
 });
 
 test("a command with an id takes effect once", async (t) => {
@@ -100,9 +102,10 @@ test("the repeat of a command after an unknown outcome has no effect", async (t)
 
 test("the repeat of a command loses against a commit that was on its way", async (t) => {
   const { client, take, has } = await open(t);
-  const sent = await accounts.prepare(client, t.name, withdraw(10), { id: "a" });
+  const sent: Op[] = [];
+  await accounts.prepare(client, sent, t.name, withdraw(10), { id: "a" });
   const commit = client.commit.bind(client);
-  client.commit = (ops) => commit(sent.effects).then(() => commit(ops));
+  client.commit = (ops) => commit(sent).then(() => commit(ops));
   deepEqual((await take(10, "a")).duplicate, true);
   await has(90, 2);
 });
@@ -175,11 +178,26 @@ test("a new history is never added to an old snapshot", async (t) => {
   deepEqual((await accounts.execute(client, t.name, withdraw(9))).state satisfies Account, { balance: 90 });
 });
 
+test("a command sees the events that are in the effects", async (t) => {
+  const { client, has } = await open(t);
+  await fill(client, t.name, 100);
+  const effects: Op[] = [t.out, t.name].map((stream) => ({ op: "append", stream, event: deposited(5) }));
+  const prepare = (cents: number, id?: string) => accounts.prepare(client, effects, t.name, withdraw(cents), id ? { id } : {});
+  const outcomes = await Promise.all([prepare(60, "a"), prepare(60, "a"), prepare(100)]);
+  deepEqual(outcomes.map((each) => each.duplicate), [false, true, false]);
+  await rejects(prepare(46), /only 45/);
+  await client.commit(effects);
+  await has(45, 104);
+  await rejects(prepare(1), { code: "revision_conflict" });
+});
+
 test("a handler commits a decider's events with the acknowledgement", async (t) => {
   const { client, has } = await open(t);
   const cardPaid = eventType<{ account: string; cents: number }>("card.paid");
   const cards = handler("cards", { orderingKey: "stream", concurrency: 8 }).on(cardPaid, async ({ account, cents }) => {
-    return (await accounts.prepare(client, account, { type: "Withdraw", cents })).effects;
+    const effects: Write[] = [];
+    await accounts.prepare(client, effects, account, { type: "Withdraw", cents });
+    return effects;
   });
   await serve(t, { handlers: [cards] });
   await client.commit(range(5).map(() => ({ op: "append", stream: t.out, event: cardPaid({ account: t.name, cents: 10 }) })));
@@ -190,9 +208,10 @@ test("a handler commits a decider's events with the acknowledgement", async (t) 
 test("a decider's conflict fails the attempt of a handler or a step", async (t) => {
   const { client, has } = await open(t);
   const effects = async (attempt: number) => {
-    const account = await accounts.prepare(client, t.name, [withdraw(10), withdraw(20)]);
+    const writes: Write[] = [];
+    for (const cents of [10, 20]) await accounts.prepare(client, writes, t.name, withdraw(cents));
     if (attempt === 1) await client.append(t.name, deposited(1));
-    return account.effects;
+    return writes;
   };
   await t.consume(({ attempt }) => effects(attempt));
   await client.waitHandled(t.name, (await client.append(t.out, t.event())).position);
