@@ -85,13 +85,15 @@ class Decider(Generic[S, In, E]):
     def prepare(
         self, client: AsyncClient, effects: list[Any], stream: str, command: In, *, id: str = ""
     ) -> Coroutine[Any, Any, Aggregate[S]]: ...
-    def prepare(self, client: Any, effects: list[Any], stream: str, command: In, *, id: str = "") -> Any:
+    def prepare(self, client: Any, effects: Any, stream: str, command: In, *, id: str = "") -> Any:
         """Decides like execute, but only adds the writes to effects. A handler returns that list, and a step commits it.
 
         A conflict then fails the attempt. The state includes the stream's events that are already in the list.
 
         See Decider.execute for the options.
         """
+        if not isinstance(effects, list):
+            raise TypeError(f"effects of prepare is {effects!r:.80}: pass the list that your handler returns")
         return _run(client, lambda calls: self._prepare(calls, effects, stream, command, id))
 
     def given(self, *events: Any) -> Scenario[In, E]:

@@ -189,6 +189,7 @@ class Accounts(AppCase):
         def prepare(cents, id=""):
             return accounts.prepare(self.aio, effects, self.name, Withdraw(cents), id=id)
 
+        self.assertRaisesRegex(TypeError, "pass the list", accounts.prepare, self.aio, (), self.name, Withdraw(1))
         self.fill(100)
         effects = [edri.Append(self.name + "/other", Deposited(7)), edri.Append(self.name, Deposited(5))]
         outcomes = await asyncio.gather(prepare(60, "a"), prepare(60, "a"), prepare(100))
