@@ -50,27 +50,31 @@ func (a *archiving) uploadRest(ctx context.Context) (why string) {
 	if uploaded == math.MaxUint64 { // nothing waits for an upload, and the status says why
 		return "this cluster does not write to the archive"
 	}
-	if r.State() != raft.Leader && a.hasWritesAfter(uploaded, r.LastIndex()) {
+	if a.hasWritesAfter(uploaded, r.LastIndex()) {
 		return a.doubt("the node cannot tell whether they were committed", "start a majority of the nodes")
 	}
 	return ""
 }
 
-// doubt logs why the node cannot tell whether the archive has all of its writes, and returns that reason.
+// doubt logs why the node cannot tell whether the archive has all of its writes, and returns the reason with its remedy.
 func (a *archiving) doubt(why, remedy string) string {
 	a.logger.Warn(fmt.Sprintf("%v, since %s; keep the data directory, and %s to upload them", ErrUnarchived, why, remedy))
-	return why
+	return fmt.Sprintf("%s; %s to upload them", why, remedy)
 }
 
-// hearsLeader waits up to contactPatience for a call from another node that leads.
+// hearsLeader reports whether another node leads. It waits up to contactPatience until some leader has committed a
+// command of its term. Before that, a new leader cannot tell which writes were committed, and may need this node for its
+// majority.
 func (a *archiving) hearsLeader(r *raft.Raft) bool {
-	for began := time.Now(); r.State() == raft.Follower && time.Since(began) < contactPatience; {
-		if a.knowsLeader() && r.LastContact().After(began) {
+	began := time.Now()
+	heard := func() bool { return r.State() == raft.Follower && a.knowsLeader() && r.LastContact().After(began) }
+	for !a.leads() && time.Since(began) < contactPatience {
+		if heard() && a.progress.lastTerm() == r.CurrentTerm() {
 			return true
 		}
 		time.Sleep(contactPatience / 50)
 	}
-	return false
+	return heard()
 }
 
 // hasWritesAfter reports whether the Raft log may have an acknowledged write in the index range (after, last].
@@ -78,12 +82,20 @@ func (a *archiving) hearsLeader(r *raft.Raft) bool {
 // Entries that this node proposed as the leader do not count. The node acknowledged them only after applying them, and
 // the caller has already uploaded all applied entries.
 func (a *archiving) hasWritesAfter(after, last uint64) bool {
+	led := max(a.leadsIn(), a.uploads.LedIn())
 	for index := last; index > after; index-- {
 		var entry raft.Log
 		err := a.files.log.GetLog(index, &entry)
-		if err != nil || entry.Type == raft.LogCommand && entry.Term != a.uploads.LedIn() {
+		if err != nil || entry.Type == raft.LogCommand && entry.Term != led && !a.beginsTerm(index) {
 			return true
 		}
 	}
 	return false
+}
+
+// beginsTerm reports whether the command at an index follows the no-op that Raft writes for each new leader. Such a
+// command has no client's write, because a leader proposes nothing else until it is applied; see leader.establish.
+func (a *archiving) beginsTerm(index uint64) bool {
+	var before raft.Log
+	return a.files.log.GetLog(index-1, &before) == nil && before.Type == raft.LogNoop
 }

@@ -4,9 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
@@ -180,14 +184,92 @@ func TestANodeWhoseArchiveMustFinishFailsUnlessItsWritesAreSafe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withUnarchivedWrites(t, func(c *stoppingCluster) {
 				tt.before(c)
-				node := c.node(c.first)
-				node.SetArchiveMustFinish()
-				c.forget(c.first)
-				if err := node.Close(c.Context()); errors.Is(err, consensus.ErrUnarchived) != tt.fails || err != nil && !tt.fails {
+				if err := c.mustFinish(c.first); errors.Is(err, consensus.ErrUnarchived) != tt.fails || err != nil && !tt.fails {
 					c.Errorf("the node stopped with %v", err)
 				}
 				c.bucket.heal()
 			})
 		})
 	}
+}
+
+// mustFinish stops a node whose archive must finish.
+func (c *stoppingCluster) mustFinish(name string) error {
+	node := c.node(name)
+	node.SetArchiveMustFinish()
+	c.forget(name)
+	return node.Close(c.Context())
+}
+
+// leaveOneFollower stops the other follower, and returns the one to which the leader will hand over.
+func (c *stoppingCluster) leaveOneFollower() string {
+	followers := c.others(c.first)
+	c.check(c.mustFinish(followers[0]))
+	time.Sleep(time.Second) // of the simulated clock; the leader notices the stop
+	return followers[1]
+}
+
+// writeUntold makes a write that the followers store, but of whose commit the leader does not tell them. The entries of
+// the next leader get lost for as long as lost returns true.
+func (c *stoppingCluster) writeUntold(lost func() bool) {
+	_, told := c.node(c.first).LogRange()
+	c.net.setDrop(func(from, _ string, req *raft.AppendEntriesRequest) bool {
+		if from == c.first {
+			return req.LeaderCommitIndex > told
+		}
+		return len(req.Entries) > 0 && lost()
+	})
+	c.write(1)
+	c.want = c.history(c.first)
+}
+
+func TestAStopWithEachLeaderFirstFinishesTheArchive(t *testing.T) {
+	for _, gap := range []time.Duration{0, 300 * time.Millisecond, time.Second} {
+		t.Run(gap.String(), func(t *testing.T) {
+			withUnarchivedWrites(t, func(c *stoppingCluster) {
+				for left := slices.Clone(c.names); len(left) > 0; time.Sleep(gap) {
+					next := max(0, slices.Index(left, c.leader()))
+					c.check(c.mustFinish(left[next]))
+					left = slices.Delete(left, next, next+1)
+				}
+				c.expectRestore(0, c.want)
+			})
+		})
+	}
+}
+
+func TestTheFirstCommandOfALeaderIsNoWriteThatTheArchiveLacks(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		last := c.leaveOneFollower()
+		c.net.setDrop(func(from, _ string, req *raft.AppendEntriesRequest) bool { return from == last && len(req.Entries) > 0 })
+		c.check(c.mustFinish(c.first))
+		time.Sleep(3 * time.Second) // of the simulated clock; the new leader steps down
+		c.check(c.mustFinish(last))
+		c.expectRestore(0, c.want)
+	})
+}
+
+func TestAStoppingLeaderStaysUntilItsSuccessorKnowsWhatWasCommitted(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		last := c.leaveOneFollower()
+		slowUntil := sync.OnceValue(func() time.Time { return time.Now().Add(130 * time.Millisecond) })
+		c.writeUntold(func() bool { return time.Now().Before(slowUntil()) })
+		c.check(c.mustFinish(c.first))
+		time.Sleep(3 * time.Second) // of the simulated clock; the new leader steps down
+		c.check(c.mustFinish(last))
+		c.expectRestore(0, c.want)
+	})
+}
+
+func TestALeaderThatHasCommittedNothingDoubtsTheWritesOfItsPredecessor(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		last := c.leaveOneFollower()
+		c.writeUntold(func() bool { return true })
+		c.check(c.node(c.first).TransferTo(c.node(last)))
+		time.Sleep(100 * time.Millisecond) // of the simulated clock; the election ends
+		c.net.refuseTransfers()
+		if err := c.mustFinish(last); !errors.Is(err, consensus.ErrUnarchived) || !strings.Contains(err.Error(), "start a majority") {
+			c.Errorf("the archive ends at %d, and the node stopped with %v", c.archivedPosition(), err)
+		}
+	})
 }

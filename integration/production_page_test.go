@@ -17,9 +17,8 @@ func TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets(t *testing.T) {
 	setUp, restore := typed(threeMachines), typed("Restore after losing all disks")
 	install := slices.IndexFunc(setUp, startsWith("on n1 'install "))
 	start := slices.IndexFunc(setUp, startsWith("on n1 'systemctl "))
-	wipe := slices.IndexFunc(restore, startsWith("on n1 'rm "))
 	disaster := slices.IndexFunc(restore, startsWith("on n1 'edri restore "))
-	if install < 0 || start < install || wipe < 0 || disaster < wipe {
+	if install < 0 || start < install || disaster < 0 {
 		t.Fatal("the page has other commands than this test expects")
 	}
 	installSecrets := slices.Concat([]string{
@@ -40,7 +39,7 @@ func TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets(t *testing.T) {
 			"! grep -rlF -e AGE-SECRET-KEY -e 'PRIVATE KEY' -f shop.token -f ann.token hosts/*/lib /mnt/backup",
 			order + "last-order", // only the stop takes it to the archive in time
 		},
-		leaderLast(restore[:wipe]), restore[wipe:disaster],
+		restore[:disaster],
 		[]string{
 			"! grep -rl -e first-order -e last-order hosts/*/lib /mnt/backup",
 			"cp hosts/n1/etc/edri.yaml n1.yaml && cp hosts/n2/etc/edri.yaml n2.yaml && cp hosts/n3/etc/edri.yaml n3.yaml",
