@@ -65,7 +65,7 @@ func TestTheAuditShowsTheRiskThatEndedAPause(t *testing.T) {
 	bank.deploy(r, "pay:ann pay:cy", losesAnswerFor(""))
 	r.says(exitOK, "workflow retry p")
 	r.awaits(exitOK, "workflow show p", "--accept repeat")
-	r.says(exitOK, "workflow retry p --accept repeat"+ann)
+	r.says(exitOK, "workflow retry p --accept repeat,replaced"+ann) // it has only the first
 	r.prints("audit --actor token/ann --consistency linearizable", `.* edri.control.risks_accepted +{"run":"p/\d+","risks":\["repeat"\]}`)
 }
 

@@ -86,7 +86,7 @@ func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
 		return nil, err
 	}
 	rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
-	return changed(r), auditRisks(x.tx, r, o.Accepted())
+	return changed(r), auditRisks(x.tx, r, o.Accepted()&workflows.RiskRepeat) // ending a pause has no other risk
 }
 
 // setNote stores the note that explains a run's state, such as the reason for a pause.
