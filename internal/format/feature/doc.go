@@ -290,8 +290,6 @@ const (
 	// SafeDeploys lets a history record how far its code has come, and adds a person's answers about changed calls.
 	// It also lets a worker refuse an outdated notice of a lost worker.
 	SafeDeploys = 7
-	// PausesFreePermits makes a run that a failure or changed code pauses give up the permits that its steps cannot use.
-	PausesFreePermits = 7
 	// SettledEndings adds the grace period of a run, the default close policy, and a child's wait for its id.
 	SettledEndings = 7
 	// TunnelRestarts lets the handler of a kept tunnel take back the replies of an earlier attempt.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/changes"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -72,10 +71,7 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 	}
 	err = x.setPaused(r, workflows.KindPaused, true, reason, details)
 	r.Set(rows.FlagBlocked, true)
-	if err != nil || x.tx.Feature() < feature.PausesFreePermits {
-		return err
-	}
-	return x.freePermits(r, reason)
+	return err
 }
 
 // changedCalls returns the calls about which the details of a pause ask.
