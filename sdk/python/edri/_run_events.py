@@ -7,43 +7,57 @@ from typing import Any, ClassVar, Literal, cast, get_args
 from urllib.parse import unquote
 
 from ._errors import Failure
+from ._options import checked
 from ._values import Recorded, Run
 
 _PREFIX = "edri.workflow."
 
 _Open = Literal["started", "reset", "paused", "resumed"]
 _Ended = Literal["completed", "failed", "canceled", "terminated", "timed_out", "continued"]
+_NO_RUN: Run[Any] = Run("")
 
 
+@checked
 @dataclass(frozen=True)
 class RunEvent:
     """An event that begins, pauses, resumes or ends a run. Each one gives the run's whole status.
 
     A handler whose first parameter has this class gets the events of all runs, in order for each run id.
+    A unit test of such a handler builds an event with only the fields that it needs.
     """
 
     TYPES: ClassVar[tuple[str, ...]] = tuple(_PREFIX + kind for kind in get_args(_Open) + get_args(_Ended))
     """The types of these events."""
 
-    kind: _Open | _Ended
-    workflow: str
-    run: Run[Any]
-    status: Literal["running"] | _Ended
-    """The run's status after the event. A paused run is "running"."""
-    paused: bool
-    blocked: bool
+    kind: Literal[
+        "started", "reset", "paused", "resumed", "completed", "failed", "canceled", "terminated", "timed_out", "continued"
+    ] = "started"
+    workflow: str = ""
+    run: Run[Any] = _NO_RUN
+    blocked: bool = False
     """True if a failure or changed code has paused the run, and False if a person has paused it."""
-    reason: str
+    reason: str = ""
     """Why the run was paused, resumed, reset, terminated or timed out. It may be empty."""
-    previous: int
+    previous: int = 0
     """The number of the run that this run continues, retries or resets, or 0. It is set in the first event."""
-    input: Any
+    input: Any = None
     """The run's input in "started", and the next run's input in "continued"."""
-    result: Any
-    error: Failure | None
+    result: Any = None
+    error: Failure | None = None
     """The error of a failed or canceled run."""
 
+    @property
+    def status(self) -> Literal["running"] | _Ended:
+        """The run's status after the event. A paused run is "running"."""
+        return "running" if self.kind in get_args(_Open) else cast(_Ended, self.kind)
+
+    @property
+    def paused(self) -> bool:
+        """True if the run is paused after the event."""
+        return self.kind == "paused"
+
     @classmethod
+    @checked
     def of(cls, event: Recorded) -> RunEvent:
         """Reads an event that has one of the TYPES. Raises ValueError for any other event."""
         if event.type not in cls.TYPES:
@@ -55,8 +69,6 @@ class RunEvent:
             kind=kind,
             workflow=unquote(event.source[len("/edri/workflows/") :]),
             run=Run(str(event.attributes["subject"]), int(event.id.partition("/")[0])),
-            status="running" if kind in get_args(_Open) else kind,
-            paused=kind == "paused",
             blocked=kind == "paused" and "details" in data,
             reason=data.get("reason", ""),
             previous=int(data.get("continues") or data.get("from") or 0),
