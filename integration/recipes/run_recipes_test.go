@@ -108,7 +108,7 @@ func agreesWithTheList(t *testing.T, r *Recipe) {
 	l.start("expired", "pay", workflows.Start{Type: "brief"})
 	l.are("expired", "")
 	l.handled("run-status")
-	r.Run("edri workflow rm dismissed && edri streams purge run/dismissed && edri retention erase")
+	r.Run("edri workflow rm dismissed && edri streams purge --stream-prefix run/dismissed && edri retention erase")
 	r.Run("python3 prune.py")
 	agrees("dismissed", "")
 }
