@@ -22,6 +22,8 @@ _NO_RUN: Run[Any] = Run("")
 class RunEvent:
     """An event that begins, pauses, resumes or ends a run. Each one gives the run's whole status.
 
+    Its kind is its type without the prefix "edri.workflow.".
+
     A handler whose first parameter has this class gets the events of all runs, in order for each run id.
     A unit test of such a handler builds an event with only the fields that it needs.
     """
@@ -33,6 +35,7 @@ class RunEvent:
         "started", "reset", "paused", "resumed", "completed", "failed", "canceled", "terminated", "timed_out", "continued"
     ] = "started"
     workflow: str = ""
+    """The name of the run's workflow."""
     run: Run[Any] = _NO_RUN
     blocked: bool = False
     """True if a failure or changed code has paused the run, and False if a person has paused it."""
@@ -43,6 +46,7 @@ class RunEvent:
     input: Any = None
     """The run's input in "started", and the next run's input in "continued"."""
     result: Any = None
+    """The result of a completed run."""
     error: Failure | None = None
     """The error of a failed or canceled run."""
 
