@@ -35,13 +35,14 @@ func TestADryRunPreviewsABulkRepairAndGivesItsCutoff(t *testing.T) {
 func TestOnlyAnEndedRunOwesARefundAndItsDismissalSaysSo(t *testing.T) {
 	slow.Test(t)
 	r := newRestorable(t)
-	consoletest.OpenShop(t, r.client(io.Discard)).Order("panic", 4)
+	consoletest.OpenShop(t, r.client(io.Discard)).Order("panic", 5)
 	if out := r.says(exitOK, "workflow failures -o jsonl", `"paused"`); strings.Contains(out, "owed") {
 		t.Errorf("a paused run owes something: %s", out)
 	}
 	r.says(exitOK, "workflow terminate --filter paused=true")
 	r.says(exitOK, "workflow dismiss order-1", "is dismissed, although a compensation is owed")
 	r.says(exitOK, `workflow dismiss --filter id="order-2"`, "is dismissed, although a compensation is owed")
+	r.says(exitOK, "workflow dismiss order-3 -o jsonl", `"is dismissed"`, "warning: the run is dismissed, although a compensation is owed")
 	r.says(exitOK, "workflow dismiss-all order --dry-run", "In 2 runs, a compensation is owed")
 	r.says(exitOK, "workflow dismiss-all order", "warning: In 2 runs, a compensation is owed", "Dismissed 2 runs")
 }

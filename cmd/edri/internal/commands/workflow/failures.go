@@ -137,7 +137,15 @@ func dismissCommand(a *app.App) *cobra.Command {
 retry or reset the run, edri warns that you are overruling a dismissal. This risk is named
 "decided". The command names any work that the run has left unfinished, such as a refund.`,
 		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
-		do:      dismissRun, needless: explain.NeedsNoDismissal, warnings: unreadSignalWarnings,
+		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
+			done, err := dismissRun(ctx, c, run, note)
+			if done == "" || a.Output == output.Text {
+				return done, err
+			}
+			a.WarnOperator("the run " + done) // Scripts compare the field done of the other formats.
+			return "", nil
+		},
+		needless: explain.NeedsNoDismissal, warnings: unreadSignalWarnings,
 	})
 }
 
