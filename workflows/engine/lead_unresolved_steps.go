@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 	"unique"
 
 	"github.com/edri-io/edri/core"
@@ -14,8 +15,13 @@ import (
 // Only the history of a failed run says at which step it has failed. A new leader must count the failures quickly, so
 // it does not read these histories. ListFailures reads them when somebody asks, and leaves the results in the index.
 
-// maxHistoriesRead is how many histories one call of ListFailures reads.
-const maxHistoriesRead = 2000
+// One call of ListFailures reads at most maxHistoriesRead histories. After minHistoriesRead, it also stops when
+// historiesTime is over, because the status of a cluster waits only briefly for the failures.
+const (
+	minHistoriesRead = 50
+	maxHistoriesRead = 2000
+	historiesTime    = 500 * time.Millisecond
+)
 
 // failurePlace says where a run has failed.
 type failurePlace struct {
@@ -58,12 +64,15 @@ func (t stepTally) read(view func() *core.View, groups []FailureGroup) map[uint6
 	v := view()
 	defer v.Close()
 	places := map[uint64]knownPlace{}
-	budget := maxHistoriesRead
+	budget, began := maxHistoriesRead, time.Now()
 	for _, g := range slices.Backward(groups) {
 		runs := t.unread[g.ID]
 		runs = runs[:min(len(runs), budget)]
 		budget -= len(runs)
 		for _, number := range runs {
+			if len(places) >= minHistoriesRead && time.Since(began) > historiesTime {
+				return places
+			}
 			step, compensated, err := repair.FailedAt(v, number)
 			if err != nil {
 				continue // The run has been deleted, or the journal is damaged, which has its own alarm.
