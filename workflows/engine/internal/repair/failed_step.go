@@ -51,7 +51,7 @@ func (p *planner) causeOfEnd(r *rows.Run) (*ending, *failedWork, error) {
 		case f.wasCanceled() || f.name == "":
 		case failedCompensations > 0:
 			failedCompensations--
-		case i >= n.quiet || strings.Contains(message, f.message):
+		case i >= n.quiet || f.message != "" && strings.Contains(message, f.message):
 			return n, &f, err
 		}
 	}
@@ -81,7 +81,7 @@ func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
 	p.plan.Summary.Compensated = p.plan.Summary.Compensated || n.compensated
 	for _, o := range all.sorted() {
 		switch {
-		case o.sort != sortStep:
+		case o.sort != sortStep && o.sort != sortRequest:
 		case marked[o.seq], len(marked) == 0 && n.compensated && cause != nil && o.seq > cause.asked:
 			p.plan.Summary.Compensations = append(p.plan.Summary.Compensations, o.name)
 		default:

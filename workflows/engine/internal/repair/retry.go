@@ -235,6 +235,7 @@ func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (
 		p.repeats("request %s; an answer from before the cluster's upgrade does not count", o.name)
 	case o.sort == sortRequest:
 		p.repeats("request %s, with the same effect id, unless it has been answered", o.name)
+		p.runsAgain(o.name, false)
 	case o.failed:
 		p.repeats("%s %s, which was refused", o.sort, o.name)
 	default: // The send succeeded, but an older release did not record the outcome.
