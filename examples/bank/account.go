@@ -24,7 +24,7 @@ var accounts = decider.Decider[Account, Withdraw, Change]{
 		if a.Balance < w.Cents {
 			return nil, fmt.Errorf("the account has only %d cents", a.Balance)
 		}
-		return []Change{Withdrawn{w.Cents}}, nil
+		return []Change{Withdrawn(w)}, nil
 	},
 	Snapshots: "accounts-1",
 }
