@@ -41,9 +41,14 @@ interface Data {
 /** The types of the events that parseRunEvent reads. */
 export const runEventTypes: readonly string[] = [...OPEN, ...ENDED].map((kind) => PREFIX + kind);
 
-/** Reads an event that has one of the runEventTypes. Throws TypeError for any other event. */
-export function parseRunEvent(event: Recorded): RunEvent {
-  if (!runEventTypes.includes(event.type)) throw new TypeError(`an event of type ${event.type} is no run event`);
+function isRunEvent(value: unknown): value is Recorded {
+  const { type, id, source, attributes } = (value ?? {}) as Partial<Recorded>;
+  return runEventTypes.includes(type ?? "") && typeof id === "string" && typeof source === "string" && !!attributes;
+}
+
+/** Reads a recorded event that has one of the runEventTypes. Throws TypeError for any other value. */
+export function parseRunEvent(event: unknown): RunEvent {
+  if (!isRunEvent(event)) throw new TypeError("this is no run event: pass a recorded event with one of the runEventTypes");
   const kind = event.type.slice(PREFIX.length) as RunEvent["kind"];
   const { reason = "", details, continues, from, input, result, error } = (event.data ?? {}) as Data;
   return {
