@@ -191,8 +191,11 @@ func (w *world) failures() (list engine.FailureList) {
 	stop := w.background(func(ctx context.Context) {
 		list, err = w.hooks.Engine.ListFailures(ctx, w.hooks.Node.View, func(string) bool { return true })
 	})
-	w.hooks.Settle()
-	synctest.Wait()
+	// The call needs two turns of the leader's loop: one lists the groups, and one stores their failed steps.
+	for range 2 {
+		w.hooks.Settle()
+		synctest.Wait()
+	}
 	stop()
 	w.must(err)
 	return list
