@@ -22,7 +22,7 @@ type aggregate[S any] struct {
 
 // prepare loads a stream and decides a command, unless its id has taken effect. pending are the appends that will be
 // committed with the command's events.
-func (d *Decider[S, C, E]) prepare(ctx context.Context, c *client.Client, pending []managers.Append, stream, id string, command C) (*aggregate[S], error) {
+func (d *Decider[S, C, E]) prepare(ctx context.Context, c Reader, pending []managers.Append, stream, id string, command C) (*aggregate[S], error) {
 	stamp, err := identify(id, command)
 	if err != nil {
 		return nil, err

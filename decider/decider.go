@@ -47,7 +47,7 @@ type Aggregate[S any] struct {
 
 // Load returns an aggregate with all events that were acknowledged before the call. It fails with compacted if an
 // event that it needs was deleted.
-func (d *Decider[S, C, E]) Load(ctx context.Context, c *client.Client, stream string) (Aggregate[S], error) {
+func (d *Decider[S, C, E]) Load(ctx context.Context, c Reader, stream string) (Aggregate[S], error) {
 	a, err := d.load(ctx, c, stream)
 	if err != nil {
 		return Aggregate[S]{}, err
@@ -79,7 +79,7 @@ func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream
 // Prepare is Execute for a handler or a step. It adds the events to the effects, which edri commits with the
 // acknowledgement or the result. A conflict then fails the attempt. The state includes the stream's events that are
 // already in the effects. No other goroutine may use the effects meanwhile.
-func (d *Decider[S, C, E]) Prepare(ctx context.Context, c *client.Client, effects *managers.Effects, stream, id string, command C) (Aggregate[S], error) {
+func (d *Decider[S, C, E]) Prepare(ctx context.Context, c Reader, effects *managers.Effects, stream, id string, command C) (Aggregate[S], error) {
 	a, err := d.prepare(ctx, c, effects.Appends, stream, id, command)
 	if err != nil {
 		return Aggregate[S]{}, unwrapRefusal(err)

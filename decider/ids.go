@@ -90,7 +90,7 @@ func (s commandIDs) trimmed() commandIDs {
 }
 
 // has reports whether a command has taken effect. It fails if another command has used its id.
-func (s commandIDs) has(ctx context.Context, c *client.Client, stream string, types []string, wanted commandID) (bool, error) {
+func (s commandIDs) has(ctx context.Context, c Reader, stream string, types []string, wanted commandID) (bool, error) {
 	if wanted.ID == "" {
 		return false, nil
 	}
@@ -107,7 +107,7 @@ func (s commandIDs) has(ctx context.Context, c *client.Client, stream string, ty
 }
 
 // find asks the node's index of subjects for an id that is older than the recent ones.
-func (s commandIDs) find(ctx context.Context, c *client.Client, stream string, types []string, id string) (commandID, error) {
+func (s commandIDs) find(ctx context.Context, c Reader, stream string, types []string, id string) (commandID, error) {
 	if i := slices.IndexFunc(s.Recent, func(each commandID) bool { return each.ID == id }); i >= 0 {
 		return s.Recent[i], nil
 	}
@@ -127,17 +127,14 @@ func (s commandIDs) find(ctx context.Context, c *client.Client, stream string, t
 }
 
 // search looks for the id that is q's subject. It is in doubt if it finds none, and events may have been deleted.
-func search(ctx context.Context, c *client.Client, q client.Query) (found commandID, inDoubt bool, err error) {
-	r := c.OpenRead(ctx, q)
-	defer r.Close()
-	r.OnWarning(func(string) { inDoubt = true })
-	for r.Next() {
-		if id := idOf(r.Event()); id.ID == q.Subject {
+func search(ctx context.Context, c Reader, q client.Query) (found commandID, inDoubt bool, err error) {
+	for e, err := range readEvents(ctx, c, q, func(string) { inDoubt = true }) {
+		if err != nil {
+			return commandID{}, event.CodeOf(err) == event.CodeCompacted, err
+		}
+		if id := idOf(e); id.ID == q.Subject {
 			return id, false, nil
 		}
-	}
-	if err := r.Err(); err != nil {
-		return commandID{}, event.CodeOf(err) == event.CodeCompacted, err
 	}
 	return commandID{}, inDoubt, nil
 }

@@ -8,10 +8,14 @@ import (
 )
 
 // load reads the snapshot of a stream, and the events after it.
-func (d *Decider[S, C, E]) load(ctx context.Context, c *client.Client, stream string) (*aggregate[S], error) {
+func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string) (*aggregate[S], error) {
 	a, err := d.newAggregate(stream)
 	if err != nil {
 		return nil, err
+	}
+	c, isCluster := r.(cluster)
+	if !isCluster {
+		return a, d.read(ctx, r, a, client.Query{Stream: stream, Consistency: client.Linearizable})
 	}
 	saved, epoch, err := d.readSnapshot(ctx, c, stream)
 	if err != nil {
@@ -34,20 +38,20 @@ func (d *Decider[S, C, E]) load(ctx context.Context, c *client.Client, stream st
 		err = d.read(ctx, c, a, q)
 	}
 	if err == nil && a.Revision < head.Revision {
-		err = event.Errorf(event.CodeCompacted, "stream %q cannot be loaded: its revision %d was deleted", stream, a.Revision+1)
+		err = a.missingEvent()
 	}
 	return a, err
 }
 
-// read applies the events that follow a's revision, up to the first gap.
-func (d *Decider[S, C, E]) read(ctx context.Context, c *client.Client, a *aggregate[S], q client.Query) error {
-	r := c.OpenRead(ctx, q)
-	defer r.Close()
-	r.OnWarning(func(string) {}) // the revisions show whether an event is missing
-	for r.Next() {
-		e := r.Event()
+// read applies the events that follow a's revision. It fails with compacted at a gap.
+func (d *Decider[S, C, E]) read(ctx context.Context, c Reader, a *aggregate[S], q client.Query) error {
+	ignore := func(string) {} // the revisions show whether an event is missing
+	for e, err := range readEvents(ctx, c, q, ignore) {
+		if err != nil {
+			return err
+		}
 		if e.Revision > a.Revision+1 {
-			break
+			return a.missingEvent()
 		}
 		if e.Revision <= a.Revision {
 			continue
@@ -58,5 +62,9 @@ func (d *Decider[S, C, E]) read(ctx context.Context, c *client.Client, a *aggreg
 		a.Position = e.Position
 		a.ids.note(e)
 	}
-	return r.Err()
+	return nil
+}
+
+func (a *aggregate[S]) missingEvent() error {
+	return event.Errorf(event.CodeCompacted, "stream %q cannot be loaded: its revision %d was deleted", a.stream, a.Revision+1)
 }

@@ -22,7 +22,7 @@ type snapshot struct {
 }
 
 // readSnapshot returns a zero snapshot if there is none. Only the events of the returned epoch may be added to it.
-func (d *Decider[S, C, E]) readSnapshot(ctx context.Context, c *client.Client, stream string) (s snapshot, epoch event.Epoch, err error) {
+func (d *Decider[S, C, E]) readSnapshot(ctx context.Context, c cluster, stream string) (s snapshot, epoch event.Epoch, err error) {
 	if d.Snapshots == "" {
 		return s, epoch, nil
 	}
