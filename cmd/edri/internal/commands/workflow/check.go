@@ -92,7 +92,8 @@ checks are not deleted. JSON output lists each run with its file and any error.
 			}
 			defer os.RemoveAll(into)
 		}
-		runs, err := exportRuns(ctx, a, into, filter, limit)
+		folders := historyFolders{dir: into, hasResults: len(program) > 0}
+		runs, err := exportRuns(ctx, a, folders, filter, limit)
 		if err != nil {
 			return err
 		}
@@ -112,7 +113,7 @@ checks are not deleted. JSON output lists each run with its file and any error.
 
 // exportRuns writes the histories of runs to files, and returns the runs by the files' names
 // within the folder.
-func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint64) (map[string]client.RunID, error) {
+func exportRuns(ctx context.Context, a *app.App, folders historyFolders, filter string, limit uint64) (map[string]client.RunID, error) {
 	c, err := a.Connect(a.Timeout)
 	if err != nil {
 		return nil, err
@@ -124,7 +125,7 @@ func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint6
 		if err != nil {
 			return runs, err
 		}
-		file, err := exportRun(ctx, a, c, r, dir)
+		file, err := exportRun(ctx, a, c, r, folders)
 		if event.CodeOf(err) == event.CodeNotFound {
 			continue // forgotten meanwhile
 		}
@@ -133,7 +134,7 @@ func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint6
 		}
 		if r.Defaults != "" && !hasAnswers[r.Type] {
 			hasAnswers[r.Type] = true
-			if err := exportAnswers(ctx, c, r.Type, filepath.Join(dir, filepath.Dir(file))); err != nil {
+			if err := exportAnswers(ctx, c, r.Type, filepath.Join(folders.dir, filepath.Dir(file))); err != nil {
 				return runs, fmt.Errorf("write the answers of workflow %s: %w", explain.Printable(r.Type), err)
 			}
 		}
@@ -147,9 +148,9 @@ func exportRuns(ctx context.Context, a *app.App, dir, filter string, limit uint6
 
 // exportRun writes a run's history to its file, whole or not at all, and returns the name of
 // that within the folder.
-func exportRun(ctx context.Context, a *app.App, c *client.Client, r client.Run, dir string) (file string, err error) {
-	name := folderOf(r.Type)
-	folder := filepath.Join(dir, name)
+func exportRun(ctx context.Context, a *app.App, c *client.Client, r client.Run, folders historyFolders) (file string, err error) {
+	name := folders.nameOf(r.Type)
+	folder := filepath.Join(folders.dir, name)
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return "", fmt.Errorf("make folder: %w", err)
 	}
@@ -161,7 +162,7 @@ func exportRun(ctx context.Context, a *app.App, c *client.Client, r client.Run, 
 	file = filepath.Join(name, fmt.Sprintf("%d.jsonl", r.Number))
 	err = errors.Join(writeHistory(ctx, c, r.RunID, f, output.JSONL), f.Close())
 	if err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, file))
+		err = os.Rename(f.Name(), filepath.Join(folders.dir, file))
 	}
 	if err != nil {
 		return "", fmt.Errorf("write history of run %s: %w", explain.RunName(r.RunID), err)
@@ -169,11 +170,17 @@ func exportRun(ctx context.Context, a *app.App, c *client.Client, r client.Run, 
 	return file, nil
 }
 
-// folderOf returns the name of the folder for a workflow's histories. The name is not hidden, and means neither the
-// folder above nor the results file, even on a file system that ignores case.
-func folderOf(workflow string) string {
+// historyFolders is a directory with a folder of histories for each workflow.
+type historyFolders struct {
+	dir        string
+	hasResults bool // a program will write its results file into the directory
+}
+
+// nameOf returns the name of the folder for a workflow's histories. The name is not hidden, and means neither the
+// folder above nor the results file.
+func (f historyFolders) nameOf(workflow string) string {
 	name := url.PathEscape(workflow)
-	if strings.HasPrefix(name, ".") || strings.EqualFold(name, workflows.CheckResults) {
+	if strings.HasPrefix(name, ".") || f.hasResults && name == workflows.CheckResults {
 		return fmt.Sprintf("%%%02X%s", name[0], name[1:])
 	}
 	return name

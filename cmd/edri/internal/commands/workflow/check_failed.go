@@ -17,7 +17,8 @@ import (
 
 // exportFailedRuns adds the unresolved failed runs to those of exportRuns.
 func exportFailedRuns(ctx context.Context, a *app.App, dir string, limit uint64, runs map[string]client.RunID) error {
-	failed, err := exportRuns(ctx, a, filepath.Join(dir, checking.FailedFolder), `status = "failed" and unresolved = true`, limit)
+	folders := historyFolders{dir: filepath.Join(dir, checking.FailedFolder)}
+	failed, err := exportRuns(ctx, a, folders, `status = "failed" and unresolved = true`, limit)
 	if event.CodeOf(err) == event.CodeInvalid {
 		a.WarnOperator("failed runs are not checked: the node is too old to list the unresolved ones")
 		return nil
