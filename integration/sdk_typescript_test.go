@@ -39,6 +39,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"reference":    func(t *testing.T) { sdk.run(t, "node", "test/reference.mjs", filepath.Join(pythonSDK(t), "../..")) },
 		"lost host":    sdk.keepsAttempts,
 		"distance":     sdk.movesToLeader,
+		"quiet":        sdk.warnsOnlyOfACrash,
 		"check":        sdk.isChecked,
 		"faults":       sdk.survivesFaults,
 		"signals":      sdk.stopsAtSignals,

@@ -37,6 +37,10 @@ class _EpochChanged(ConnectionError):
     """The host has ended the connection, because the cluster was restored or replaced."""
 
 
+class _HostStops(ConnectionError):
+    """The host has ended the connection for its own planned stop."""
+
+
 def start_thread(name: str, target: Callable[[], object], *, pausable: bool = True) -> threading.Thread:
     """Starts a thread that does not keep the process alive. Debuggers skip a thread that is not pausable."""
     thread = threading.Thread(target=target, name="edri-" + name, daemon=True)
@@ -101,7 +105,8 @@ class Link:
             except OSError as error:
                 failures = 0 if self._welcomes > welcomes else failures + 1
                 if not self._closed.is_set() and failures % 30 in (0, 3):
-                    logger.warning("worker: connecting again: %s", error)
+                    level = logging.INFO if isinstance(error, _HostStops) else logging.WARNING
+                    logger.log(level, "worker: connecting again: %s", error)
                 if isinstance(error, _EpochChanged):
                     for part in self._parts:
                         part.prepare_again()
@@ -281,7 +286,9 @@ def _log(entry: Message, declaration: Declaration) -> None:
 
 def _end(bye: Message) -> None:
     if bye.get("retry"):
-        kind = _EpochChanged if bye.get("code") == "epoch_changed" else ConnectionError
-        raise kind(f"the host ended the connection: {bye.get('code')}: {bye.get('message')}")
+        reason = f"the host ended the connection: {bye.get('code')}: {bye.get('message')}"
+        if bye.get("code") == "epoch_changed":
+            raise _EpochChanged(reason)
+        raise _HostStops(reason) if reason.endswith(" is stopping") else ConnectionError(reason)
     if bye.get("code"):
         raise Error(bye["code"], bye.get("message", ""))

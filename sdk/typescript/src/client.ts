@@ -17,6 +17,7 @@ import type { Judge } from "./judge.js";
 import { collecting, remember } from "./mistakes.js";
 import { commitOnce } from "./once.js";
 import * as rules from "./options.js";
+import { warnOnConsole } from "./outage.js";
 import { type OutputOptions, type OutputPart, OutputReader } from "./output.js";
 import { encodePassSignal } from "./pass-signal.js";
 import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
@@ -83,7 +84,7 @@ export class Client {
     const ofOptions = collecting(judge); // a worker may declare the defaults later
     options = checked(lenientShape(rules.client), options, "options of Client", ofOptions);
     remember(ofOptions, this);
-    this.#judge = { ...judge, warn: options.warn ?? console.warn };
+    this.#judge = { ...judge, warn: options.warn ?? warnOnConsole };
     const { nodes, hosts } = connectionOf(options);
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, this.#judge);
     this.#sessions = new SharingSessions(this.#transport);

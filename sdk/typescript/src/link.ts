@@ -204,7 +204,8 @@ export class Link {
         const advice = "upgrade the nodes, or let the proxy pass the header Upgrade";
         throw new NoHost("unavailable", `no address takes a WebSocket at /v1/work: ${advice} (${error.detail})`);
       }
-      if (!leads && (worked || failures % (10 * servers.length) === servers.length)) {
+      const isPlanned = leads || error.detail.endsWith(" is stopping");
+      if (!isPlanned && (worked || failures % (10 * servers.length) === servers.length)) {
         judge.warn(`edri: the worker has no host, and connects again: ${error.message}`, error);
       }
       if (!worked && ++failures % servers.length === 0) {

@@ -1,5 +1,6 @@
-// The message of a call that no node has served.
+// The messages of calls that no node has served.
 
+import { EdriError } from "./errors.js";
 import type { Tries } from "./tries.js";
 
 const advice = "If most nodes are down or cannot reach each other, see docs/incidents/no-leader.md";
@@ -13,4 +14,10 @@ export function describeOutage({ reasons, inDoubt, ifUnanswered }: Tries, last: 
   const leaderless = /no leader is known|the leader cannot be reached/.test(text);
   const unreached = [...reasons].filter(([url, reason]) => reason.startsWith(url)).length;
   return leaderless || unreached > Math.max(1, reasons.size / 2) ? `${text}. ${advice}` : text;
+}
+
+/** The default logger of a client. It prints an outage as one line, because the stack has only the SDK's calls. */
+export function warnOnConsole(message: string, error: unknown): void {
+  if (error instanceof EdriError && error.code === "unavailable" && message.includes(error.detail)) console.warn(message);
+  else console.warn(message, error);
 }

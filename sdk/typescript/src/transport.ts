@@ -132,7 +132,7 @@ export class Transport {
       if (error instanceof NoToken) throw error;
       throw new EdriError("unavailable", describeOutage(tries, error.detail));
     }
-    if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts`, error);
+    if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts: ${error.message}`, error);
     else if (tries.failures === 1 && error instanceof NoToken) this.warn(`edri: retrying: ${error.message}`, error);
     await sleep(pauseMs);
   }
