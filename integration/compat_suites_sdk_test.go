@@ -18,7 +18,8 @@ import (
 func sdkWithReleasedTests(t *testing.T, o suiteOptions, language string, folders ...string) string {
 	t.Helper()
 	root, sdk := t.TempDir(), "sdk/"+language
-	writeFiles(t, root, readMatching(t, "..", sdk+"/*.json", sdk+"/src/*.ts", sdk+"/edri/*.py"))
+	writeFiles(t, root, readMatching(t, "..", sdk+"/*.json", sdk+"/src/*.ts", sdk+"/src/*/*.ts"))
+	writeFiles(t, root, readMatching(t, "..", sdk+"/edri/*.py", sdk+"/edri/*/*.py", sdk+"/edri/*/*/*.py"))
 	writeFiles(t, root, readMatching(t, o.tree, "docs/*.md", "sdk/conformance/*.json"))
 	writeFiles(t, root, o.change.files(t))
 	for _, folder := range folders {

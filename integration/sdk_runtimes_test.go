@@ -17,7 +17,7 @@ func (sdk typeScriptSDK) worksInOtherRuntimes(t *testing.T) {
 	sdk.run(t, "node", "commonjs.mjs")
 	app := t.TempDir()
 	writeFiles(t, app, readMatching(t, string(sdk)+"/test/runtimes", "*"))
-	writeFiles(t, app+"/node_modules/edri", readMatching(t, string(sdk), "package.json", "dist/src/*.*", "dist/src/commonjs/*"))
+	writeFiles(t, app+"/node_modules/edri", readMatching(t, string(sdk), "package.json", "dist/src/*.*", "dist/src/*/*.*", "dist/src/commonjs/*/*.*"))
 	must(t, os.WriteFile(app+"/package.json", []byte(`{"dependencies": {"edri": "*"}}`), 0o600))
 	url := start(t, 1).URLs()[0]
 

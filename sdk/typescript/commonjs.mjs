@@ -8,11 +8,17 @@ const to = new URL("commonjs/", from);
 const compilerOptions = { module: "commonjs", target: "es2022", esModuleInterop: true };
 const ownURL = 'require("node:url").pathToFileURL(__filename).href';
 
-mkdirSync(to, { recursive: true });
-writeFileSync(new URL("package.json", to), '{ "type": "commonjs" }\n');
-for (const name of readdirSync(from)) {
-  if (name.endsWith(".d.ts")) copyFileSync(new URL(name, from), new URL(name, to));
-  if (!name.endsWith(".js")) continue;
-  const source = readFileSync(new URL(name, from), "utf8").replaceAll("import.meta.url", ownURL);
-  writeFileSync(new URL(name, to), ts.transpileModule(source, { compilerOptions }).outputText);
+function convert(folder) {
+  mkdirSync(new URL(folder, to), { recursive: true });
+  for (const entry of readdirSync(new URL(folder, from), { withFileTypes: true })) {
+    const name = folder + entry.name;
+    if (entry.isDirectory() && entry.name !== "commonjs") convert(name + "/");
+    if (name.endsWith(".d.ts")) copyFileSync(new URL(name, from), new URL(name, to));
+    if (!name.endsWith(".js")) continue;
+    const source = readFileSync(new URL(name, from), "utf8").replaceAll("import.meta.url", ownURL);
+    writeFileSync(new URL(name, to), ts.transpileModule(source, { compilerOptions }).outputText);
+  }
 }
+
+convert("./");
+writeFileSync(new URL("package.json", to), '{ "type": "commonjs" }\n');

@@ -16,14 +16,13 @@ from contextlib import suppress
 from typing import Any
 
 from ._asyncio import Stream
-from ._calls import decode_problem
 from ._defaults import Following
+from ._envelopes import envelope, take_message
 from ._errors import Error, Problem
+from ._failure import decode_problem
 from ._frames import STALL_SECONDS, Frame, Input, Output
-from ._http import envelope
 from ._http2 import Duplex, Refused
 from ._json import from_json
-from ._key_watch import take_message
 from ._node_monitor import watching
 from ._servers import Server
 from ._transport import Transport, Tries, decode_error, encode

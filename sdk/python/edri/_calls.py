@@ -8,7 +8,8 @@ from datetime import datetime
 from . import _traces
 from ._commit_many import SharingSessions
 from ._digest import digest
-from ._errors import Error, Problem
+from ._errors import Error
+from ._failure import decode_problem
 from ._follow import follow_batches, follow_events
 from ._json import to_json
 from ._ops import Append, Appended, AppendLater, Check, CheckStream, Op, encode_op
@@ -277,11 +278,6 @@ class EventCalls(Base):
                 return {"position": error.position}
             error.violations = {i - len(once): e for i, e in error.violations.items()}
             raise
-
-
-def decode_problem(data: object) -> Problem:
-    p = data if isinstance(data, dict) else {}
-    return Problem(p.get("status", 0), p.get("title", ""), p.get("detail", ""), p.get("type", "about:blank"))
 
 
 def _finite(query: Message, reverse: bool) -> Message:

@@ -27,10 +27,11 @@ from ._futures import Task
 from ._generators import CLOSES
 from ._guard import guard_thread, unguard_thread
 from ._handoff import call_on_thread
-from ._inputs import LARGE_INPUTS, KeptInput
+from ._inputs import LARGE_INPUTS
 from ._interpreter import is_unfinished
 from ._interpreter_bytecode import place_of_function
 from ._json import encode_input, encode_public, to_json
+from ._kept_inputs import KeptInput
 from ._loop import Loop
 from ._options import checked
 from ._parts import Wire

@@ -1,10 +1,10 @@
-"""Failures of steps and runs, and their form in the protocol."""
+"""Failures of steps, runs and requests, and their form in the protocol."""
 
 from __future__ import annotations
 
 import asyncio
 
-from ._errors import Failure
+from ._errors import Failure, Problem
 from ._json import to_json
 from ._values import Message
 
@@ -69,3 +69,8 @@ def leaves(error: BaseException) -> list[BaseException]:
     if any(kind.__name__ == "BaseExceptionGroup" for kind in type(error).__mro__):  # Python 3.9 lacks the name
         return [leaf for member in getattr(error, "exceptions", ()) for leaf in leaves(member)]
     return [error]
+
+
+def decode_problem(data: object) -> Problem:
+    p = data if isinstance(data, dict) else {}
+    return Problem(p.get("status", 0), p.get("title", ""), p.get("detail", ""), p.get("type", "about:blank"))

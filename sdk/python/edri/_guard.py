@@ -21,6 +21,7 @@ from typing import Any
 from ._handoff import call_on_thread
 from ._interpreter import caller_of, collector, is_call_of, locals_of, module_of
 from ._interrupt import raise_if_stuck, stuck
+from ._location import PACKAGE
 from ._loop import Loop
 from ._places import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
 from ._turns import Dropped
@@ -47,7 +48,7 @@ _EFFECTS = {
     **{("_thread", name): "starts a thread" for name in ("start_new_thread", "start_joinable_thread")},
     **{("sqlite3", name): "uses SQLite" for name in ("execute", "executemany", "executescript")},
 }
-_CLIENT_MODULES = tuple(f"{__package__}.{name}" for name in ("_calls", "_client", "_async_client"))
+_CLIENT_MODULES = tuple(f"{PACKAGE}.{name}" for name in ("_calls", "_client", "_async_client"))
 _NAMES = frozenset(_METHODS.union(name for _, name in (*_FUNCTIONS, *_EFFECTS)))
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
 

@@ -91,18 +91,3 @@ def _size(text: str | bytes, base: int) -> int:
     if (size := int(text, base)) < 0:
         raise ValueError(f"the answer has the length {size}")
     return size
-
-
-def envelope(message: bytes) -> bytes:
-    """Frames a message of a streaming procedure."""
-    return b"\0" + len(message).to_bytes(4, "big") + message
-
-
-def take_envelope(unread: bytearray) -> tuple[bool, bytes] | None:
-    """Removes the first whole message of a streaming procedure. Returns whether it is the last, and its bytes."""
-    end = 5 + int.from_bytes(unread[1:5], "big")
-    if len(unread) < end:
-        return None
-    last, message = bool(unread[0] & 2), bytes(unread[5:end])
-    del unread[:end]
-    return last, message

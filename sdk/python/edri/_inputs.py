@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import itertools
 import sys
 from collections.abc import Container
 from typing import Protocol
-from weakref import WeakValueDictionary
 
 from ._guard import unguard_thread
 from ._input_digest import input_digest, size_at_host
 from ._json import to_json
+from ._kept_inputs import Inputs, KeptInput
 
 LARGE_INPUTS = "edri.inputs"
 """The version mark of a run whose steps may have inputs above 1 MiB. An earlier run may have caught edri.too_large."""
@@ -18,40 +17,6 @@ SMALL_INPUT_CHARACTERS = 64 << 10
 
 _MAX_SENT_BYTES = (1 << 20) - 4096  # the host refuses a larger value
 _MAX_KEPT_BYTES = 64 << 20
-
-
-class KeptInput:
-    def __init__(self, ref: int, text: str) -> None:
-        self.ref, self.text = ref, text
-
-
-class Inputs:
-    """The kept inputs of one connection. An input lives while a copy waits for its step, or while the host holds it.
-
-    Python counts these references, so the thread of the workflows needs no lock, which an interrupt could leave held.
-    """
-
-    def __init__(self) -> None:
-        self._refs = itertools.count(1)
-        self._alive: WeakValueDictionary[int, KeptInput] = WeakValueDictionary()
-        self._held: dict[int, list[KeptInput]] = {}  # an item for each hold; only the link's thread uses it
-
-    def add(self, text: str) -> KeptInput:
-        kept = KeptInput(next(self._refs), text)
-        self._alive[kept.ref] = kept
-        return kept
-
-    def find(self, ref: int) -> str | None:
-        kept = self._alive.get(ref)
-        return kept.text if kept else None
-
-    def hold(self, ref: int) -> None:
-        if kept := self._alive.get(ref):
-            self._held.setdefault(ref, []).append(kept)
-
-    def release(self, ref: int) -> None:
-        if others := self._held.pop(ref, [])[1:]:
-            self._held[ref] = others
 
 
 class InputOwner(Protocol):

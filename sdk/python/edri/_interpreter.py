@@ -20,6 +20,7 @@ from types import AsyncGeneratorType, CodeType, FrameType
 from typing import Any
 
 from ._interpreter_bytecode import cleanup_lines, has_handlers, loop_source
+from ._location import is_own_package
 
 Lines = tuple[tuple[CodeType, int, dict[str, Any]], ...]
 """The code, line and globals of some frames."""
@@ -53,7 +54,7 @@ def frame_of_thread(thread: int) -> FrameType | None:
 
 def caller_of_sdk() -> FrameType:
     frame = sys._getframe(1)
-    while frame.f_back and frame.f_globals.get("__package__") == __package__:
+    while frame.f_back and is_own_package(frame.f_globals.get("__package__")):
         frame = frame.f_back
     return frame
 
@@ -82,7 +83,7 @@ def cleanup_depth(coroutine: Any, blocks: int, any_raise: bool) -> int:
                 of_group = min((getattr(task, "_group_depth", 0) for task in _tasks_of(frame)), default=0)
         elif frame.f_code.co_name in _EXITS:
             exits += 1
-        elif package != __package__:
+        elif not is_own_package(package):
             blocks += cleanup_lines(frame.f_code, any_raise)[frame.f_lineno]
     return blocks + exits if of_group is None else max(blocks, of_group)
 
@@ -99,8 +100,12 @@ def calling_lines(coroutine: Any) -> Lines:
 
 
 def is_cleanup(lines: Lines, any_raise: bool) -> bool:
-    own = [(code, line) for code, line, names in lines if names.get("__package__") not in ("asyncio", __package__)]
-    return any(code.co_name in _EXITS or cleanup_lines(code, any_raise)[line] for code, line in own)
+    for code, line, names in lines:
+        package = names.get("__package__")
+        is_application = package != "asyncio" and not is_own_package(package)
+        if is_application and (code.co_name in _EXITS or cleanup_lines(code, any_raise)[line]):
+            return True
+    return False
 
 
 def joined_tasks(coroutine: Any) -> Iterator[object]:
@@ -120,7 +125,7 @@ def _frames(coroutine: Any) -> Iterator[FrameType]:
     running = getattr(coroutine, "cr_running", False)
     for frame in _callers(sys._getframe(), coroutine.cr_frame) if running else _awaited(coroutine):
         yield frame
-        if frame.f_code.co_name == "call_on_thread" and frame.f_globals.get("__package__") == __package__:
+        if frame.f_code.co_name == "call_on_thread" and is_own_package(frame.f_globals.get("__package__")):
             yield from _callers(getattr(frame.f_locals.get("handoff"), "frame", None), None)  # see _handoff.py
 
 

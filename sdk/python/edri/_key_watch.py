@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from dataclasses import dataclass
 from typing import Literal
 
+from ._envelopes import envelope, take_message
 from ._epochs import key_name
 from ._errors import Error
-from ._http import envelope, take_envelope
 from ._open_watches import Ended, Lifetime
-from ._transport import Attempt, Transport, Tries, encode, error_in
+from ._transport import Attempt, Transport, Tries, encode
 from ._values import Entry, Message, decode_entry
 
 # A node tells a watch its position at least this often.
@@ -107,18 +106,6 @@ class KeyWatch:
                     raise Error("unavailable", "the watch was cut")
             except Error as error:
                 await self._transport.back_off(tries, error)
-
-
-def take_message(unread: bytearray) -> Message | None:
-    """Removes the next whole message of a stream that is not meant to end. Its end raises Error."""
-    if (taken := take_envelope(unread)) is None:
-        return None
-    last, text = taken
-    message: Message = json.loads(text)
-    if last:
-        error = message.get("error", {"message": "the node ended the stream"})
-        raise error_in(error, "invalid" if error.get("code") == "invalid_argument" else "unavailable")
-    return message
 
 
 def _decode_change(message: Message) -> Change:

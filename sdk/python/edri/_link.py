@@ -14,8 +14,8 @@ from functools import partial
 from ._defaults import VERSIONS, Declaration, Following
 from ._distance import REVIEW_SECONDS, Chooser
 from ._errors import Error, NoToken
-from ._inputs import Inputs
 from ._io import Blocking
+from ._kept_inputs import Inputs
 from ._node_monitor import watching
 from ._parts import Outbox, Part, Wire, decode_line
 from ._servers import Server

@@ -10,8 +10,8 @@ from queue import Empty, SimpleQueue
 from typing import Union
 
 from ._defaults import UNDECLARED, Declaration
-from ._inputs import Inputs
 from ._json import from_json, to_json
+from ._kept_inputs import Inputs
 from ._values import Message
 
 MAX_LINE_BYTES = 8 << 20

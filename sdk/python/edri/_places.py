@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from types import FrameType
 
 from ._interpreter import file_of, function_of, module_of
+from ._location import FOLDER
 
-_SDK = os.path.dirname(__file__) + os.sep
 _STANDARD = os.path.dirname(os.__file__) + os.sep
 _MAX_CAUSES = 4
 _MAX_FRAMES = 8
@@ -25,7 +25,7 @@ def place(frames: Iterable[tuple[FrameType, int]]) -> str:
     installed = ""
     for frame, line in frames:
         file = file_of(frame)
-        if file.startswith(_SDK) or (file.startswith("<") and function_of(frame) == "__init__"):
+        if file.startswith(FOLDER) or (file.startswith("<") and function_of(frame) == "__init__"):
             continue  # dataclasses generate __init__
         if _is_installed(file):
             installed = installed or f"{file}:{line}"

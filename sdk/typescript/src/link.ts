@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { setImmediate } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { Chooser, reviewMs } from "./distance.js";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Settings } from "./hosts.js";
@@ -13,8 +13,8 @@ import { fromJSON } from "./json.js";
 import { hasDefaults } from "./judge.js";
 import { watchNode } from "./node-monitor.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
-import { missingThread } from "./runtime.js";
 import { httpError, type Server } from "./server.js";
+import { missingThread, startThread } from "./thread-start.js";
 import type { Message } from "./wire.js";
 import { unsendable } from "./unsendable.js";
 
@@ -121,7 +121,7 @@ export class Link {
 
   /** Serves the worker until the host says goodbye, or the signal aborts. */
   async run(worker: Served, abort: AbortSignal): Promise<void> {
-    const thread = this.#startThread();
+    const thread = startThread(this.#shared);
     this.#thread = thread.on("message", (message: FromThread) => this.#onMessage(message));
     const inspector = await import("node:inspector").catch(() => undefined);
     const look = () => {
@@ -147,15 +147,6 @@ export class Link {
       clearInterval(looking);
       worker.disconnected();
       await thread.terminate();
-    }
-  }
-
-  #startThread(): Worker {
-    try {
-      // Some bundlers recognize exactly this expression. The program's loaders and inspector flags are not for this thread.
-      return new Worker(new URL("./thread.js", import.meta.url), { workerData: this.#shared, execArgv: [], env: {} });
-    } catch (error) {
-      throw missingThread(error);
     }
   }
 

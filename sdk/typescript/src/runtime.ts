@@ -33,9 +33,3 @@ async function checkCallbackOrder(): Promise<void> {
   const reason = "it runs promises, process.nextTick and setImmediate in a different order than Node.js";
   throw new Error(`edri: this version of Deno cannot run workflows, because ${reason}: run the worker with Node.js`);
 }
-
-/** Explains why the thread of thread.ts could not be loaded. */
-export function missingThread(cause: unknown): Error {
-  const advice = "if the program is bundled, mark the package edri as external (in Next.js, list it in serverExternalPackages)";
-  return new Error(`edri: the worker cannot load its file thread.js: ${advice}`, { cause });
-}

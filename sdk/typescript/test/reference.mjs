@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join, relative } from "node:path";
 import process from "node:process";
 import ts from "typescript";
 
@@ -35,7 +35,7 @@ function check(symbol, call) {
   const around = ts.findAncestor(declaration.parent, (node) => node.jsDoc !== undefined);
   if (around?.jsDoc.some((comment) => comment.getText().includes("`" + symbol.name + "`"))) return true;
   const file = declaration.getSourceFile();
-  const path = "sdk/typescript/src/" + basename(file.fileName);
+  const path = relative(checkout, file.fileName);
   const section = sections.filter((text) => text.split("\n")[0].includes(inManual(call))).join("");
   if (!exempt.includes(path) || !section.includes(inManual(symbol.name))) {
     missing.push(`${path}:${file.getLineAndCharacterOfPosition(declaration.getStart()).line + 1} ${call} ${symbol.name}`);

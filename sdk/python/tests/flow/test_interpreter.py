@@ -180,5 +180,5 @@ class Interpreter(unittest.TestCase):
 
     def test_no_other_module_reads_frames_or_bytecode(self):
         reads = r"""[."](f|tb|co|cr|ag|gi)_[a-z]+\b|__code__|_getframe|current_?frame|getrefcount|get_refer|(import|from) (dis|opcode)\b"""
-        readers = {file.stem for file in Path(edri.__file__).parent.glob("*.py") if re.search(reads, file.read_text())}
+        readers = {file.stem for file in Path(edri.__file__).parent.rglob("*.py") if re.search(reads, file.read_text())}
         self.assertEqual(readers, {"_interpreter" + part for part in ("", "_bytecode", "_check", "_older_histories")})

@@ -26,7 +26,7 @@ class Warnings(Case):
         self.assertEqual(sorted(re.findall(r"(?m) \[([a-z-]+)\]$", "\n".join(logs.output))), sorted(codes))
 
     def test_each_code_of_the_catalogue_is_used(self):
-        files = [file for file in Path(edri.__file__).parent.glob("*.py") if file.stem != "_warning_codes"]
+        files = [file for file in Path(edri.__file__).parent.rglob("*.py") if file.stem != "_warning_codes"]
         source = "".join(file.read_text() for file in files)
         catalogue = (Path(__file__).resolve().parents[4] / "internal/base/warnings/catalogue").glob("*.yaml")
         codes = [code for file in catalogue for code in re.findall(r"code: (.*)\n +in: .*python", file.read_text())]
