@@ -218,7 +218,15 @@ func explainRepairs(v *visit, rows []repairRow) {
 		}
 		row.Reasons = explain.WhyLeft(ctx, v.client, row.BulkProgress)
 		if row.Skipped.Risks() != 0 {
-			row.Again = []any{"type", row.Workflow, "group", cmp.Or(row.Group, allGroups)}
+			row.Again = []any{"type", row.Workflow, "group", cmp.Or(row.Group, allGroups), "cutoff", cutoffOf(row.BulkProgress).String()}
 		}
 	}
+}
+
+// cutoffOf returns the cut-off that selects the runs of a repair. No repair takes runs that fail after its start.
+func cutoffOf(p workflows.BulkProgress) workflows.BulkCutoff {
+	if started := p.Started.UnixNano(); p.Cutoff.Stamp == 0 || p.Cutoff.Stamp > started {
+		return workflows.BulkCutoff{Stamp: started}
+	}
+	return p.Cutoff
 }

@@ -27,6 +27,10 @@ func (ch runChange) askBulk(v *visit, a url.Values) (d dialog, _ error) {
 	}
 	d = dialog{Text: "The cluster does the work, so you may close this tab."}
 	p, err := v.client.PreviewBulkRepair(v.ctx, b)
+	if err == nil && p.Cutoff.Stamp == 0 && b.Cutoff.Stamp != 0 {
+		b.Cutoff = workflows.BulkCutoff{} // The feature level allows none, so the dialog must count the later runs too.
+		p, err = v.client.PreviewBulkRepair(v.ctx, b)
+	}
 	previewed := !errors.Is(err, errors.ErrUnsupported)
 	if !previewed {
 		p.Runs, err = countFailures(v, b)
@@ -38,9 +42,12 @@ func (ch runChange) askBulk(v *visit, a url.Values) (d dialog, _ error) {
 	if b.Dismiss || !previewed {
 		d.Text = ch.text + " " + d.Text
 	}
-	if p.Cutoff == (workflows.BulkCutoff{}) {
+	switch {
+	case p.Cutoff.Stamp == 0:
 		d.Text += withoutCutoff
-	} else {
+	case b.Cutoff.Stamp != 0:
+		d.Text += " Runs that failed too late for the earlier repair are left as they are."
+	default:
 		d.Text += " Runs that fail from now on are left as they are."
 	}
 	switch {

@@ -72,6 +72,34 @@ func TestRetryAllShowsAPreviewAndRetriesOnlyThoseRuns(t *testing.T) {
 	}
 }
 
+func TestAcceptAndRetryLeavesRunsThatFailedLater(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	button := regexp.MustCompile(`data-args="([^"]*)"[^>]*>Accept and retry`)
+	for _, hasCutoff := range []bool{true, false} {
+		h := open(t)
+		shop := consoletest.OpenShop(t, h.client)
+		shop.Order("ship", 2)
+		if hasCutoff {
+			confirm := h.openDialog("runs.retry?type=order&group=all", "Retry: 2 runs")
+			shop.Order("ship", 1)
+			h.expect(confirm(), http.StatusOK)
+		} else {
+			h.expect(h.do("runs.retry", "type", "order", "group", "all"), http.StatusOK)
+			shop.Order("ship", 1)
+		}
+		shop.Mend()
+		arguments := button.FindStringSubmatch(h.await("failures", "Accept and retry").Body)[1]
+		confirm := h.openDialog("runs.retry?"+html.UnescapeString(arguments), "Retry: 2 runs", "too late for the earlier repair")
+		if t.Failed() {
+			return
+		}
+		h.expect(confirm("accept:repeat", "on"), http.StatusOK)
+		h.await("failures", "Retried 2 runs")
+		h.await("failures", "1 unresolved")
+	}
+}
+
 func TestAPreviewNamesTheRefundOfARunThatFailedOutsideItsSteps(t *testing.T) {
 	t.Parallel()
 	h := open(t)
