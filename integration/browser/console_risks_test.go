@@ -32,6 +32,10 @@ func TestRetryAllAsksBeforeItChargesAgain(t *testing.T) {
 
 	tab.visit("run?id=order-1")
 	tab.checkClean("risk-run")
+	tab.click("[data-action='run.retry']")
+	tab.awaitText("#dialog[open]", "Start over: order-1")
+	tab.checkClean("risk-start-over")
+	tab.click("#dialog [data-close]")
 	tab.visit("failures")
 	tab.awaitText("main", "ship: 3 runs, compensated")
 	tab.checkClean("risk-steps")
@@ -52,6 +56,7 @@ func TestRetryAllAsksBeforeItChargesAgain(t *testing.T) {
 
 	tab.click("#repairs [data-action]")
 	tab.awaitText("#dialog[open]", "Accept this risk")
+	tab.checkClean("risk-accept")
 	if said := tab.confirm("accept:repeat", "on"); strings.Contains(said, "skipped") {
 		t.Fatal(said)
 	}

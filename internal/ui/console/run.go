@@ -77,6 +77,7 @@ type runPage struct {
 	LineErr    error
 	Diagnosis  explain.Diagnosis
 	MayRetry   bool
+	StartsOver bool // a retry would run the workflow from its beginning
 	NoWorker   bool
 	Waits      []explain.Wait
 	WantsInput bool
@@ -171,6 +172,7 @@ func loadRun(v *visit) (any, error) {
 	}
 	advice := explain.AdviseRetry(v.ctx, v.client, h.Run)
 	p.MayRetry, p.Waits = advice.Possible || len(advice.Risks) > 0, t.Waits(h.Run)
+	p.StartsOver = explain.StartsOver(advice.Risks)
 	v.Still = p.LineErr == nil && (h.Next != 0 || h.Status == workflows.Completed)
 	p.addCodeError()
 	chosen, err := numberOf(v.query, "item")

@@ -51,6 +51,8 @@ func (p *runPage) Menu(v *visit) *actionMenu {
 		}
 	case p.Paused:
 		m.suggest("Resume", "runs.resume", p.Args)
+	case p.StartsOver:
+		m.suggest(startOverLabel, "run.retry", p.Args)
 	case p.Err != nil && p.MayRetry:
 		m.suggest("Retry the failed steps", "run.retry", p.Args)
 	case p.Retrying != nil:

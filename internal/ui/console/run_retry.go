@@ -17,6 +17,9 @@ const (
 	resultField = "result:"
 )
 
+// startOverLabel names a retry that runs the workflow again from its beginning.
+const startOverLabel = "Start over"
+
 // previewRetry adds to the dialog of a run what the retry repeats, and asks about undecided work.
 func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	r, err := v.client.Run(v.ctx, run, client.Linearizable)
@@ -24,9 +27,13 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 		return err
 	}
 	p, err := explain.RetryPreviewer(v.ctx, v.client, r, client.RunRetry{}).WithAllRisks(0)
-	if _, kinds := p.Unaccepted(0); kinds != 0 {
+	switch _, kinds := p.Unaccepted(0); {
+	case explain.StartsOver(p.Risks):
+		d.Title, d.Submit = startOverLabel+": "+run.ID, startOverLabel
+		d.Text = "This run cannot continue from its failure, so a new run repeats the finished steps too. Compensations run again only if the new run needs them."
+	case kinds != 0:
 		d.Text = "This retry has a risk. Check what has happened before you accept it."
-	} else if r.Status == workflows.Failed {
+	case r.Status == workflows.Failed:
 		d.Text += " " + explain.RetryKeepsIDs
 	}
 	d.askRisks(p, 0)

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -105,4 +107,16 @@ func TestRetryAllSaysWhyItSkipsRunsAndOffersToAcceptThat(t *testing.T) {
 	h.expect(h.get("do/runs.retry?type=order&group=all"), http.StatusOK, "Accept this risk", why)
 	h.expect(h.do("runs.retry", "type", "order", "group", "all", "accept:repeat", "on"), http.StatusOK)
 	h.await("failures", "Retried 2 runs")
+}
+
+func TestARefundedRunOffersToStartOverAndRepeatsNoRefund(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	run := consoletest.OpenShop(t, h.client).Order("ship", 1)[0]
+	h.expect(h.get("run?id="+run.ID), http.StatusOK, "Start over")
+	dialog := h.get(fmt.Sprintf("do/run.retry?run=%s/%d", run.ID, run.Number))
+	h.expect(dialog, http.StatusOK, "Start over: order-1", "step charge, which had ended", "steps such as charge, ship could")
+	if strings.Contains(dialog.Text(), "refund") {
+		t.Errorf("the dialog names the refund: %s", dialog.Text())
+	}
 }

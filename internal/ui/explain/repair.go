@@ -3,6 +3,8 @@ package explain
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -51,6 +53,13 @@ func AdviseRetry(ctx context.Context, c *client.Client, r client.Run) RetryAdvic
 		return RetryAdvice{Refusal: event.AsError(err).Message, Risks: p.Risks}
 	}
 	return RetryAdvice{}
+}
+
+// StartsOver reports whether a retry with these risks runs the workflow again from its beginning.
+func StartsOver(risks []workflows.Risk) bool {
+	return slices.ContainsFunc(risks, func(risk workflows.Risk) bool {
+		return strings.HasPrefix(risk.Why, "run "+risk.Run+" can only start over")
+	})
 }
 
 // PreviewPaused is PreviewRetry for a run that has not failed. It is empty if no failure has paused the run.

@@ -71,10 +71,11 @@ func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
 	if err != nil {
 		return err
 	}
-	marked := map[uint64]bool{} // Workers before 0.7.0 do not mark the calls of compensations.
+	hasMarks := false // Workers before 0.7.0 do not mark the calls of compensations.
 	err = history.EachEvent(p.v, r, func(_ event.Revision, e *event.Event) error {
 		if string(jsonread.Member(e.Data, "compensation").Raw) == "true" {
-			marked[jsonread.NumberOf(e.Data, "seq")] = true
+			p.compensations[call{r.Number, jsonread.NumberOf(e.Data, "seq")}] = true
+			hasMarks = true
 		}
 		return nil
 	})
@@ -82,7 +83,7 @@ func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
 	for _, o := range all.sorted() {
 		switch {
 		case o.sort != sortStep && o.sort != sortRequest:
-		case marked[o.seq], len(marked) == 0 && n.compensated && cause != nil && o.seq > cause.asked:
+		case p.compensations[call{r.Number, o.seq}], !hasMarks && n.compensated && cause != nil && o.seq > cause.asked:
 			p.plan.Summary.Compensations = append(p.plan.Summary.Compensations, o.name)
 		default:
 			p.runsAgain(o.name, true)

@@ -90,7 +90,7 @@ func PlanRetry(ctx context.Context, view func() *core.View, query Query, overlap
 	defer cancel()
 	verdicts := map[uint64]verdict{}
 	for {
-		p := planner{v: view(), overlaps: overlaps, ask: ask, verdicts: verdicts, counts: map[string]int{}}
+		p := planner{v: view(), overlaps: overlaps, ask: ask, verdicts: verdicts, counts: map[string]int{}, compensations: map[call]bool{}}
 		err := p.planRetry()
 		p.v.Close()
 		if len(p.trials) == 0 {
@@ -129,7 +129,14 @@ type planner struct {
 	older    bool      // the run's id has had later runs
 	wentOn   *rows.Run // an ancestor that has continued without the run, or nil
 	plan     Plan
+
+	// compensations has the calls that are marked as compensations, in the runs that start over. The retry does not
+	// repeat them.
+	compensations map[call]bool
 }
+
+// call identifies an operation by the number of its run and its sequence number.
+type call struct{ run, seq uint64 }
 
 // repeats adds a line to the plan's description of repeated work.
 func (p *planner) repeats(format string, args ...any) {
@@ -219,7 +226,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	o.Failures, p.plan.Op = failures, o
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return jsonread.NumberOf(child, "seq") == work.seq }
-		if !work.takesEffect() || slices.ContainsFunc(o.Children, ended) {
+		if !work.takesEffect() || p.compensations[call{r.Number, work.seq}] || slices.ContainsFunc(o.Children, ended) {
 			continue
 		}
 		state := "had not finished"

@@ -268,7 +268,9 @@ func (c *cutCheck) checkRepeats() error {
 		if c.carried[o.seq] || !o.takesEffect() {
 			continue
 		}
-		c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+		if !c.compensations[call{c.r.Number, o.seq}] {
+			c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+		}
 		if err := c.readStarted(c.r, o, new(begunWork)); err != nil {
 			return err
 		}

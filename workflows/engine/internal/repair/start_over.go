@@ -23,7 +23,10 @@ func (p *planner) startOver(r *rows.Run, refusal error) error {
 	if _, err := p.readBegun(r, work); err != nil {
 		return err
 	}
-	if err := p.need(workflows.RiskRepeat, r, "run %s can only start over, so %s", r.ID, work); err != nil {
+	const why = "run %s can only start over, so %s" // explain.StartsOver looks for these words
+	risk := p.risk(workflows.RiskRepeat, r, why, r.ID, work.repeated)
+	risk.Why = fmt.Sprintf(why, r.ID, work.steps) // The released suite of package workflowstest compares the refusal.
+	if err := p.ask.Accept.Check([]workflows.Risk{risk}); err != nil {
 		return event.Errorf(event.CodeCheckFailed, "%s. In a retry, %s", event.AsError(refusal).Message, event.AsError(err).Message)
 	}
 	for _, name := range work.once {
@@ -44,38 +47,50 @@ func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, c
 		return p.decideChild(parent, open, o, why), nil
 	}
 	if !p.names(parent, o) {
-		p.risk(workflows.RiskRepeat, child, "the child %s %s and would start over, so %s", o.name, because, &work)
+		p.risk(workflows.RiskRepeat, child, "the child %s %s and would start over, so %s", o.name, because, work.repeated)
 	}
 	return p.afresh(o, because), nil
 }
 
 // begunWork collects the steps that a run and its descendants have started.
 type begunWork struct {
-	steps []string        // the names of the first few steps
-	once  []string        // at-most-once steps that the user has not allowed to run again
-	read  map[uint64]bool // the runs that were already read
+	steps    stepNames
+	repeated stepNames       // the steps that are not compensations
+	once     []string        // at-most-once steps that the user has not allowed to run again
+	read     map[uint64]bool // the runs that were already read
 	// forRetry is false in a reset, which is meant to repeat work.
 	forRetry bool
 }
 
-func (w *begunWork) add(o *operation, named []string) {
-	const most = 5
-	if o.sort == sortStep && len(w.steps) < most && !slices.Contains(w.steps, o.name) {
-		w.steps = append(w.steps, o.name)
+func (w *begunWork) add(o *operation, named []string, isCompensation bool) {
+	w.steps = w.steps.with(o)
+	if !isCompensation {
+		w.repeated = w.repeated.with(o)
 	}
 	if (o.unknown || o.once && o.succeeded) && !slices.Contains(named, o.name) && !slices.Contains(w.once, o.name) {
 		w.once = append(w.once, o.name)
 	}
 }
 
-func (w *begunWork) String() string {
-	switch len(w.steps) {
+// stepNames has the names of the first few steps that a run has started.
+type stepNames []string
+
+func (s stepNames) with(o *operation) stepNames {
+	const most = 5
+	if o.sort == sortStep && len(s) < most && !slices.Contains(s, o.name) {
+		return append(s, o.name)
+	}
+	return s
+}
+
+func (s stepNames) String() string {
+	switch len(s) {
 	case 0:
 		return "its work would run again with new idempotency keys"
 	case 1:
-		return "the step " + w.steps[0] + " would run again with a new idempotency key"
+		return "the step " + s[0] + " would run again with a new idempotency key"
 	}
-	return "steps such as " + strings.Join(w.steps, ", ") + " could run again with new idempotency keys"
+	return "steps such as " + strings.Join(s, ", ") + " could run again with new idempotency keys"
 }
 
 // readBegun collects the steps that r and its descendants have started. It returns the number of r's predecessor in a
@@ -91,7 +106,7 @@ func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ erro
 		}
 	}
 	for _, o := range all.sorted() {
-		work.add(o, p.ask.Repeat)
+		work.add(o, p.ask.Repeat, p.compensations[call{r.Number, o.seq}])
 		if err := p.readStarted(r, o, work); err != nil {
 			return 0, err
 		}
