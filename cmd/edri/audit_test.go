@@ -53,7 +53,8 @@ func TestTheAuditShowsWhoAcceptedWhichRisks(t *testing.T) {
 		`\d+  \S+Z  token/ann +edri.control.risks_accepted +{"run":"one/\d+","risks":\["decided"\]}`,
 		`\d+  \S+Z  token/ann +edri.control.risks_accepted +{"run":"reset/\d+","risks":\["repeat"\]}`,
 		`\d+  \S+Z  token/bob +edri.control.retried +{"workflow":"payroll".*}`,
-		`\d+  \S+Z  token/bob +edri.control.risks_accepted +{"run":"bulk/\d+","risks":\["replaced"\]}`)
+		`\d+  \S+Z  token/bob +edri.control.risks_accepted +{"run":"bulk/\d+","risks":\["replaced"\]}`,
+		`\d+  \S+Z  - +edri.control.repair_ended +{"workflow":"payroll","repair":\d+,"startedBy":"token/bob","retried":1,"skipped":0,"left":0}`)
 }
 
 func TestTheAuditShowsTheRiskThatEndedAPause(t *testing.T) {

@@ -315,6 +315,8 @@ const (
 	FailingRequests = 7
 	// AuditedRisks adds an audit event for a retry or a reset whose caller has accepted a risk.
 	AuditedRisks = 7
+	// AuditedBulkEnds adds an audit event with the group and the counts of a bulk repair that has ended.
+	AuditedBulkEnds = 7
 	// BulkCutoffs lets a bulk repair leave out the runs that have failed after a given point.
 	BulkCutoffs = 7
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a

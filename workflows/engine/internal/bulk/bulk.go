@@ -260,11 +260,7 @@ func Start(tx *core.Tx, b Repair) ([]byte, error) {
 	b.Started, b.StartedBy = time.Unix(0, tx.Stamp()), rows.PrincipalOf(tx)
 	putBulk(tx, &b)
 	tx.Note(note.Bulk{})
-	done := "retried"
-	if b.Dismiss {
-		done = "dismissed"
-	}
-	return bulkStarted(&b), rows.Audit(tx, done, "workflow", b.Workflow)
+	return bulkStarted(&b), rows.Audit(tx, b.done(), "workflow", b.Workflow)
 }
 
 func bulkStarted(b *Repair) []byte {
@@ -277,7 +273,7 @@ func Stop(tx *core.Tx, o Repair) ([]byte, error) {
 	if err == nil && b.State == workflows.BulkRunning {
 		b.State, b.StoppedBy = workflows.BulkStopped, rows.PrincipalOf(tx)
 		putBulk(tx, b)
-		err = rows.Audit(tx, "stopped", "workflow", b.Workflow)
+		err = cmp.Or(rows.Audit(tx, "stopped", "workflow", b.Workflow), auditEnd(tx, b))
 	}
 	return nil, err
 }
@@ -338,14 +334,18 @@ func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
 	for kind := range a.Skipped.Risks().Kinds() {
 		AddSkipped(b.Skipped.Of(kind), *a.Skipped.Of(kind))
 	}
+	wasRunning := b.State == workflows.BulkRunning
 	switch {
-	case b.State != workflows.BulkRunning:
+	case !wasRunning:
 	case a.Denied:
 		b.State = workflows.BulkDenied
 	case a.Left == 0:
 		b.State = workflows.BulkFinished
 	}
 	putBulk(tx, b)
+	if b.State != workflows.BulkRunning && (wasRunning || a.Reached > 0) { // the last batch may follow a stop
+		return nil, auditEnd(tx, b)
+	}
 	return nil, nil
 }
 
