@@ -64,16 +64,22 @@ func roundTripsText(s client.Status, m client.Member) string {
 	return cmp.Or(strings.Join(trips, ", "), "-")
 }
 
+// answeredText says when a member last answered the leader. Member.Silent covers only the times in which that node has
+// led, but followers get each other's health reports too.
 func answeredText(s client.Status, m client.Member) string {
+	silent := m.Silent
+	if m.Pulse.Known && (silent < 0 || m.Pulse.Age < silent) {
+		silent = m.Pulse.Age
+	}
 	switch {
 	case m.Leader && s.Role == "leader":
 		return "leads"
 	case s.Role != "leader":
 		return "-"
-	case m.Silent < 0:
-		return "never"
-	case m.Silent < time.Second:
+	case silent < 0:
+		return "unknown" // not since the leader's process started
+	case silent < time.Second:
 		return "now"
 	}
-	return event.FormatDays(m.Silent.Round(time.Second)) + " ago"
+	return event.FormatDays(silent.Round(time.Second)) + " ago"
 }

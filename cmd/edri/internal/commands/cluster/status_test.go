@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
@@ -27,5 +28,23 @@ To see more, you need a role that may read the cluster's status.
 `
 	if out.String() != want {
 		t.Errorf("got\n%s, want\n%s", out.String(), want)
+	}
+}
+
+func TestANewLeaderSaysWhenTheKilledLeaderLastAnswered(t *testing.T) {
+	t.Parallel()
+	pulse := client.Pulse{Known: true, Age: 12 * time.Second}
+	for _, c := range []struct {
+		member client.Member
+		want   string
+	}{
+		{client.Member{Silent: -1, Pulse: pulse}, "12s ago"},
+		{client.Member{Silent: time.Hour, Pulse: pulse}, "12s ago"}, // The new leader also led an hour ago.
+		{client.Member{Silent: 11 * time.Second, Pulse: pulse}, "11s ago"},
+		{client.Member{Silent: -1}, "unknown"},
+	} {
+		if got := answeredText(client.Status{Role: "leader"}, c.member); got != c.want {
+			t.Errorf("silent for %v: got %q, want %q", c.member.Silent, got, c.want)
+		}
 	}
 }
