@@ -33,16 +33,20 @@ func Reason(reason, fault string) string {
 	return reason
 }
 
-// classFirst matches an exception whose place is missing or has an unusual name, such as <stdin>:3.
-var classFirst = regexp.MustCompile(`^(\S+:\d+: )?\w*(Error|Exception)(: |$)`)
+var (
+	// classFirst matches an exception whose place is missing or has an unusual name, such as bin/work:3.
+	classFirst = regexp.MustCompile(`^(\S+:\d+: )?(\w*(Error|Exception)(: |$)|[A-Z][a-z]\w*: )`)
+	// scriptFirst matches the places of scripts that inScript does not know, such as <stdin>:3.
+	scriptFirst = regexp.MustCompile(`^(<[^>]+>|\S*\[(eval\d*|stdin)\]|\S+\.[jt]sx):\d+: `)
+)
 
 // exception returns the text of a panic for people, if it comes from Python or JavaScript.
 func exception(text string) (_ string, ok bool) {
 	if placed, ok := inScript(text); ok {
 		return placed, true
 	}
-	text = strings.TrimPrefix(text, ": ") // an empty place
-	return text, classFirst.MatchString(text)
+	text, emptyPlace := strings.CutPrefix(text, ": ") // as TypeScript reports it
+	return text, emptyPlace || classFirst.MatchString(text) || scriptFirst.MatchString(text)
 }
 
 // inScript returns "TYPE: MESSAGE (FILE:LINE)" for the text "FILE:LINE: TYPE: MESSAGE", with which workers in

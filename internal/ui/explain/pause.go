@@ -39,7 +39,16 @@ type pauseDetails struct {
 func (p *Pause) name() string {
 	var d pauseDetails
 	_ = json.Unmarshal(p.Details, &d) // other details have no text
-	return gist.Reason(p.Reason, gist.Fault(p.Reason, d.Text))
+	return gist.Reason(p.Reason, p.fault(d))
+}
+
+// fault describes the fault for people. If its text does not tell an exception from a panic, its stack does.
+func (p *Pause) fault(d pauseDetails) string {
+	text := gist.Error(gist.Fault(p.Reason, d.Text))
+	if scriptFrames(d.Stack) != nil {
+		return strings.TrimPrefix(text, "panic: ")
+	}
+	return text
 }
 
 // RunNote returns a run's note for people. It calls an exception by that name.
@@ -119,7 +128,7 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		row("risk", d.Risk)
 		next = []string{fixFirst + next[0], "or accept the risk: " + on("retry").Flag("accept", workflows.RiskRepeat.String()).String()}
 	case d.Text != "":
-		row("why", gist.Error(gist.Fault(p.Reason, d.Text)))
+		row("why", p.fault(d))
 		for i, line := range Frames(d.Stack) {
 			row([]string{"stack", ""}[min(i, 1)], line)
 		}
