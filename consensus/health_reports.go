@@ -121,6 +121,16 @@ func (b *reports) stop(member raft.ServerID, now time.Time) {
 	b.news = make(chan struct{})
 }
 
+// stoppedAt returns when a member announced its graceful stop, or the zero time if it has reported its health since.
+func (b *reports) stoppedAt(member raft.ServerID) time.Time {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if r := b.byMember[member]; r != nil {
+		return r.stopped
+	}
+	return time.Time{}
+}
+
 // all returns copies of the reports.
 func (b *reports) all() map[raft.ServerID]report {
 	b.mu.Lock()

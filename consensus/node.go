@@ -79,6 +79,7 @@ func newNode(cfg Config) *Node {
 	writes.whenApplied = reads.WhenApplied
 	members := newMembers(s, cfg, peers, files, writes, succession)
 	health := newHealth(s, cfg, peers, files, reads, writes, succession)
+	succession.stoppedAt = health.reports.stoppedAt
 	members.losesSpace = health.losesSpace
 	writes.comingLevel = health.comingLevel
 	repair := newRepair(s, cfg, files, reads, members, health.disk)

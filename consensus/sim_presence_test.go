@@ -185,3 +185,22 @@ func TestADeadFollowerDelaysNoReadHandoverOrShutdown(t *testing.T) {
 		}
 	})
 }
+
+func TestALeaderHandsOverToTheFollowerThatHasNotStopped(t *testing.T) {
+	t.Parallel()
+	for stopped := range 2 {
+		synctest.Test(t, func(t *testing.T) {
+			c, log, _ := startLogged(t, 0)
+			defer c.endAll()
+			first := c.leader()
+			followers := c.others(first)
+			c.end(followers[1-stopped], false) // An earlier stop does not count.
+			c.start(followers[1-stopped])
+			time.Sleep(3 * time.Second)
+			c.end(followers[stopped], false)
+			c.handOver(first)
+			log.expect(t, map[string]int{"was not handed over": 0})
+			c.eventually("the running follower leads", func() bool { return c.leader() == followers[1-stopped] })
+		})
+	}
+}

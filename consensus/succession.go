@@ -22,6 +22,8 @@ type succession struct {
 	losses     losses
 	hungUp     chan struct{}              // signals that a connection from another node has closed
 	lostLeader atomic.Pointer[lostLeader] // nil unless this node has detected that its leader has exited
+
+	stoppedAt func(raft.ServerID) time.Time // reports.stoppedAt; set by newNode
 }
 
 // successionNetwork has the methods of Network that the type succession uses.

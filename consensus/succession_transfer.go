@@ -136,11 +136,11 @@ func (sc *succession) mayOffer(to []raft.Server) bool {
 }
 
 // successors returns the other voters in order of preference. Voters that answer come first, sorted by the length of
-// their logs, longest first.
+// their logs, longest first. Voters that have stopped gracefully are left out.
 func (sc *succession) successors(r *raft.Raft) []raft.Server {
 	var list []raft.Server
 	for _, s := range r.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter && s.ID != sc.serverID {
+		if s.Suffrage == raft.Voter && s.ID != sc.serverID && !sc.hasStopped(s.ID) {
 			list = append(list, s)
 		}
 	}
@@ -149,6 +149,13 @@ func (sc *succession) successors(r *raft.Raft) []raft.Server {
 		return cmp.Or(boolOrder(silent(a))-boolOrder(silent(b)), cmp.Compare(sc.peers.Match(b.ID), sc.peers.Match(a.ID)))
 	})
 	return list
+}
+
+// hasStopped reports whether a member has announced its stop, and has not returned. A restarted member answers Raft up to
+// a second before its next health report. An answer just after the announcement may still come from the old process.
+func (sc *succession) hasStopped(member raft.ServerID) bool {
+	at := sc.stoppedAt(member)
+	return !at.IsZero() && sc.peers.LastAck(member).Before(at.Add(announcePatience))
 }
 
 // replaceable reports whether this node is the leader and a quorum has answered it recently, so that another node
