@@ -36,10 +36,12 @@ type knownPlace = unique.Handle[failurePlace]
 type stepTally struct {
 	counts map[string]map[knownPlace]uint64 // keyed by the id of the group
 	unread map[string][]uint64              // some runs of each group whose places are unknown
+
+	patience time.Duration // historiesTime, except in tests
 }
 
 func newStepTally() stepTally {
-	return stepTally{counts: map[string]map[knownPlace]uint64{}, unread: map[string][]uint64{}}
+	return stepTally{counts: map[string]map[knownPlace]uint64{}, unread: map[string][]uint64{}, patience: historiesTime}
 }
 
 // addGroup counts the runs of a group. The caller holds the dispatcher's lock.
@@ -70,7 +72,7 @@ func (t stepTally) read(view func() *core.View, groups []FailureGroup) map[uint6
 		runs = runs[:min(len(runs), budget)]
 		budget -= len(runs)
 		for _, number := range runs {
-			if len(places) >= minHistoriesRead && time.Since(began) > historiesTime {
+			if len(places) >= minHistoriesRead && time.Since(began) > t.patience {
 				return places
 			}
 			step, compensated, err := repair.FailedAt(v, number)
