@@ -30,7 +30,7 @@ func TestCompatFindsBreaks(t *testing.T) {
 	}{
 		{"edri", "kv", sourceChange{"cmd/edri/exit.go", "return exitNotFound", "return exitError"}},
 		{"python-client", "test_calls.Runs.test_start_signal_wait",
-			sourceChange{"sdk/python/edri/_calls_runs.py", `conflict: Conflict = "fail"`, `conflict: Conflict = "use"`}},
+			sourceChange{"sdk/python/edri/_internal/client/runs.py", `conflict: Conflict = "fail"`, `conflict: Conflict = "use"`}},
 	} {
 		t.Run(c.suite, func(t *testing.T) {
 			t.Parallel()

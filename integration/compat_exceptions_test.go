@@ -8,6 +8,9 @@ var exceptions = map[string][]exception{
 	"edri-server": {
 		{"print_config", "txtar:4: stdout and want.yaml differ", textForPeople, "the list of all settings has archive-must-finish"},
 	},
+	"python-client": {
+		{"test_imports.Imports.test_no_modules_import_each_other", "KeyError: '_loop'", privateName, "the private modules lie in folders"},
+	},
 	"edri": {
 		{"import", "txtar:25: no match", wrongResult, "a repeated import reports an id conflict again"},
 		{"input", "txtar:87: no match", textForPeople, warningHasCode},

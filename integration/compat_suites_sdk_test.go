@@ -21,6 +21,7 @@ func sdkWithReleasedTests(t *testing.T, o suiteOptions, language string, folders
 	writeFiles(t, root, readMatching(t, "..", sdk+"/*.json", sdk+"/src/*.ts", sdk+"/src/*/*.ts"))
 	writeFiles(t, root, readMatching(t, "..", sdk+"/edri/*.py", sdk+"/edri/*/*.py", sdk+"/edri/*/*/*.py"))
 	writeFiles(t, root, readMatching(t, o.tree, "docs/*.md", "sdk/conformance/*.json"))
+	writeFiles(t, root, forwardingModules())
 	writeFiles(t, root, o.change.files(t))
 	for _, folder := range folders {
 		must(t, os.CopyFS(filepath.Join(root, sdk, folder), os.DirFS(filepath.Join(o.tree, sdk, folder))))

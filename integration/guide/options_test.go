@@ -30,12 +30,12 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		{"workflows.md", "option of a step", "workflows/step.go", "StepOptions", goStruct},
 		{"python-workflows.md", "option of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
 		{"python-workflows.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
-		{"python-workflows.md", "option of a step", "sdk/python/edri/_define.py", "with_", pythonMethod},
+		{"python-workflows.md", "option of a step", "sdk/python/edri/_internal/workflows/definitions.py", "with_", pythonMethod},
 		{"python-workflows.md", "option of `edri.App`", "sdk/python/edri/_app.py", "__init__", pythonMethod},
-		{"typescript-workflows.md", "option of a workflow", "sdk/typescript/src/runs.ts", "WorkflowOptions", tsInterface},
-		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflow.ts", "StepOptions", tsInterface},
-		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflow.ts", "StepDefinition", tsInterface},
-		{"sdk-calls.md", "option of `start`", "sdk/python/edri/_calls_runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
+		{"typescript-workflows.md", "option of a workflow", "sdk/typescript/src/client/runs.ts", "WorkflowOptions", tsInterface},
+		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepOptions", tsInterface},
+		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepDefinition", tsInterface},
+		{"sdk-calls.md", "option of `start`", "sdk/python/edri/_internal/client/runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
 		page := textOf(t, "docs/"+c.page)
 		table := matches(t, page+textOf(t, "docs/workflows-reference.md"), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]

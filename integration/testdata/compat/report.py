@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 # The private names that have moved since the release: the name, its old module, and its module today.
-MOVED = [("_warned", "edri._losses", "edri._warnings"), ("_warned", "edri._rules", "edri._warnings")]
+MOVED = [("_warned", old, "edri._internal.defaults.warnings") for old in ("edri._losses", "edri._rules")]
 
 
 def private_module(name: str) -> types.ModuleType:

@@ -91,10 +91,10 @@ func TestEntriesAreComplete(t *testing.T) {
 func TestReferenceOfWarnings(t *testing.T) {
 	subjects := readCatalogue(t)
 	for file, want := range map[string]string{
-		"internal/base/warnings/codes.go":     goTable(t, usedIn(subjects, "go", "host", "cli", "gateway")),
-		"sdk/python/edri/_warning_codes.py":   pythonTable(usedIn(subjects, "python", "host")),
-		"sdk/typescript/src/warning-codes.ts": typeScriptTable(usedIn(subjects, "typescript", "host")),
-		"docs/reference/warnings.md":          page(t, subjects),
+		"internal/base/warnings/codes.go":                     goTable(t, usedIn(subjects, "go", "host", "cli", "gateway")),
+		"sdk/python/edri/_internal/defaults/warning_codes.py": pythonTable(usedIn(subjects, "python", "host")),
+		"sdk/typescript/src/defaults/warning-codes.ts":        typeScriptTable(usedIn(subjects, "typescript", "host")),
+		"docs/reference/warnings.md":                          page(t, subjects),
 	} {
 		if got, _ := os.ReadFile(root + file); string(got) == want {
 			continue

@@ -19,7 +19,7 @@ func TestFramesAreThoseOfTheUser(t *testing.T) {
   File "/usr/lib/python3.11/json/__init__.py", line 346, in loads
     return decode(s)
 KeyError: 'zip'`, `File "/srv/app.py", line 3, in parse|File "/srv/app.py", line 7, in fulfil|    return parse(order)`},
-		"an installed Python program": {`  File "/v/site-packages/edri/_copy.py", line 9, in _main
+		"an installed Python program": {`  File "/v/site-packages/edri/_internal/workflows/copy.py", line 9, in _main
   File "/v/site-packages/shop/app.py", line 7, in fulfil`, `File "/v/site-packages/shop/app.py", line 7, in fulfil`},
 		"JavaScript": {`TypeError: no zip
     at check (/srv/node_modules/zod/index.js:1:2)

@@ -3,26 +3,26 @@
 Begin with Client, AsyncClient or App. All durations are in seconds.
 """
 
-from . import flow
-from ._aggregate import Aggregate
+from . import _pickles, flow
+from ._internal.aggregates.aggregate import Aggregate
 from ._app import App
 from ._async_client import AsyncClient
-from ._attempts import Attempt, attempt
-from ._blocking import Tunnel
-from ._caller import AsyncTunnel
-from ._calls_queues import QueueInfo, QueueKey
-from ._calls_repair import RepairPreview
-from ._calls_runs import RunInfo
-from ._calls_uploads import Upload
+from ._internal.steps.attempts import Attempt, attempt
+from ._internal.client.blocking import Tunnel
+from ._internal.tunnels.caller_end import AsyncTunnel
+from ._internal.client.queues import QueueInfo, QueueKey
+from ._internal.client.repairs import RepairPreview
+from ._internal.client.runs import RunInfo
+from ._internal.client.uploads import Upload
 from ._client import Client
-from ._decider import Decider
-from ._defaults import ANY
-from ._define import Queue, RetryPolicy, Step, Workflow
-from ._effects import Delivery, Handler, Reject, Retry
+from ._internal.aggregates.decider import Decider
+from ._internal.defaults.declaration import ANY
+from ._internal.workflows.definitions import Queue, RetryPolicy, Step, Workflow
+from ._internal.deliveries.effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
-from ._json import ExactFloat
-from ._key_watch import Change
-from ._middleware import Work
+from ._internal.values.encode import ExactFloat
+from ._internal.client.key_watch import Change
+from ._internal.deliveries.middleware import Work
 from ._ops import (
     Append,
     Appended,
@@ -39,16 +39,18 @@ from ._ops import (
     Start,
     Terminate,
 )
-from ._output_parts import OutputPart
-from ._raised import Timeout
-from ._run_events import RunEvent
-from ._schema import json_schema
-from ._served import HandlerTunnel
-from ._subscribe import Target
-from ._tunnel import File
-from ._types import event
+from ._internal.client.output_parts import OutputPart
+from ._internal.workflows.declared_errors import Timeout
+from ._internal.workflows.run_events import RunEvent
+from ._internal.values.json_schema import json_schema
+from ._internal.tunnels.handler_end import HandlerTunnel
+from ._internal.client.subscribe import Target
+from ._internal.tunnels.end import File
+from ._internal.operations.event_types import event
 from ._values import Batch, Entry, Event, Recorded, Run
 from ._version import __version__ as __version__
+
+_pickles.alias_modules()
 
 __all__ = [
     "ANY",

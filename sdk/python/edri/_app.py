@@ -15,10 +15,24 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient
-from ._attempts import Attempts
-from ._copies import Copies
-from ._defaults import Following
-from ._define import (
+from ._internal.checks.options import checked
+from ._internal.defaults.declaration import Following
+from ._internal.defaults.warnings import declaration_of
+from ._internal.deliveries.middleware import Middleware
+from ._internal.deliveries.runners import run_until_stopped
+from ._internal.handlers.definitions import Handlers
+from ._internal.handlers.members import Members, await_members
+from ._internal.host.link import start_thread
+from ._internal.host.parts import Part
+from ._internal.steps.attempts import Attempts
+from ._internal.steps.output_writer import OutputSender
+from ._internal.values.duration import Seconds, in_seconds
+from ._internal.worker.lifecycle import Worker
+from ._internal.worker.startup import Startup
+from ._internal.worker.stop_signals import stopping_on_signals
+from ._internal.workflows.copies import Copies
+from ._internal.workflows.declared_errors import checked_classes
+from ._internal.workflows.definitions import (
     Queue,
     RetryPolicy,
     Step,
@@ -30,25 +44,11 @@ from ._define import (
     present,
     step_options,
 )
-from ._handlers import Handlers
-from ._link import start_thread
-from ._members import Members, await_members
-from ._middleware import Middleware
-from ._options import checked
-from ._output_writer import OutputSender
-from ._parts import Part
-from ._raised import checked_classes
-from ._runners import run_until_stopped
-from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Server, Token, find_servers
-from ._signals import stopping_on_signals
-from ._startup import Startup
 from ._transport import logger
-from ._warnings import declaration_of
-from ._worker import Worker
 
 if TYPE_CHECKING:
-    from ._define import P
+    from ._internal.workflows.definitions import P
 
     _AttributeType = Literal["string", "number", "bool", "time"] | type[str | int | float | datetime]
 

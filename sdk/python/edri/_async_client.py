@@ -10,27 +10,27 @@ import threading
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from ._asyncio import OnLoop, PerLoop
-from ._batch import Batcher
-from ._caller import AsyncTunnel
-from ._calls import EventCalls
-from ._calls_define import DefiningCalls
-from ._calls_keys import KeyCalls
-from ._calls_output import OutputCalls
-from ._calls_queues import QueueCalls
-from ._calls_repair import RepairCalls
-from ._calls_runs import RunCalls
-from ._calls_uploads import UploadCalls
 from ._consumer import Consumer
-from ._effects import Handler
 from ._errors import Error
-from ._options import checked
-from ._runners import Code, is_async, runner_for
-from ._seconds import Seconds, in_seconds
+from ._internal.checks.options import checked
+from ._internal.client.definitions import DefiningCalls
+from ._internal.client.events import EventCalls
+from ._internal.client.keys import KeyCalls
+from ._internal.client.output import OutputCalls
+from ._internal.client.queues import QueueCalls
+from ._internal.client.repairs import RepairCalls
+from ._internal.client.runs import RunCalls
+from ._internal.client.uploads import UploadCalls
+from ._internal.connection.batcher import Batcher
+from ._internal.connection.io_asyncio import OnLoop, PerLoop
+from ._internal.defaults.warnings import declaration_of
+from ._internal.deliveries.effects import Handler
+from ._internal.deliveries.runners import Code, is_async, runner_for
+from ._internal.tunnels.caller_end import AsyncTunnel
+from ._internal.values.duration import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
-from ._warnings import declaration_of
 
 
 class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, OutputCalls, RepairCalls, QueueCalls, UploadCalls):

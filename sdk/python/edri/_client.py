@@ -8,23 +8,23 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Sequ
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._async_client import Calls, opening
-from ._blocking import Tunnel, consume
-from ._effects import Handler
-from ._io import Blocking, finish, iterate
-from ._options import checked
-from ._runners import Code, is_async, runner_for
-from ._seconds import Seconds, in_seconds
+from ._internal.client.blocking import Tunnel, consume
+from ._internal.deliveries.effects import Handler
+from ._internal.connection.io import Blocking, finish, iterate
+from ._internal.checks.options import checked
+from ._internal.deliveries.runners import Code, is_async, runner_for
+from ._internal.values.duration import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport
 from ._values import AnyEvent, Result, Run
-from ._warnings import declaration_of
+from ._internal.defaults.warnings import declaration_of
 
 T = TypeVar("T")
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec, Unpack
 
-    from ._define import In, Workflow
-    from ._starts import StartOptions, TakesNone
+    from ._internal.workflows.definitions import In, Workflow
+    from ._internal.client.start_types import StartOptions, TakesNone
 
     P = ParamSpec("P")
 

@@ -14,13 +14,13 @@ import math
 from collections.abc import Callable
 from contextlib import suppress
 
-from . import _traces
-from ._batch import Batcher
-from ._effects import Delivery, encode_failure, log_failure
+from ._internal.connection import traces as _traces
+from ._internal.connection.batcher import Batcher
+from ._internal.deliveries.effects import Delivery, encode_failure, log_failure
 from ._errors import Error, NoToken
-from ._ids import Keys
-from ._lease import Lease
-from ._runners import Runner
+from ._internal.deliveries.effect_ids import Keys
+from ._internal.deliveries.lease import Lease
+from ._internal.deliveries.runners import Runner
 from ._transport import Transport, Tries, encode, logger, with_ops
 from ._values import Message, decode_recorded, nanoseconds
 

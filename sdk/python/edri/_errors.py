@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ._rules import integer, text, tolerate
+from ._internal.checks.rules import integer, text, tolerate
 
 
 class Error(Exception):

@@ -7,17 +7,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, Union
 
-from ._defaults import current
-from ._delayed import AppendLater as AppendLater
-from ._delayed import CancelLater as CancelLater
-from ._delayed import cancel_options, encode_later
-from ._json import encode_input, to_json
-from ._options import checked
-from ._run_names import encode_followed, encode_run
-from ._start_op import Conflict as Conflict
-from ._start_op import Named as Named
-from ._start_op import Reuse as Reuse
-from ._start_op import Start as Start
+from ._internal.defaults.declaration import current
+from ._internal.operations.delayed import AppendLater as AppendLater
+from ._internal.operations.delayed import CancelLater as CancelLater
+from ._internal.operations.delayed import cancel_options, encode_later
+from ._internal.values.encode import encode_input, to_json
+from ._internal.checks.options import checked
+from ._internal.operations.run_names import encode_followed, encode_run
+from ._internal.operations.start import Conflict as Conflict
+from ._internal.operations.start import Named as Named
+from ._internal.operations.start import Reuse as Reuse
+from ._internal.operations.start import Start as Start
 from ._values import (
     AnyEvent,
     Expected,

@@ -13,14 +13,14 @@ from collections.abc import AsyncGenerator, Callable
 from datetime import datetime
 from urllib.parse import urlencode
 
-from ._defaults import Following
-from ._epochs import stream_name
+from ._internal.defaults.declaration import Following
+from ._internal.connection.epochs import stream_name
 from ._errors import Error
-from ._http import Response
-from ._io import Receiver
-from ._json import from_json
-from ._older_nodes import skip_older_node
-from ._read_warnings import warn_of_read
+from ._internal.connection.http import Response
+from ._internal.connection.io import Receiver
+from ._internal.values.encode import from_json
+from ._internal.connection.older_nodes import skip_older_node
+from ._internal.client.read_warnings import warn_of_read
 from ._transport import Attempt, Transport, Tries
 from ._values import Batch, Message, Recorded
 

@@ -15,8 +15,8 @@ import base64
 from contextlib import suppress
 
 from ._errors import Error, OutcomeUnknown
-from ._process import Pool
-from ._session import Session
+from ._internal.runtime.fork import Pool
+from ._internal.connection.session import Session
 from ._transport import Transport, Tries
 from ._values import Message
 

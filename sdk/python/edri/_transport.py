@@ -10,18 +10,18 @@ from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
-from ._defaults import UNDECLARED, Declaration
-from ._distance import Chooser, least_patience
-from ._epochs import Epochs
+from ._internal.defaults.declaration import UNDECLARED, Declaration
+from ._internal.connection.distance import Chooser, least_patience
+from ._internal.connection.epochs import Epochs
 from ._errors import Error, LevelTooLow, OutcomeUnknown
-from ._http import Response, request
-from ._io import IO, UNLIMITED, Connection, Receiver
-from ._node_monitor import stop_watching, watching
-from ._open_watches import OpenWatches
-from ._plain import to_plain
-from ._process import this_process
+from ._internal.connection.http import Response, request
+from ._internal.connection.io import IO, UNLIMITED, Connection, Receiver
+from ._internal.connection.node_monitor import stop_watching, watching
+from ._internal.connection.open_watches import OpenWatches
+from ._internal.values.to_plain import to_plain
+from ._internal.runtime.fork import this_process
 from ._servers import Server
-from ._tries import RETRYABLE, Tries as Tries
+from ._internal.connection.tries import RETRYABLE, Tries as Tries
 from ._values import Message
 
 T = TypeVar("T")

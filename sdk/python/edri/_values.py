@@ -13,12 +13,12 @@ from datetime import datetime, timedelta, timezone
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Literal, Protocol, TypeVar, Union, cast
 
-from ._json import from_json, to_json
-from ._options import checked
-from ._seconds import Seconds, in_seconds
-from ._typed import from_plain
-from ._types import type_name, type_of
-from ._warnings import keep_mistake, mistake_in
+from ._internal.values.encode import from_json, to_json
+from ._internal.checks.options import checked
+from ._internal.values.duration import Seconds, in_seconds
+from ._internal.values.from_plain import from_plain
+from ._internal.operations.event_types import type_name, type_of
+from ._internal.defaults.warnings import keep_mistake, mistake_in
 
 T = TypeVar("T")
 if TYPE_CHECKING:

@@ -18,30 +18,30 @@ from enum import Enum
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
-from . import _guard
-from ._advice import warn_if_discarded, warn_of_timestamp
-from ._copy import ContinueAsNew, Copy
-from ._define import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
-from ._event_wait import EventWait
-from ._function import Function, decode
-from ._futures import Future, Operation, Sending, Task
-from ._json import encode_input
-from ._loop import running_loop
-from ._mailbox import receive_batch, take_signal
-from ._older_compensations import warn_if_arguments_change
-from ._options import checked
-from ._raised import Origin
-from ._replay import condition_holds
-from ._seconds import Seconds
-from ._start_op import Conflict, Reuse, check_pass_signal
-from ._types import type_name, warn_of_renamed_pointers
-from ._unfinished import OWED, compensation_name, mark_losers
-from ._unset import inside_run
+from ._internal.checks.options import checked
+from ._internal.operations.event_types import type_name, warn_of_renamed_pointers
+from ._internal.operations.start import Conflict, Reuse, check_pass_signal
+from ._internal.values.duration import Seconds
+from ._internal.values.encode import encode_input
+from ._internal.values.pydantic_unset import inside_run
+from ._internal.workflows import guard as _guard
+from ._internal.workflows.advice import warn_if_discarded, warn_of_timestamp
+from ._internal.workflows.copy import ContinueAsNew, Copy
+from ._internal.workflows.declared_errors import Origin
+from ._internal.workflows.definitions import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
+from ._internal.workflows.event_wait import EventWait
+from ._internal.workflows.function import Function, decode
+from ._internal.workflows.futures import Future, Operation, Sending, Task
+from ._internal.workflows.loop import running_loop
+from ._internal.workflows.older_compensations import warn_if_arguments_change
+from ._internal.workflows.replay_checks import condition_holds
+from ._internal.workflows.signals import receive_batch, take_signal
+from ._internal.workflows.unfinished import OWED, compensation_name, mark_losers
+from ._internal.workflows.waits import Watch, begin_race
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
-from ._waits import Watch, begin_race
 
 if TYPE_CHECKING:
-    from ._define import P
+    from ._internal.workflows.definitions import P
 
 __all__ = [
     "ContinueAsNew",

@@ -18,14 +18,14 @@ from typing import Any, TypeVar, cast
 
 from ._app import App
 from ._client import Client
-from ._define import Step, Workflow, milliseconds
-from ._delayed import test_clusters
 from ._errors import Error
-from ._options import checked
-from ._seconds import Seconds, in_seconds
+from ._internal.checks.options import checked
+from ._internal.defaults.warnings import declaration_of, keep_mistake
+from ._internal.operations.delayed import test_clusters
+from ._internal.values.duration import Seconds, in_seconds
+from ._internal.workflows.definitions import Step, Workflow, milliseconds
 from ._servers import Server
 from ._values import Message, Run, decode_time
-from ._warnings import declaration_of, keep_mistake
 
 __all__ = ["Cluster", "execute"]
 

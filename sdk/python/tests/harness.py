@@ -12,7 +12,7 @@ from http.client import HTTPConnection
 from itertools import islice
 
 import edri
-from edri._io import finish
+from edri._internal.connection.io import finish
 
 PROXY = os.environ["EDRI_TEST_PROXY"]
 

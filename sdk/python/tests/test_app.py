@@ -17,7 +17,7 @@ from typing import Union
 from unittest.mock import patch
 
 import edri
-from edri._members import Members
+from edri._internal.handlers.members import Members
 from harness import PROXY, AsyncCase, control
 
 

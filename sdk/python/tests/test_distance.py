@@ -5,8 +5,8 @@ import unittest
 from itertools import groupby
 from unittest.mock import AsyncMock, Mock, patch
 
-from edri import _distance
-from edri._io import Blocking
+from edri._internal.connection import distance as _distance
+from edri._internal.connection.io import Blocking
 from edri._servers import Server
 from edri._transport import Attempt, Transport, Tries
 

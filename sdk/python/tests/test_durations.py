@@ -2,7 +2,7 @@ import unittest
 from datetime import timedelta
 from unittest.mock import patch
 
-from edri import _typed
+from edri._internal.values import from_plain as _typed
 
 
 class Durations(unittest.TestCase):

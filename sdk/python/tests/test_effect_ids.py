@@ -1,8 +1,8 @@
 """The ids of deliveries and of their effects."""
 
 import edri
-from edri._effects import Effects
-from edri._ids import Keys
+from edri._internal.deliveries.effect_ids import Keys
+from edri._internal.deliveries.effects import Effects
 from harness import AsyncCase
 
 

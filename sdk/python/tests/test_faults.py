@@ -13,7 +13,7 @@ from unittest.mock import patch
 from harness import PROXY, Case, control
 
 import edri
-from edri._io import finish
+from edri._internal.connection.io import finish
 
 
 class Faults(Case):

@@ -6,31 +6,33 @@ import sys
 import unittest
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
+from importlib.util import resolve_name
 from pathlib import Path
 
 PACKAGE = Path(__file__).resolve().parents[1] / "edri"
+MODULES = {
+    ".".join(file.relative_to(PACKAGE.parent).with_suffix("").parts).removesuffix(".__init__"): file
+    for file in PACKAGE.rglob("*.py")
+}
 
 
 def imports_of(file: Path) -> Iterator[str]:
-    """Yields the SDK's modules that a file imports, also in functions and only for type checkers."""
+    """Yields the modules that a file imports, also in functions and only for type checkers."""
+    package = ".".join(file.parent.relative_to(PACKAGE.parent).parts)
     for node in ast.walk(ast.parse(file.read_bytes())):
         if isinstance(node, ast.Import):
-            paths = [alias.name for alias in node.names]
+            yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
-            parent = f"edri.{node.module or ''}".rstrip(".") if node.level else node.module
-            paths = [f"{parent}.{alias.name}" for alias in node.names]
-        else:
-            continue
-        for path in paths:
-            package, module, *_ = f"{path}.__init__".split(".")
-            if package == "edri":
-                yield module if (PACKAGE / f"{module}.py").exists() else "__init__"
+            parent = resolve_name("." * node.level + (node.module or ""), package)
+            for alias in node.names:
+                child = f"{parent}.{alias.name}"
+                yield child if child in MODULES else parent
 
 
 class Imports(unittest.TestCase):
     def test_no_modules_import_each_other(self) -> None:
-        imports = {file.stem: set(imports_of(file)) for file in PACKAGE.glob("*.py")}
-        self.assertIn("_futures", imports["_loop"])
+        imports = {name: set(imports_of(file)) for name, file in MODULES.items()}
+        self.assertIn("edri._internal.workflows.futures", imports["edri._internal.workflows.loop"])
         TopologicalSorter(imports).prepare()  # its CycleError names the modules
 
     def test_a_connection_imports_nothing_that_a_fork_could_interrupt(self) -> None:

@@ -1,4 +1,4 @@
-from edri._plain import to_plain
+from edri._internal.values.to_plain import to_plain
 from harness import Case
 
 

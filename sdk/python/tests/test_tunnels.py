@@ -4,7 +4,7 @@ import os
 from unittest.mock import patch
 
 import edri
-from edri import _caller
+from edri._internal.tunnels import caller_end as _caller
 from edri._servers import _context
 from harness import PROXY
 from test_app import AppCase, Opened

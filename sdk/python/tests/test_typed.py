@@ -11,8 +11,8 @@ from decimal import Decimal
 from typing import Generic, Literal, NamedTuple, Optional, TypedDict, TypeVar, Union
 
 import edri
-from edri._json import from_json, to_json
-from edri._typed import from_plain
+from edri._internal.values.encode import from_json, to_json
+from edri._internal.values.from_plain import from_plain
 from edri._values import decode_recorded
 
 T = TypeVar("T")

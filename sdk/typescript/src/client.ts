@@ -1,35 +1,35 @@
-import type { Arrived } from "./arrived.js";
-import { Batcher } from "./batcher.js";
-import { SharingSessions } from "./commit-many.js";
-import { readKeys } from "./buckets.js";
-import { type OpenedTunnel, openTunnel, type TunnelOptions } from "./caller.js";
-import { connectionOf } from "./connection.js";
+import type { Arrived } from "./values/decoded-types.js";
+import { Batcher } from "./connection/batcher.js";
+import { SharingSessions } from "./connection/commit-many.js";
+import { readKeys } from "./client/buckets.js";
+import { type OpenedTunnel, openTunnel, type TunnelOptions } from "./tunnels/caller-end.js";
+import { connectionOf } from "./connection/addresses.js";
 import { Consumer } from "./consumer.js";
-import * as definitions from "./definitions.js";
-import { guardDuplicates } from "./duplicates.js";
-import { withDefaultId } from "./delayed.js";
+import * as definitions from "./operations/event-types.js";
+import { guardDuplicates } from "./operations/duplicates.js";
+import { withDefaultId } from "./operations/delayed.js";
 import { hasCode } from "./errors.js";
-import { existed } from "./existed.js";
-import { follow } from "./follow-reads.js";
-import { uniqueId } from "./guards.js";
-import { register } from "./hosts.js";
-import type { Judge } from "./judge.js";
-import { collecting, remember } from "./mistakes.js";
-import { commitOnce } from "./once.js";
-import * as rules from "./options.js";
-import { warnOnConsole } from "./outage.js";
-import { type OutputOptions, type OutputPart, OutputReader } from "./output.js";
-import { encodePassSignal } from "./pass-signal.js";
-import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
+import { existed } from "./client/delete-result.js";
+import { follow } from "./client/follow-reads.js";
+import { uniqueId } from "./runtime/guards.js";
+import { register } from "./connection/client-settings.js";
+import type { Judge } from "./defaults/judge.js";
+import { collecting, remember } from "./defaults/mistakes.js";
+import { commitOnce } from "./operations/idempotency.js";
+import * as rules from "./checks/options.js";
+import { warnOnConsole } from "./connection/outage.js";
+import { type OutputOptions, type OutputPart, OutputReader } from "./client/output.js";
+import { encodePassSignal } from "./operations/pass-signal.js";
+import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./client/queues.js";
 import { readBatches, readEvents } from "./reader.js";
-import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
-import { call } from "./requests.js";
-import { checked, lenientShape, withoutUndefined } from "./rules.js";
-import * as runs from "./runs.js";
-import { setSchedule, triggerSchedule } from "./schedules.js";
-import { checkMethods, iterators, ofClient } from "./signatures.js";
-import { subscribe, waitHandled, warnOfMembers } from "./subscribe.js";
-import { sending } from "./traces.js";
+import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./client/repairs.js";
+import { call } from "./client/requests.js";
+import { checked, lenientShape, withoutUndefined } from "./checks/rules.js";
+import * as runs from "./client/runs.js";
+import { setSchedule, triggerSchedule } from "./client/schedules.js";
+import { checkMethods, iterators, ofClient } from "./checks/signatures.js";
+import { subscribe, waitHandled, warnOfMembers } from "./client/subscribe.js";
+import { sending } from "./connection/traces.js";
 import { Transport } from "./transport.js";
 import type {
   Appended,
@@ -61,8 +61,8 @@ import type {
   SubscribeOptions,
   WatchOptions,
 } from "./types.js";
-import { readUpload, type Upload } from "./uploads.js";
-import { watch } from "./watch.js";
+import { readUpload, type Upload } from "./deliveries/uploads.js";
+import { watch } from "./client/key-watch.js";
 import * as wire from "./wire.js";
 
 /** A client of one cluster. Calls throw EdriError if they fail. Writes may also throw OutcomeUnknown. */

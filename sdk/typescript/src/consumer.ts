@@ -4,15 +4,15 @@
 // any other together with its effects.
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
-import { Batcher } from "./batcher.js";
-import { failure, handle, isDeliberate } from "./effects.js";
+import { Batcher } from "./connection/batcher.js";
+import { failure, handle, isDeliberate } from "./deliveries/effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
-import { hasDefaults } from "./judge.js";
-import { type Slot, Slots, stalled } from "./slots.js";
-import { carryInStarts, traceOf } from "./traces.js";
+import { hasDefaults } from "./defaults/judge.js";
+import { type Slot, Slots, stalled } from "./deliveries/slots.js";
+import { carryInStarts, traceOf } from "./connection/traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
-import { onProgress } from "./uploads.js";
+import { onProgress } from "./deliveries/uploads.js";
 import { decodeRecorded, type Message, nanoseconds } from "./wire.js";
 
 // A fetch is never aborted, because its delivery would wait for the lease. So this bounds the time to stop.

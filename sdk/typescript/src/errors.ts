@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
-import { collecting, remember } from "./mistakes.js";
-import { doubting, integer, ms, optional, text, tolerated } from "./rules.js";
+import { collecting, remember } from "./defaults/mistakes.js";
+import { doubting, integer, ms, optional, text, tolerated } from "./checks/rules.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;

@@ -5,13 +5,13 @@
 // on until it has that event.
 
 import { EdriError } from "./errors.js";
-import { fromJSON } from "./json.js";
-import { skipOlderNode } from "./older-nodes.js";
+import { fromJSON } from "./values/exact-json.js";
+import { skipOlderNode } from "./connection/older-nodes.js";
 import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
-import { typeParameters } from "./type-parameters.js";
+import { typeParameters } from "./client/read-types.js";
 import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
-import { warn } from "./warnings.js";
+import { warn } from "./defaults/warnings.js";
 import { fromBase64, type Message } from "./wire.js";
 
 // A node sends a cursor this often, even without events.

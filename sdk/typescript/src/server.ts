@@ -3,7 +3,7 @@
 import * as http from "node:http";
 import * as https from "node:https";
 import { clearTimeout, setTimeout as setTimer } from "node:timers";
-import { readFolder, rereading } from "./credentials.js";
+import { readFolder, rereading } from "./connection/credentials.js";
 import { describe, EdriError, missingBuckets, NoToken } from "./errors.js";
 import type { Certificates, ClientOptions } from "./types.js";
 import type { Message } from "./wire.js";

@@ -9,7 +9,7 @@
 // never be executed.
 
 import { EdriError, hasCode, OutcomeUnknown } from "./errors.js";
-import { encode, keptErrors, type Session } from "./session.js";
+import { encode, keptErrors, type Session } from "./connection/session.js";
 import { type Transport, Tries } from "./transport.js";
 import { fromBase64, type Message } from "./wire.js";
 

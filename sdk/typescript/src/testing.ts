@@ -3,17 +3,17 @@
 import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
 import { arch, env, platform } from "node:process";
-import type { Arrived } from "./arrived.js";
+import type { Arrived } from "./values/decoded-types.js";
 import { Client } from "./client.js";
-import { testClusters } from "./delayed.js";
-import { type Duration, milliseconds } from "./duration.js";
+import { testClusters } from "./operations/delayed.js";
+import { type Duration, milliseconds } from "./values/duration.js";
 import { EdriError } from "./errors.js";
 import { ownURL } from "./location.js";
-import * as rules from "./options.js";
-import { checked, only, shape } from "./rules.js";
+import * as rules from "./checks/options.js";
+import { checked, only, shape } from "./checks/rules.js";
 import type { Run } from "./types.js";
 import type { Message } from "./wire.js";
-import { type WorkOptions, work } from "./work.js";
+import { type WorkOptions, work } from "./worker/work.js";
 
 export interface TestOptions
   extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn" | "around" | "inherit">,

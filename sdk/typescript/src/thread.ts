@@ -1,5 +1,5 @@
 // The thread that owns the socket to the host. It sends pings and watches the program's thread, also
-// while that thread is busy, stuck or paused by a debugger. link.ts is its other side.
+// while that thread is busy, stuck or paused by a debugger. host/link.ts is its other side.
 //
 // It counts ticks, not time. So a process that was suspended blames neither its host nor its code.
 
@@ -8,11 +8,11 @@ import * as http from "node:http";
 import * as https from "node:https";
 import { parentPort, workerData } from "node:worker_threads";
 import { describe } from "./errors.js";
-import { placeOf } from "./guards.js";
-import { endProcess, interrupt } from "./interrupts.js";
-import { type FromThread, slots, type ToThread } from "./messages.js";
+import { placeOf } from "./runtime/guards.js";
+import { endProcess, interrupt } from "./host/interrupts.js";
+import { type FromThread, slots, type ToThread } from "./host/thread-messages.js";
 import { type Address, join } from "./server.js";
-import { receiver, sendText } from "./websocket.js";
+import { receiver, sendText } from "./host/websocket.js";
 
 const tickMs = 500;
 const silentTicks = 10;

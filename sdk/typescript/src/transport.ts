@@ -1,17 +1,17 @@
 // Calls with retries and failover. Any node takes any call.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Chooser, leastPatienceMs } from "./distance.js";
-import { Epochs } from "./epochs.js";
+import { Chooser, leastPatienceMs } from "./connection/distance.js";
+import { Epochs } from "./connection/epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
-import { toJSON } from "./json.js";
-import type { Judge } from "./judge.js";
-import { LevelCheck } from "./level.js";
-import { watchNode } from "./node-monitor.js";
-import { OpenWatches } from "./open-watches.js";
-import { describeOutage } from "./outage.js";
+import { toJSON } from "./values/exact-json.js";
+import type { Judge } from "./defaults/judge.js";
+import { LevelCheck } from "./connection/feature-level.js";
+import { watchNode } from "./connection/node-monitor.js";
+import { OpenWatches } from "./connection/open-watches.js";
+import { describeOutage } from "./connection/outage.js";
 import { join, type Server } from "./server.js";
-import { Tries } from "./tries.js";
+import { Tries } from "./connection/tries.js";
 import type { Message } from "./wire.js";
 
 // How long a node may take to answer before the next one is asked.

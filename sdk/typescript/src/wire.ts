@@ -1,15 +1,15 @@
 // The JSON forms of events, keys and operations.
 
 import { Buffer } from "node:buffer";
-import { delayForCluster, dueTime, laterOptions } from "./delayed.js";
+import { delayForCluster, dueTime, laterOptions } from "./operations/delayed.js";
 import { describe } from "./errors.js";
-import { encodeFollowed } from "./follow.js";
-import { uniqueId } from "./guards.js";
-import { fromJSON, toJSON } from "./json.js";
-import { hasDefaults, type Judge } from "./judge.js";
-import { encodePassSignal } from "./pass-signal.js";
+import { encodeFollowed } from "./operations/run-names.js";
+import { uniqueId } from "./runtime/guards.js";
+import { fromJSON, toJSON } from "./values/exact-json.js";
+import { hasDefaults, type Judge } from "./defaults/judge.js";
+import { encodePassSignal } from "./operations/pass-signal.js";
 import type { Attributes, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
-import { checkSent, checkStart, encodeStored } from "./unchanged.js";
+import { checkSent, checkStart, encodeStored } from "./values/round-trip.js";
 
 /** A message of api/edriv1. Fields with a zero value are absent, and 64-bit numbers are strings. */
 export type Message = Record<string, any>;

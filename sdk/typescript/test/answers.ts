@@ -6,7 +6,7 @@ import process from "node:process";
 import { after, test } from "node:test";
 import { step, workflow } from "edri";
 import { testCluster } from "edri/testing";
-import { GlobalRandom, Random } from "../src/random.js";
+import { GlobalRandom, Random } from "../src/workflows/random.js";
 
 const echo = step("echo", (value: unknown) => value);
 const { hrtime } = process as unknown as { hrtime: { bigint(): bigint } };

@@ -3,9 +3,9 @@ import { deepEqual, rejects } from "node:assert/strict";
 import { after, test } from "node:test";
 import { eventType, Failure, handler, type Middleware, type OutputPart, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
-import { CopyInputs, InputStore } from "../src/inputs.js";
-import { callInside } from "../src/middleware.js";
-import { OutputWriter } from "../src/output-writer.js";
+import { CopyInputs, InputStore } from "../src/host/kept-inputs.js";
+import { callInside } from "../src/deliveries/middleware.js";
+import { OutputWriter } from "../src/steps/output-writer.js";
 import { take } from "./harness.js";
 import { count } from "./schemas.js";
 

@@ -2,9 +2,9 @@
 import { deepEqual } from "node:assert/strict";
 import { env } from "node:process";
 import { test } from "node:test";
-import { Copies } from "../src/copies.js";
+import { Copies } from "../src/workflows/copies.js";
 import { type Context, Failure, step, workflow } from "../src/index.js";
-import type { Link } from "../src/link.js";
+import type { Link } from "../src/host/link.js";
 import type { Message } from "../src/wire.js";
 
 interface Part {

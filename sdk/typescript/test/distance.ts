@@ -2,7 +2,7 @@
 import { deepEqual } from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers";
-import { Chooser } from "../src/distance.js";
+import { Chooser } from "../src/connection/distance.js";
 import { Server } from "../src/server.js";
 
 class Zones {

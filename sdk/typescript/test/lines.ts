@@ -3,8 +3,8 @@ import { deepEqual } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:http";
 import { test } from "node:test";
-import { ExactNumber, fromJSON } from "../src/json.js";
-import { receiver, sendText } from "../src/websocket.js";
+import { ExactNumber, fromJSON } from "../src/values/exact-json.js";
+import { receiver, sendText } from "../src/host/websocket.js";
 
 function frame(first: number, text: string): Uint8Array {
   const payload = Buffer.from(text, "utf8");

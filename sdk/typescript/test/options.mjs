@@ -6,16 +6,16 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import * as edri from "edri";
 import { testCluster } from "edri/testing";
-import { Calls } from "../dist/src/calls.js";
-import { HandlerTunnel } from "../dist/src/conversation.js";
-import { Copy } from "../dist/src/copy.js";
-import { handlerOf } from "../dist/src/deliveries.js";
-import { handle } from "../dist/src/effects.js";
-import { enter, leave } from "../dist/src/guards.js";
-import { throwing } from "../dist/src/judge.js";
+import { Calls } from "../dist/src/workflows/calls.js";
+import { HandlerTunnel } from "../dist/src/tunnels/handler-end.js";
+import { Copy } from "../dist/src/workflows/copy.js";
+import { handlerOf } from "../dist/src/handlers/members.js";
+import { handle } from "../dist/src/deliveries/effects.js";
+import { enter, leave } from "../dist/src/runtime/guards.js";
+import { throwing } from "../dist/src/defaults/judge.js";
 import { Sessions } from "../dist/src/sessions.js";
 import { Transport } from "../dist/src/transport.js";
-import { Writes } from "../dist/src/writes.js";
+import { Writes } from "../dist/src/host/effects.js";
 import { allOptions, echo, fits, neighbour } from "./reflection.mjs";
 
 env.EDRI_STRICT_VALUES = "1"; // a warning comes only once

@@ -2,8 +2,8 @@
 import { deepEqual } from "node:assert/strict";
 import { test } from "node:test";
 import { step, workflow } from "edri";
-import { Copies } from "../src/copies.js";
-import type { Link } from "../src/link.js";
+import { Copies } from "../src/workflows/copies.js";
+import type { Link } from "../src/host/link.js";
 
 test("the wait for a slot has two names", async () => {
   const named = step("named", { slotTimeout: "1s" }, (input: null) => input);

@@ -4,8 +4,8 @@ import json
 from queue import SimpleQueue
 
 import edri
-from edri._copies import Copies
-from edri._parts import Outbox, Wire
+from edri._internal.host.parts import Outbox, Wire
+from edri._internal.workflows.copies import Copies
 
 NOW = 1_798_270_420_771
 

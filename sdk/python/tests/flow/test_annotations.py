@@ -14,12 +14,12 @@ from unittest.mock import patch
 
 import edri
 from edri import flow
-from edri._attempts import Attempt
-from edri._failure import encode_failure
-from edri._handlers import Bound
-from edri._json import encode_input, to_json
-from edri._raised import as_failure
-from edri._runners import Code, is_async, runner_for
+from edri._internal.deliveries.runners import Code, is_async, runner_for
+from edri._internal.handlers.definitions import Bound
+from edri._internal.operations.failures import encode_failure
+from edri._internal.steps.attempts import Attempt
+from edri._internal.values.encode import encode_input, to_json
+from edri._internal.workflows.declared_errors import as_failure
 from playing import Player, brief
 from test_round_trip import pydantic
 
@@ -74,7 +74,7 @@ def append(data):
 class Base(unittest.TestCase):
     @contextmanager
     def warns(self, text):
-        with patch("edri._warnings._warned", set()) as warned, patch("logging.Logger.warning"):
+        with patch("edri._internal.defaults.warnings._warned", set()) as warned, patch("logging.Logger.warning"):
             yield
         self.assertEqual([text in change for _, change in warned], [True] if text else [])
 
@@ -118,7 +118,7 @@ class Workflows(Base):
             self.assertTrue(self.catches([Order.DoesNotExist], Order.DoesNotExist(), Order.DoesNotExist))
 
     def test_a_step_that_acts_like_a_handler_warns(self):
-        with self.warns("not committed"), patch("edri._attempts.encode_as"):
+        with self.warns("not committed"), patch("edri._internal.steps.attempts.encode_as"):
             Attempt({})._succeed([edri.Put("k", 1)])
         with self.warns("final=True"):
             Attempt({})._fail(edri.Reject("no"))

@@ -8,7 +8,8 @@ import unittest
 from contextlib import closing
 
 import edri
-from edri import _warnings, flow
+from edri import flow
+from edri._internal.defaults import warnings as _warnings
 from playing import Player, brief
 
 app = edri.App()

@@ -12,9 +12,9 @@ from unittest.mock import patch
 
 import edri
 from edri._errors import LevelTooLow
-from edri._link import Link
+from edri._internal.host.link import Link
+from edri._internal.host.websocket import Refused
 from edri._transport import Attempt, Transport
-from edri._websocket import Refused
 from versions import Case, until, working
 
 HANGS_AND_EXITS = """
@@ -201,7 +201,7 @@ class HungHandlers(Case):
         def handle(delivery: edri.Delivery):
             self.hang(delivery)
 
-        with patch("edri._runners._MAX_HUNG_THREADS", 2), working(app):
+        with patch("edri._internal.deliveries.runners._MAX_HUNG_THREADS", 2), working(app):
             until(lambda: len(self.began) == 3)
             time.sleep(1)
             self.assertEqual((len(self.began), threads()), (3, 3))

@@ -6,8 +6,8 @@ import uuid
 from contextlib import closing
 
 import edri
-from edri._digest import digest
-from edri._rules import url_text
+from edri._internal.checks.rules import url_text
+from edri._internal.operations.idempotency import digest
 
 try:
     from pydantic import RootModel, SecretStr

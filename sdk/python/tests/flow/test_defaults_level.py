@@ -3,7 +3,7 @@
 from unittest.mock import patch
 
 import edri
-from edri._link import Link
+from edri._internal.host.link import Link
 from edri._transport import Transport
 from versions import Case, until, working
 

@@ -7,7 +7,8 @@ import unittest
 from dataclasses import dataclass
 
 import edri
-from edri import _guard, flow
+from edri import flow
+from edri._internal.workflows import guard as _guard
 from playing import Player
 
 app = edri.App()

@@ -7,8 +7,8 @@ from unittest.mock import Mock
 
 import edri
 from edri import testing
-from edri._input_digest import input_digest, size_at_host
-from edri._inputs import input_field
+from edri._internal.values.input_digest import input_digest, size_at_host
+from edri._internal.workflows.large_inputs import input_field
 from playing import Player
 
 MIB = 1 << 20

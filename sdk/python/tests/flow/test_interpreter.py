@@ -9,7 +9,7 @@ from unittest.mock import patch
 
 import edri
 from edri import flow
-from edri._interpreter_bytecode import cleanup_lines
+from edri._internal.runtime.interpreter_bytecode import cleanup_lines
 from playing import Player, brief
 
 work = edri.App().step("work")(lambda name: None)
@@ -162,14 +162,14 @@ class Interpreter(unittest.TestCase):
             raise edri.Failure("sold out", "")
 
         for defaults, want in (None, "[2]"), ("0.7", "[1]"):
-            with patch("edri._older_compensations.warn_here") as warn:
+            with patch("edri._internal.workflows.older_compensations.warn_here") as warn:
                 self.assertEqual(self.steps(self.start(code, defaults)), [want])
             self.assertEqual(warn.called, not defaults)
 
     def test_workflows_refuse_an_interpreter_that_reads_otherwise(self):
         for name, changed, message in (
             ("sys.implementation.name", "graalpy", "on graalpy: .* CPython"),
-            ("edri._interpreter_bytecode._MATCHES", (), "self-test .depths of cleanup code"),
+            ("edri._internal.runtime.interpreter_bytecode._MATCHES", (), "self-test .depths of cleanup code"),
             ("sys.getrefcount", lambda _: 1, "self-test .generators"),
             ("asyncio.tasks._wait", lambda futures: None, "self-test .*variable fs"),
         ):
@@ -181,4 +181,4 @@ class Interpreter(unittest.TestCase):
     def test_no_other_module_reads_frames_or_bytecode(self):
         reads = r"""[."](f|tb|co|cr|ag|gi)_[a-z]+\b|__code__|_getframe|current_?frame|getrefcount|get_refer|(import|from) (dis|opcode)\b"""
         readers = {file.stem for file in Path(edri.__file__).parent.rglob("*.py") if re.search(reads, file.read_text())}
-        self.assertEqual(readers, {"_interpreter" + part for part in ("", "_bytecode", "_check", "_older_histories")})
+        self.assertEqual(readers, {"interpreter" + part for part in ("", "_bytecode", "_check", "_older_histories")})

@@ -1,7 +1,7 @@
 """A subscription's lost events, with both versions of the defaults."""
 
 import edri
-from edri._io import finish
+from edri._internal.connection.io import finish
 from versions import Case
 
 

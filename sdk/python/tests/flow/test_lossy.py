@@ -14,7 +14,7 @@ from uuid import UUID
 from zoneinfo import ZoneInfo
 
 import edri
-from edri._json import encode_as, to_json
+from edri._internal.values.encode import encode_as, to_json
 from playing import Player, brief
 from shop import Approved, Declined, Fraud, report
 from test_round_trip import pydantic
@@ -54,7 +54,7 @@ class NotedLater:
 class Lossy(unittest.TestCase):
     def warns(self, value, hint, want, warning):
         with self.subTest(warning):
-            with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
+            with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
                 self.assertEqual([arrives(value, hint), arrives(value, hint)], [want, want])
             self.assertEqual(len(logs.output), 1)
             self.assertRegex(logs.output[0], warning)
@@ -70,19 +70,19 @@ class Lossy(unittest.TestCase):
         self.warns(Taxed(1), Taxed, Taxed(2), "/cents")
 
     def test_a_set_warns_only_if_a_union_makes_it_a_list(self):
-        with STRICT, patch("edri._warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
+        with STRICT, patch("edri._internal.defaults.warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
             self.assertEqual([arrives({1}, list[int]), arrives({1}, Optional[set[int]])], [[1], {1}])
             self.assertFalse(warned)
             self.assertEqual(arrives({1}, Union[list[int], set[int]]), [1])
         self.assertRegex(logs.output[0], "a set in a union: it would arrive as list")
 
     def test_a_field_that_is_not_compared_is_checked(self):
-        with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
+        with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
             arrives((Noted(Declined("a")), Noted(FRAUD)), tuple[Noted, ...])
         self.assertRegex(logs.output[0], "/1/outcome: Fraud would arrive as Declined")
 
     def checks_outcome(self, wrap, hint):
-        with patch("edri._warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
+        with patch("edri._internal.defaults.warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
             arrives(wrap(Declined("a")), hint)
             self.assertFalse(warned)
             arrives(wrap(FRAUD), hint)
@@ -138,7 +138,7 @@ class Lossy(unittest.TestCase):
     def test_a_time_zone_is_warned_of(self):
         for value, hint in (NINE, datetime), ([Box(NINE)], list[Box[datetime]]), ({NINE: b""}, dict[datetime, bytes]):
             self.warns(value, hint, value, "time zone Europe/Berlin")
-        with patch("edri._warnings._warned", set()), self.assertLogs("edri"):
+        with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri"):
             to_json({"due": NINE})
         with STRICT:
             for value in NINE.astimezone(timezone.utc), NINE.astimezone(ZoneInfo("UTC")), Local(NINE):

@@ -17,7 +17,7 @@ from unittest.mock import ANY, MagicMock, patch
 
 import edri
 from edri import flow
-from edri._digest import digest
+from edri._internal.operations.idempotency import digest
 from edri.testing import Cluster
 from playing import Player
 from reflection import all_options

@@ -130,7 +130,7 @@ class Generators(Case):
             return await offers().__anext__()
 
         for code in looped, kept:
-            with patch("edri._warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
+            with patch("edri._internal.defaults.warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
                 self.start(code)
                 self.assertFalse(warned)
                 self.assertEqual(brief(self.player.start()), ["return 9"])
@@ -296,7 +296,7 @@ class Declarations(Case):
             return repr(order.prices)
 
         self.assertEqual(self.start(code, {"prices": ["1.50"]}), ["return [Decimal('1.50')]"])
-        self.assertRaisesRegex(TypeError, "Table.*only_stubs", edri._typed.from_plain, {"row": 1}, Table)
+        self.assertRaisesRegex(TypeError, "Table.*only_stubs", edri._internal.values.from_plain.from_plain, {"row": 1}, Table)
 
     def test_a_handler_or_workflow_needs_its_instance(self):
         for declare in self.app.workflow(), self.app.handler("h", types=["t"]), self.app.tunnel("t", types=["t"]):

@@ -10,8 +10,8 @@ from unittest.mock import patch
 
 import edri
 from edri import flow, testing
-from edri._output_parts import Collector, is_output
-from edri._output_writer import OutputSender
+from edri._internal.client.output_parts import Collector, is_output
+from edri._internal.steps.output_writer import OutputSender
 
 app = edri.App()
 was_read = defaultdict(threading.Event)
@@ -162,7 +162,7 @@ class Output(unittest.TestCase):
     def test_a_step_fails_if_its_output_is_not_stored(self):
         with self.assertRaisesRegex(edri.RunFailed, "256 KiB"):
             self.cluster.result(self.client.start(chat, ["x" * 300_000]))
-        with patch("edri._output_writer._MAX_PENDING_BYTES", -1), self.assertRaisesRegex(edri.RunFailed, "more slowly"):
+        with patch("edri._internal.steps.output_writer._MAX_PENDING_BYTES", -1), self.assertRaisesRegex(edri.RunFailed, "more slowly"):
             self.cluster.result(self.client.start(chat, ["too fast"]))
         with patch.object(OutputSender, "append", side_effect=edri.Error("denied", "no permission")):
             run = self.client.start(chat, ["lost"])

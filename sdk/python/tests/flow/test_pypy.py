@@ -1,7 +1,7 @@
 """On PyPy, an App runs handlers, and refuses workflows before it takes a run."""
 
 import edri
-from edri._json import from_json
+from edri._internal.values.encode import from_json
 from versions import Case, until, working
 
 

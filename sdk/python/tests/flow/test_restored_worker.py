@@ -3,7 +3,7 @@
 import unittest
 from unittest.mock import Mock
 
-from edri._link import Link
+from edri._internal.host.link import Link
 
 
 class RestoredWorker(unittest.TestCase):

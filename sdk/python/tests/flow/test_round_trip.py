@@ -12,9 +12,9 @@ from decimal import Decimal
 from typing import Any, Literal, NamedTuple, Optional, TypedDict, Union
 from unittest.mock import patch
 
-from edri._json import encode_as, from_json, to_json
-from edri._mismatch import Unsendable
-from edri._typed import from_plain
+from edri._internal.defaults.refusals import Unsendable
+from edri._internal.values.encode import encode_as, from_json, to_json
+from edri._internal.values.from_plain import from_plain
 
 try:
     import pydantic
@@ -169,7 +169,7 @@ class RoundTrip(unittest.TestCase):
 
     def comes_back(self, value, hint, risky):
         try:
-            with patch("edri._changes.warn") as warn_of_lost_set:
+            with patch("edri._internal.values.round_trip.warn") as warn_of_lost_set:
                 text = encode_as(value, hint, "it")
         except Unsendable:
             if risky:

@@ -8,12 +8,13 @@ from typing import Any, Generic, Literal, Optional, TypedDict, TypeVar, Union
 from unittest.mock import patch
 
 import edri
-from edri import _digits, flow
-from edri._corrections import with_rules
-from edri._json import encode_as, from_json, to_json
+from edri import flow
+from edri._internal.defaults.corrections import with_rules
+from edri._internal.host.effects import worker_effects
+from edri._internal.values import float_digits as _digits
+from edri._internal.values.encode import encode_as, from_json, to_json
+from edri._internal.values.from_plain import from_plain
 from edri._ops import encode_op
-from edri._typed import from_plain
-from edri._writes import worker_effects
 from playing import Player
 from shop import Approved, Declined, Fraud, report
 from test_round_trip import pydantic
@@ -91,7 +92,7 @@ class Values(unittest.TestCase):
             ({"text": "", "by": "ann"}, Note, {"text": ""}, "/by: would be lost"),
             (Decimal("0.1"), float, 0.1, "Decimal would arrive as float"),
         ]:
-            with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
+            with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
                 self.assertEqual([arrives(value, hint), arrives(value, hint)], [want, want])
             self.assertEqual([change in line for line in logs.output], [True])
             with patch.dict("os.environ", EDRI_STRICT_VALUES="1"), self.assertRaisesRegex(ValueError, change):

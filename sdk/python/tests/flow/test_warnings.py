@@ -7,26 +7,26 @@ from unittest.mock import patch
 
 import edri
 from edri import flow
-from edri._link import _log
+from edri._internal.host.link import _log
 from versions import LOSSY, Case, Declined, until, working
 
 
 class Warnings(Case):
     def setUp(self):
         super().setUp()
-        silence = patch("edri._defaults.UNDECLARED.silence", frozenset())
+        silence = patch("edri._internal.defaults.declaration.UNDECLARED.silence", frozenset())
         silence.start()
         self.addCleanup(silence.stop)
 
     @contextmanager
     def warns(self, *codes):
-        with patch("edri._warnings._warned", set()), self.assertLogs("edri") as logs:
+        with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
             flow.logger.info("assertLogs needs a line")
             yield
         self.assertEqual(sorted(re.findall(r"(?m) \[([a-z-]+)\]$", "\n".join(logs.output))), sorted(codes))
 
     def test_each_code_of_the_catalogue_is_used(self):
-        files = [file for file in Path(edri.__file__).parent.rglob("*.py") if file.stem != "_warning_codes"]
+        files = [file for file in Path(edri.__file__).parent.rglob("*.py") if file.stem != "warning_codes"]
         source = "".join(file.read_text() for file in files)
         catalogue = (Path(__file__).resolve().parents[4] / "internal/base/warnings/catalogue").glob("*.yaml")
         codes = [code for file in catalogue for code in re.findall(r"code: (.*)\n +in: .*python", file.read_text())]

@@ -6,7 +6,7 @@ from unittest.mock import patch
 
 import edri
 from edri import flow
-from edri._websocket import WebSocket
+from edri._internal.host.websocket import WebSocket
 from edri.testing import Cluster
 from versions import Case, until, working
 

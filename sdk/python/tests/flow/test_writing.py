@@ -6,8 +6,8 @@ import unittest
 from types import SimpleNamespace
 from unittest import mock
 
-from edri._parts import Outbox
-from edri._websocket import WebSocket
+from edri._internal.host.parts import Outbox
+from edri._internal.host.websocket import WebSocket
 
 
 class Order(unittest.TestCase):

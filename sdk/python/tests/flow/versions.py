@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 import edri
-from edri._io import finish
+from edri._internal.connection.io import finish
 
 logging.getLogger("edri").addHandler(logging.NullHandler())
 

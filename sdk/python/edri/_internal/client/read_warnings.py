@@ -1,0 +1,14 @@
+"""The warnings that a node adds to the answer of a read."""
+
+from __future__ import annotations
+
+from ..._values import Message
+from ..defaults.warnings import warn
+
+
+def warn_of_read(name: str, mark: Message) -> None:
+    """mark is a line of the answer that has a cursor."""
+    if warning := mark.get("warning"):
+        warn("deleted-events", f"read of {name}: {warning}")
+    for warning in mark.get("where_warnings", []):
+        warn("doubtful-where", f"read of {name}: {warning}")

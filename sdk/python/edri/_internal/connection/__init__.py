@@ -1,0 +1,1 @@
+"""HTTP, failover, retries, sessions and traces."""

@@ -1,0 +1,1 @@
+"""The declared version of the defaults, warnings and refusals."""

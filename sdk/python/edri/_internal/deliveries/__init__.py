@@ -1,0 +1,1 @@
+"""Calls a handler for one delivery, and encodes its effects."""

@@ -1,0 +1,1 @@
+"""A worker's handlers and their subscriptions."""

@@ -1,0 +1,1 @@
+"""Event types, and the operations of a commit."""

@@ -1,0 +1,1 @@
+"""What the SDK reads from the interpreter and the process."""

@@ -1,0 +1,1 @@
+"""Defines, runs and replays workflow code."""

@@ -1,0 +1,180 @@
+// Reads a run's output. Several attempts of a step may write at the same time, so the reader collects their items apart.
+
+import { EdriError, RunFailed } from "../errors.js";
+import { readEvents } from "../reader.js";
+import { linearizable, wait } from "./runs.js";
+import type { Transport } from "../transport.js";
+import type { Recorded, Run } from "../types.js";
+import { encodeRun, type Message } from "../wire.js";
+
+/** A change to the output of one call of a step. */
+export interface OutputPart<T = unknown> {
+  /** Identifies the call. All attempts of the call have the same value. */
+  call: string;
+  /** The name of the step. */
+  step: string;
+  /** The items to add to the call's output. */
+  items: T[];
+  /** If true, discard the call's earlier items first. */
+  replaces: boolean;
+  /** The step has succeeded, and the call's output is complete. */
+  done: boolean;
+  /** Pass it as the option `after` to resume after this part. */
+  position: string;
+}
+
+/** The options of Client.output. */
+export interface OutputOptions {
+  /** The position of the last part that you have. By default the output is read from its beginning. */
+  after?: string;
+  /** Aborts the read. The run goes on. */
+  signal?: AbortSignal;
+}
+
+/** The first and last revisions of the pieces of a run's history. */
+type Ranges = number[][];
+
+interface Call<T> {
+  run: number;
+  /** The revision of the step's result, or else the history's last revision when the call's attempt began. */
+  revision: number;
+  step: string;
+  tries: Map<string, T[]>;
+  shown?: string;
+  done: boolean;
+}
+
+export class OutputReader<T> {
+  readonly #calls = new Map<string, Call<T>>();
+  /** The latest known run of the chain that continue-as-new, resets and retries make. */
+  #run: Message = {};
+  #firstRun = 0;
+  #firstRevision = 0;
+  #newestWriter = 0;
+  #position = "";
+  #nextEvent?: number;
+  /** The caller already has the parts up to here. */
+  #catchingUp: boolean;
+
+  constructor(
+    private readonly transport: Transport,
+    private readonly options: OutputOptions,
+  ) {
+    this.#catchingUp = !!options.after;
+  }
+
+  async *read(run: Run | string): AsyncGenerator<OutputPart<T>, void> {
+    const { after } = this.options;
+    if (after && !/^[1-9]\d*\/./.test(after)) throw new EdriError("invalid", `${after} is not the position of an output part`);
+    await this.#get({ ...encodeRun(run), ...(after && { number: after.split("/")[0] }) });
+    this.#firstRun = Number(this.#run.original ?? this.#run.first ?? this.#run.number);
+    this.#firstRevision = this.#ranges("history")[0]?.[0];
+    yield* this.#readStream(false, this.options.signal);
+    if (this.#catchingUp) throw new EdriError("compacted", `the output no longer has ${after}: read it again without after`);
+    while (this.#run.status === "RUNNING" || this.#run.next) {
+      if (!this.#run.next) yield* this.#tail();
+      await this.#findLatestRun();
+    }
+    yield* this.#readStream(false, this.options.signal);
+    yield* this.#withdraw((call) => this.#isUndone(call.revision));
+    if (this.#run.status === "COMPLETED") yield* this.#withdraw((call) => !call.done);
+  }
+
+  /** Follows the stream until the run ends. */
+  async *#tail(): AsyncGenerator<OutputPart<T>, void> {
+    const { signal } = this.options;
+    signal?.throwIfAborted();
+    const over = new AbortController();
+    const stop = () => over.abort();
+    signal?.addEventListener("abort", stop);
+    const ended = wait(this.transport, { id: this.#run.id, number: Number(this.#run.number) }, over.signal);
+    ended.then(stop, stop);
+    try {
+      yield* this.#readStream(true, over.signal);
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (!over.signal.aborted) throw error;
+      await ended.catch((why: unknown) => why instanceof RunFailed || Promise.reject(why));
+    } finally {
+      signal?.removeEventListener("abort", stop);
+      stop();
+    }
+  }
+
+  async *#readStream(follow: boolean, signal?: AbortSignal): AsyncGenerator<OutputPart<T>, void> {
+    const query = { stream: `output/${this.#run.id}`, start: this.#nextEvent, signal };
+    for await (const event of readEvents<Message>(this.transport, query, follow)) {
+      if (await this.#isOfThisRun(event)) yield* this.#take(event);
+      this.#nextEvent = event.position + 1;
+    }
+  }
+
+  /** Runs that reuse an id share the stream, and a worker of a replaced run may still write to it. */
+  async #isOfThisRun({ type, data }: Recorded<Message>): Promise<boolean> {
+    if ((type !== "output.part" && type !== "output.done") || !data?.try || !data.origin?.history?.length) return false;
+    const run = Number(data.origin.run);
+    if (run < this.#firstRun && data.origin.history[0][0] !== this.#firstRevision) return false;
+    if (run > Number(this.#run.number)) await this.#findLatestRun();
+    return run <= Number(this.#run.number) && run >= this.#newestWriter && !this.#isUndone(data.origin.history[0][0]);
+  }
+
+  *#take({ type, id, data }: Recorded<Message>): Generator<OutputPart<T>> {
+    const { origin, step, index = 0, items = [] } = data;
+    const run = Number(origin.run);
+    const revision = origin.history.at(-1)[1];
+    if (run > this.#newestWriter) {
+      this.#newestWriter = run;
+      yield* this.#withdraw((call) => this.#isUndone(call.revision, revision));
+    }
+    let call = this.#calls.get(origin.call);
+    if (call?.run !== run) {
+      call = { run, revision, step, tries: new Map(), done: false };
+      this.#calls.set(origin.call, call);
+    }
+    const isNew = !call.tries.has(data.try);
+    const collected = call.tries.get(data.try) ?? [];
+    if (call.done || index < collected.length) return;
+    if (index > collected.length) throw new EdriError("compacted", `a part of the output of step ${step} has been deleted`);
+    for (const item of items) collected.push(item);
+    call.tries.set(data.try, collected);
+    call.done = type === "output.done";
+    const replaces = data.try !== call.shown;
+    if (replaces && !isNew && !call.done) return;
+    call.shown = data.try;
+    if (call.done) {
+      call.tries.clear();
+      call.revision = revision;
+    }
+    const position = `${origin.run}/${id}`;
+    this.#position = position;
+    if (this.#catchingUp) this.#catchingUp = position !== this.options.after;
+    else yield { call: origin.call, step, items: replaces ? [...collected] : items, replaces, done: call.done, position };
+  }
+
+  /** Reports whether a revision had been undone when the history reached the revision `now`. */
+  #isUndone(revision: number, now = Infinity): boolean {
+    return this.#ranges("undone").some(([from, to]) => from <= revision && revision <= to && to < now);
+  }
+
+  *#withdraw(selects: (call: Call<T>) => boolean): Generator<OutputPart<T>> {
+    for (const [name, call] of this.#calls) {
+      if (!selects(call)) continue;
+      this.#calls.delete(name);
+      if (!this.#catchingUp) yield { call: name, step: call.step, items: [], replaces: true, done: false, position: this.#position };
+    }
+  }
+
+  #ranges(name: "history" | "undone"): Ranges {
+    return (this.#run[name] ?? []).map(({ from, to }: Message) => [Number(from), Number(to)]);
+  }
+
+  async #findLatestRun(): Promise<void> {
+    do {
+      await this.#get({ id: this.#run.id, number: this.#run.next ?? this.#run.number });
+    } while (this.#run.next);
+  }
+
+  async #get(run: Message): Promise<void> {
+    this.#run = await this.transport.call("Workflows/Get", { ...run, consistency: linearizable }, { signal: this.options.signal });
+  }
+}

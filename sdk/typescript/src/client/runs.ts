@@ -1,0 +1,175 @@
+// Calls that read runs or wait for them.
+
+import type { Schema } from "../operations/event-types.js";
+import { type Duration, milliseconds } from "../values/duration.js";
+import { describe, Failure, hasCode, OutcomeUnknown, RunFailed } from "../errors.js";
+import { encodeFollowed } from "../operations/run-names.js";
+import { uniqueId } from "../runtime/guards.js";
+import { fromJSON } from "../values/exact-json.js";
+import { hasDefaults } from "../defaults/judge.js";
+import { encodeLimits, type Queue } from "./queues.js";
+import { type Transport, Tries } from "../transport.js";
+import type { Attributes, Run, RunState } from "../types.js";
+import { checkSent } from "../values/round-trip.js";
+import { warn, warnOnce } from "../defaults/warnings.js";
+import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "../wire.js";
+
+export const linearizable = "CONSISTENCY_LINEARIZABLE";
+
+// A long wait for a run is made of several calls, so that a silent node is noticed.
+const waitMs = 10_000;
+
+export interface WorkflowOptions {
+  /** A description of the workflow for operators. */
+  description?: string;
+  /** Checks the input at the start, and again before the code gets it. */
+  input?: Schema;
+  /** The attributes by which runs are found. */
+  attributes?: Record<string, "string" | "number" | "bool" | "time">;
+  /** How long an ended run is kept. Default: 7 days. */
+  retention?: Duration;
+  /** How many ended runs are kept. Default: no limit. */
+  retentionCount?: number;
+  /** An error that is no Failure fails the run, instead of pausing it. */
+  crashFails?: boolean;
+  /** Types of failures that are outcomes of the business. Such a run is unresolved only if it leaves unfinished work. */
+  expectedErrors?: readonly string[];
+  /**
+   * How long a run waits for its open work after the function has returned, and how long it may clean up after its timeout.
+   * Default: 1 minute. It applies only with the defaults 0.7.
+   */
+  gracePeriod?: Duration;
+  /** Each run waits for a permit of this queue. */
+  queue?: Queue;
+  /** The attribute whose value is a run's key in the queue. */
+  keyAttribute?: string;
+  /** Sets recordInput for all steps. */
+  recordInputs?: boolean;
+}
+
+/** The part of a workflow that its callers need. */
+export interface Startable<In, Out> {
+  readonly name: string;
+  readonly version: number;
+  readonly options: WorkflowOptions;
+  /** Never set. It carries the types. */
+  readonly "~call"?: (input: In) => Out;
+}
+
+export interface UpdateOptions {
+  /** By default a new one. */
+  id?: string;
+  /** How long to wait for the answer. Default: 30,000. */
+  timeoutMs?: number;
+}
+
+export async function define(
+  transport: Transport,
+  { name, version, options }: Startable<never, unknown>,
+): Promise<void> {
+  const { description, retentionCount, keyAttribute } = options;
+  const queue = options.queue && { name: options.queue.name, limits: encodeLimits(options.queue.limits) };
+  const attributes = Object.entries(options.attributes ?? {}).map(([name, type]) => ({
+    name,
+    type: type.toUpperCase(),
+  }));
+  const retentionAge = nanoseconds(milliseconds(options.retention));
+  try {
+    await transport.call("Workflows/Define", {
+      name,
+      version,
+      description,
+      attributes,
+      retentionAge,
+      retentionCount,
+      queue,
+      keyAttribute,
+    });
+  } catch (error) {
+    if (!hasCode(error, "exists")) throw error; // a newer version is known
+  }
+}
+
+/** Returns the run of a start, and reports the node's warning. */
+export function started(transport: Transport, id: string, { number, warning }: Message): Run {
+  if (warning) warn(transport.judge, "doubtful-start", warning, { headline: `the start of run ${id} has returned a warning` });
+  return { id, number: Number(number) };
+}
+
+export async function wait<T>(transport: Transport, run: Run | string, signal?: AbortSignal): Promise<T> {
+  const request: Message = { ...encodeRun(run), wait: nanoseconds(waitMs) };
+  for (;;) {
+    const outcome = await transport.call("Workflows/Wait", request, { waitMs, signal });
+    if (outcome.status === "COMPLETED") return fromJSON(outcome.result ?? "null") as T;
+    if (outcome.status !== "RUNNING") {
+      const { type = "", message = "", details } = fromJSON(outcome.error ?? "{}") as Message;
+      throw new RunFailed(outcome.status.toLowerCase(), type, message, details);
+    }
+    request.number = outcome.number; // a later run may reuse the id
+  }
+}
+
+export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
+  checkSent(input, `input of query ${name}`, transport.judge);
+  const request = { ...encodeFollowed(run, transport.judge), name, input: encodeInput(input) };
+  const tries = new Tries(transport.timeoutMs);
+  const outcome = await transport.call("Workflows/Query", request, { tries, waitMs });
+  if (typeof run !== "string" && !request.follow) {
+    // The answer counts even if the caller may not read the run.
+    const state = await transport.call("Workflows/Get", encodeRun(run), { tries }).catch(() => undefined);
+    if (state?.status === "CONTINUED") {
+      const advice = `query ${name} went to a run that has continued as new: pass run.id to ask the latest run`;
+      warnOnce(transport.judge, "query-of-old-run", advice);
+    }
+  }
+  return answer(outcome);
+}
+
+export async function update<T>(
+  transport: Transport,
+  run: Run | string,
+  name: string,
+  input: unknown,
+  { id = uniqueId(), timeoutMs = 30_000 }: UpdateOptions,
+): Promise<T> {
+  checkSent(input, `input of update ${name}`, transport.judge);
+  const sameName = hasDefaults(transport.judge, "0.7") || undefined;
+  const request = { ...encodeFollowed(run, transport.judge), updateId: id, name, sameName, input: encodeInput(input) };
+  const tries = new Tries(timeoutMs);
+  tries.ifUnanswered = `run ${encodeRun(run).id} has not answered update ${name} yet: its handler may be slow, or it has no worker`;
+  const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {
+    throw tries.inDoubt ? new OutcomeUnknown(`update ${id} was sent and may be handled: ${describe(cause)}`, { cause }) : cause;
+  });
+  return answer(outcome);
+}
+
+export async function* list(transport: Transport, filter: string): AsyncGenerator<RunState, void> {
+  let cursor: string | undefined;
+  do {
+    const page = await transport.call("Workflows/List", { filter, cursor, consistency: linearizable });
+    yield* (page.runs ?? []).map(decodeRun);
+    cursor = page.cursor;
+  } while (cursor);
+}
+
+export function decodeRun(run: Message): RunState {
+  return {
+    id: run.id,
+    number: Number(run.number),
+    workflow: run.type,
+    version: run.version,
+    status: run.status.toLowerCase(),
+    paused: run.paused ?? false,
+    note: run.note ?? "",
+    started: decodeTime(run.started),
+    ended: decodeTime(run.ended),
+    attributes: fromJSON(run.attributes ?? "{}") as Attributes,
+    memo: run.memo && fromJSON(run.memo),
+  };
+}
+
+function answer<T>({ result = "null", error }: Message): T {
+  if (!error) return fromJSON(result) as T;
+  const { type = "", message = "", details } = fromJSON(error) as Message;
+  throw new Failure(type, message, { details });
+}

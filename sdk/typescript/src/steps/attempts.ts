@@ -1,0 +1,311 @@
+// Calls the functions of steps. An attempt outlives its connection, and is kept until the host forgets it.
+
+import { Buffer } from "node:buffer";
+import type { Client } from "../client.js";
+import { describe, Failure, Reject, Retry } from "../errors.js";
+import { canceled, encodeFailure, encodeValue } from "../operations/failures.js";
+import { fromJSON, toJSON } from "../values/exact-json.js";
+import { followingRun, hasDefaults, type Judge } from "../defaults/judge.js";
+import { type Link, maxLineBytes } from "../host/link.js";
+import { callInside, type Middleware } from "../deliveries/middleware.js";
+import { OutputWriter } from "./output-writer.js";
+import { hasEffects } from "./returned-effects.js";
+import { stackOf } from "./stacks.js";
+import { asFailure } from "../workflows/declared-errors.js";
+import { executing } from "../connection/traces.js";
+import { checkValue } from "../values/round-trip.js";
+import { isUnsendable } from "../defaults/refusals.js";
+import { warn, warnOnce } from "../defaults/warnings.js";
+import type { Message } from "../wire.js";
+import { type Attempt, encodeRetry, type Step, type Write } from "../workflows/definitions.js";
+import { Writes } from "../host/effects.js";
+
+// A step may call heartbeat for each row. Only the last of this time is sent.
+const beatMs = 20;
+
+// The names, codes and classes with which Node, axios, got and generated API clients report an aborted signal.
+const abortNames = new Set<unknown>(["AbortError", "ABORT_ERR", "ERR_CANCELED", "ERR_ABORTED", "APIUserAbortError"]);
+const maxCauses = 10;
+
+class MissingInput extends Failure {}
+
+/** An attempt as the SDK keeps it. */
+class Kept {
+  readonly began = performance.now();
+  ended?: number;
+  /** Its number in this connection, while the host waits for its result. */
+  id?: number;
+  /** The members of its result and of its last heartbeat, as JSON without braces. */
+  result?: string;
+  beat?: string;
+  beatAt = -Infinity;
+  beatTimer?: number;
+  /** The next host does not want it. */
+  lost = false;
+  /** How long it may run while no host is heard, and whether it was interrupted for that reason. */
+  cutOffMs = Infinity;
+  isCutOff = false;
+  #controller?: AbortController;
+
+  get controller(): AbortController {
+    return (this.#controller ??= new AbortController());
+  }
+
+  interrupt(reason: string): void {
+    if (this.ended === undefined)
+      this.controller.abort(new Failure(canceled, `the attempt was interrupted: ${reason}`));
+  }
+}
+
+export class Attempts {
+  readonly #steps = new Map<string, Step>();
+  readonly #byKey = new Map<string, Kept>();
+  readonly #byId = new Map<number, Kept>();
+
+  constructor(
+    steps: readonly Step[],
+    private readonly link: Link,
+    private readonly client: Client,
+    private readonly judge: Judge,
+    private readonly around: readonly Middleware[] = [],
+  ) {
+    for (const step of steps) {
+      if ((this.#steps.get(step.name) ?? step) !== step) throw new TypeError(`two steps have the name ${step.name}`);
+      this.#steps.set(step.name, step);
+    }
+  }
+
+  get held(): Message[] {
+    return [...this.#byKey].map(([key, { began, ended }]) => {
+      return { key, ageMs: Math.round((ended ?? performance.now()) - began), done: ended !== undefined };
+    });
+  }
+
+  step(message: Message): void {
+    const { id, key, attach } = message;
+    if (!attach) this.forget(key);
+    const kept = this.#byKey.get(key) ?? new Kept();
+    if (attach && !this.#byKey.has(key)) {
+      kept.result = failed(
+        new Failure("edri.outcome_unknown", "the worker does not have the attempt", { final: true }),
+      );
+    } else this.#byKey.set(key, kept);
+    kept.id = id;
+    kept.cutOffMs = message.cutOffMs ?? Infinity;
+    this.#byId.set(id, kept);
+    if (!attach) return void this.#run(kept, message);
+    if (kept.beat !== undefined) this.#beat(kept);
+    this.#report(kept);
+  }
+
+  cancel({ id, reason }: Message): void {
+    const kept = this.#byId.get(id);
+    if (kept && (reason === "gone" || reason === "shutdown")) kept.lost = true;
+    kept?.interrupt(reason);
+  }
+
+  forget(key: string): void {
+    this.#byKey.get(key)?.interrupt("gone");
+    this.#byKey.delete(key);
+  }
+
+  disconnected(): void {
+    for (const kept of this.#byId.values()) kept.id = undefined;
+    this.#byId.clear();
+    for (const [key, kept] of this.#byKey) if (kept.lost) this.#byKey.delete(key);
+  }
+
+  /** Stops the attempts that another worker may have taken over, because no host has been heard for this time. */
+  silent(ms: number): void {
+    for (const kept of this.#byKey.values()) {
+      if (ms < kept.cutOffMs || kept.controller.signal.aborted) continue;
+      kept.isCutOff = true;
+      kept.interrupt("the worker reaches no node");
+    }
+  }
+
+  close(): void {
+    for (const key of this.#byKey.keys()) this.forget(key);
+  }
+
+  async #run(kept: Kept, message: Message): Promise<void> {
+    const { name, memo, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
+    const judge = { ...this.judge, defaults: message.defaults };
+    const writes = new Writes(judge);
+    let mayHaveEffects = false;
+    let hasReturned = false;
+    let output: OutputWriter | undefined;
+    let takesOutput = true;
+    const attempt: Attempt = {
+      number,
+      runId,
+      workflow,
+      details,
+      memo,
+      client: this.client,
+      get effectId() {
+        mayHaveEffects = true;
+        return effectId;
+      },
+      get signal() {
+        return kept.controller.signal;
+      },
+      commit: (...effects: Write[]) => {
+        if (kept.ended !== undefined) return this.#warnOfLateCommit(name, runId);
+        writes.add(effects);
+        mayHaveEffects = true;
+      },
+      output: (item: unknown) => {
+        if (!takesOutput) return this.#warnOfLateCommit(name, runId);
+        output ??= new OutputWriter(this.client, message);
+        output.add(item);
+      },
+      heartbeat: (details?: unknown) => {
+        kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;
+        if (performance.now() - kept.beatAt >= beatMs) this.#beat(kept);
+        else kept.beatTimer ??= setTimeout(() => this.#beat(kept), beatMs);
+      },
+    };
+    try {
+      const value = await followingRun(this.judge, message.defaults, () => this.#call(message, attempt));
+      takesOutput = false;
+      if (output) writes.add([await output.finish()]);
+      const effects = await writes.fields();
+      hasReturned = true;
+      if (hasDefaults(judge, "0.7") && hasEffects(value)) {
+        mayHaveEffects = true;
+        refuseResult(`step ${name} returns effects, which would not be committed: pass them to attempt.commit, or wrap them in an object if they are data`);
+      }
+      if (message.rules) checkValue(value, `result of step ${name}`, { ...judge, refuse: refuseResult });
+      kept.result = succeeded(value, effects);
+    } catch (thrown) {
+      takesOutput = false;
+      output?.discard();
+      try {
+        this.#fail(kept, message, thrown, hasReturned && mayHaveEffects);
+      } catch {
+        // A getter of the error has thrown, or the program's logger.
+        kept.result ??= failed(thrown instanceof Failure ? thrown : describe(thrown));
+      }
+    }
+    kept.ended = performance.now();
+    if (kept.beatTimer !== undefined) this.#beat(kept);
+    this.#report(kept);
+  }
+
+  /** Calls a step's function inside its span and the middleware. */
+  #call(message: Message, attempt: Attempt): unknown {
+    const { name, run, memo, ref } = message;
+    const step = this.#steps.get(name);
+    if (!step) throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
+    const json = ref && this.link.inputs.get(ref);
+    if (ref && !json) throw new MissingInput("edri.not_found", `the worker has lost the input of step ${name}`, { final: true });
+    const input: unknown = ref ? fromJSON(json) : message.input;
+    const work = { name, run, memo };
+    if (!this.link.features.has("memo")) [work, attempt].forEach(refuseMemo);
+    const call = () => step.run(input as never, attempt);
+    return executing(message, this.judge, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
+  }
+
+  /** Sets the result of a failed attempt. hasWorked says that its function has returned, and may have had effects. */
+  #fail(kept: Kept, message: Message, thrown: unknown, hasWorked: boolean): void {
+    const { name, attempt: number, run: runId } = message;
+    const options = this.#steps.get(name)?.options;
+    let error = asFailure(thrown, options?.throws ?? [], (text) => warn(this.judge, "error-field-lost", text, { detail: thrown }));
+    const verdict = hasDefaults({ ...this.judge, defaults: message.defaults }, "0.7") ? error : undefined;
+    if (verdict instanceof Retry || (verdict instanceof Reject && !isUnsendable(verdict))) {
+      error = new Failure(verdict.name, verdict.message, { final: verdict instanceof Reject });
+    }
+    const listed = options?.retry?.nonRetryable;
+    if (error instanceof Error && error.name === "Error" && listed?.includes(error.constructor.name) && !listed.includes("Error")) {
+      const advice = `nonRetryable compares an error's name: set name in class ${error.constructor.name}, or list it in throws`;
+      warnOnce(this.judge, "unnamed-error", advice);
+    }
+    const cannotPass = !(error instanceof Failure) && isUnsendable(error);
+    if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
+    const { aborted, reason } = kept.controller.signal;
+    const gaveUp = aborted && isAbort(error, reason);
+    const isDeclared =
+      error instanceof Failure ? !String(error.type).startsWith("edri.") : error instanceof Error && listed?.includes(error.name);
+    const expected = gaveUp || isDeclared || error === reason;
+    kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
+    if (gaveUp && kept.isCutOff) kept.result += ',"cutOff":true';
+    if (verdict instanceof Retry && Number.isFinite(verdict.delayMs)) kept.result += members({ retryMs: verdict.delayMs });
+    // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
+    const isRefused = error instanceof Failure && error.type === "edri.invalid";
+    const maxAttempts = message.maxAttempts ?? encodeRetry(options?.retry)?.attempts; // an older host sends no limit
+    if ((isRefused && hasWorked) || (cannotPass && !maxAttempts) || error instanceof MissingInput) kept.result += ',"pause":true';
+    if (!expected) this.judge.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
+  }
+
+  /** Does not throw: nothing awaits the caller, so Node would exit with all other steps. */
+  #warnOfLateCommit(step: string, run: string): void {
+    const message = `step ${step} of run ${run} has ended, so these effects are lost: await this code in the step`;
+    warn(this.judge, "ignored-effects", message, { withPlace: true });
+  }
+
+  /** Sends the last heartbeat. It needs no timer for that, since the step may keep the thread busy. */
+  #beat(kept: Kept): void {
+    clearTimeout(kept.beatTimer);
+    kept.beatTimer = undefined;
+    kept.beatAt = performance.now();
+    if (kept.id === undefined) return;
+    this.link.send(`{"beat":{"id":${kept.id}${kept.beat}}}`);
+    this.link.flush();
+  }
+
+  #report(kept: Kept): void {
+    if (kept.id === undefined || kept.result === undefined) return;
+    this.link.send(`{"result":{"id":${kept.id}${kept.result}}}`);
+    this.#byId.delete(kept.id);
+    kept.id = undefined;
+  }
+}
+
+/** Reports whether an error or one of its causes comes from an aborted signal. A step's own Failure keeps its meaning. */
+function isAbort(error: unknown, reason: unknown, depth = maxCauses): boolean {
+  if (!(error instanceof Error) || depth === 0) return false;
+  if (error instanceof Failure) return error === reason || error.name === "AbortError";
+  const names = [error.name, (error as { code?: unknown }).code, error.constructor.name];
+  return names.some((name) => abortNames.has(name)) || isAbort(error.cause, reason, depth - 1);
+}
+
+/** An older host sends no memo. Reading it then throws, because undefined would look like a run without a memo. */
+function refuseMemo(owner: object): void {
+  const get = () => {
+    throw new Error("the memo of a step needs a newer node: upgrade edri");
+  };
+  Object.defineProperty(owner, "memo", { get, enumerable: false });
+}
+
+function refuseResult(message: string): never {
+  throw new Failure("edri.invalid", message, { final: true });
+}
+
+function members(message: Message): string {
+  const text = toJSON(message).slice(1, -1);
+  return text && "," + text;
+}
+
+function failed(error: unknown, stack?: string): string {
+  return members({ error: encodeFailure(error), stack });
+}
+
+/** A result that cannot be sent is final: another attempt would repeat the work, and fail in the same way. */
+function succeeded(value: unknown, effects: Message): string {
+  let text;
+  try {
+    text = members({ value, ...effects });
+  } catch (error) {
+    throw new Failure("edri.invalid", `the step's result: ${describe(error)}`, { final: true });
+  }
+  if (Buffer.byteLength(text) < maxLineBytes) return text;
+  throw new Failure("edri.too_large", "the step's result and effects have over 8 MiB", { final: true });
+}
+
+function encodeDetails(details: unknown): string {
+  const text = encodeValue(details);
+  if (Buffer.byteLength(text) > 64 << 10)
+    throw new Failure("edri.too_large", "a heartbeat's details have over 64 KiB", { final: true });
+  return text;
+}

@@ -1,0 +1,53 @@
+// The calls that a worker with the defaults 0.7 makes before it takes work, and after a restore.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { describe, hasCode, NoToken, OutcomeUnknown } from "../errors.js";
+import type { Settings } from "../connection/client-settings.js";
+import { LevelTooLow } from "../connection/feature-level.js";
+import { encodeLimits, type Queue } from "../client/queues.js";
+import { withoutUndefined } from "../checks/rules.js";
+import type { Message } from "../wire.js";
+
+const retryMs = 1000;
+
+/** Returns the encoded limits by the name of their queue. Other code or an operator owns a queue without limits. */
+export function limitsOf(queues: readonly (Queue | undefined)[]): Map<string, Message> {
+  const all = new Map<string, Message>();
+  for (const queue of queues) {
+    const limits = withoutUndefined(encodeLimits(queue?.limits ?? {}));
+    if (!queue || Object.keys(limits).length === 0) continue;
+    if (!isDeepStrictEqual(all.get(queue.name) ?? limits, limits)) {
+      throw new TypeError(`the worker has two definitions of queue ${queue.name} with different limits: define the queue once`);
+    }
+    all.set(queue.name, limits);
+  }
+  return all;
+}
+
+/** Waits for the cluster and its feature level, and then sets the code's limits of the queues. */
+export async function startUp({ transport, sessions }: Settings, queues: Map<string, Message>, stop: AbortSignal): Promise<void> {
+  let lastReason = "";
+  while (!stop.aborted) {
+    try {
+      await transport.call("Cluster/Status", {}, { signal: stop }); // any call checks the level
+      for (const [name, limits] of queues) {
+        await sessions.commit([{ declareQueue: { name, limits } }]).catch((error: unknown) => {
+          if (!hasCode(error, "denied")) throw error;
+        });
+      }
+      return;
+    } catch (error) {
+      if (stop.aborted) return;
+      if (!mayPass(error)) throw error;
+      const reason = describe(error);
+      if (reason !== lastReason) transport.warn(`edri: the worker waits for its cluster: ${reason}`, error);
+      lastReason = reason;
+    }
+    await sleep(retryMs, undefined, { signal: stop }).catch(() => {});
+  }
+}
+
+function mayPass(error: unknown): boolean {
+  return [LevelTooLow, NoToken, OutcomeUnknown].some((type) => error instanceof type) || hasCode(error, "unavailable", "no_space");
+}

@@ -1,0 +1,223 @@
+// A worker: workflows, steps and handlers on one connection to a host.
+
+import { hostname } from "node:os";
+import process from "node:process";
+import { Attempts } from "../steps/attempts.js";
+import { Client } from "../client.js";
+import { Copies } from "../workflows/copies.js";
+import { Deliveries, handlerOf } from "../handlers/members.js";
+import { type Duration, milliseconds } from "../values/duration.js";
+import { EdriError } from "../errors.js";
+import type { Subscriber } from "../handlers/definitions.js";
+import { judgeOfClient, settingsOf } from "../connection/client-settings.js";
+import { hasDefaults, type Judge, newestDefaults } from "../defaults/judge.js";
+import { Link, NoHost } from "../host/link.js";
+import { type Middleware, wrapHandler } from "../deliveries/middleware.js";
+import * as rules from "../checks/options.js";
+import { declared, type Queue } from "../client/queues.js";
+import { checked, only, shape } from "../checks/rules.js";
+import { checkRuntime, isBun } from "../runtime/requirements.js";
+import { limitsOf, startUp } from "./startup.js";
+import { Subscriptions } from "../handlers/subscriptions.js";
+import type { ClientOptions } from "../types.js";
+import { VERSION } from "../version.js";
+import { warn } from "../defaults/warnings.js";
+import type { Message } from "../wire.js";
+import type { Step, Workflow } from "../workflows/definitions.js";
+
+export interface WorkOptions extends ClientOptions {
+  /** The workflows that this worker runs. */
+  workflows?: readonly Workflow[];
+  /** All steps that the workflows run. */
+  steps?: readonly Step[];
+  /** The handlers of the subscriptions that this worker consumes. */
+  handlers?: readonly Subscriber[];
+  /** The queues that only calls of ctx.run name. With the defaults 0.7, the worker sets their limits too when it starts. */
+  queues?: readonly Queue[];
+  /** Middleware that wraps each attempt of a step or handler. The first is the outermost. */
+  around?: readonly Middleware[];
+  /** The members of a run's memo that its children and spawned runs inherit. */
+  inherit?: readonly string[];
+  /** Connects as this client does, instead of by the other options. */
+  client?: Client;
+  /** The worker's name for people. Default: HOSTNAME/PID. */
+  name?: string;
+  /** How many attempts of steps run at a time. Default: 100. */
+  concurrency?: number;
+  /** How many runs of each workflow stay in memory. Default: 1,000. */
+  runs?: number;
+  /** How long steps and handlers may go on after the stop. Default: 5 s. */
+  grace?: Duration;
+  /** Stops the worker. Without it, SIGTERM and Ctrl-C do, and a second one ends the process. */
+  signal?: AbortSignal;
+  /** Called each time that a host has accepted the worker. */
+  onReady?: () => void;
+}
+
+// The host cancels work after the grace, and waits as long again. Its goodbye may take this long on top.
+const goodbyeMs = 5000;
+
+/** Works until it is stopped, and then lets running work finish. It throws if the cluster refuses the worker. */
+export async function work(options: WorkOptions): Promise<void> {
+  const declaration = rules.judgeOf(options, judgeOfClient(options?.client));
+  options = checked(shape(rules.worker), options, "options of work", declaration);
+  const { workflows = [], handlers = [] } = options;
+  if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
+  const client = options.client ?? new Client(only(rules.client, options));
+  const { judge } = settingsOf(client);
+  judge.hasWorker = true;
+  judge.defaults = declaration.defaults;
+  judge.silence = declaration.silence;
+  if (workflows.length > 0) {
+    if (isBun) warnOfBun(judge);
+    await checkRuntime();
+  }
+  const signals = options.signal ? undefined : onSignals();
+  const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
+  const subscriptions = new Subscriptions(client, handlers, workflows.length > 0);
+  try {
+    await serve(client, options, subscriptions, stop);
+  } catch (error) {
+    if (!(error instanceof NoHost) || workflows.length > 0) throw error;
+    judge.warn(`edri: the handlers fetch their events: ${error.detail}`, error);
+    await fetchAll(client, options, subscriptions, stop);
+  } finally {
+    signals?.remove();
+    if (!options.client) await client.close();
+  }
+}
+
+function warnOfBun(judge: Judge): void {
+  const reason = "it reports unhandled rejections too late, so a failed step could end the process";
+  warn(judge, "workflows-on-bun", `Bun cannot run workflows safely, because ${reason}: run the worker with Node.js`);
+}
+
+/** Works on a host. */
+async function serve(client: Client, options: WorkOptions, subscriptions: Subscriptions, stop: AbortSignal): Promise<void> {
+  const { workflows = [], steps = [], handlers = [], around, inherit } = options;
+  const settings = settingsOf(client);
+  const { judge } = settings;
+  const used = [...workflows, ...steps].map((definition) => definition.options?.queue).concat(options.queues);
+  const queues = hasDefaults(judge, "0.7") ? limitsOf(used) : undefined;
+  const link = new Link(settings, queues);
+  const copies = new Copies(workflows, link, judge.warn, judge.silence);
+  const attempts = new Attempts(steps, link, client, judge, around);
+  const deliveries = new Deliveries(handlers, link, judge, around);
+  const graceMs = milliseconds(options.grace ?? "5s");
+  const hello = {
+    sdk: `typescript ${VERSION}`,
+    newestDefaults,
+    defaults: hasDefaults(judge, "0.7") ? judge.defaults : undefined,
+    ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
+    ...{ steps: options.concurrency, runs: options.runs, graceMs },
+    workflows: workflows.map(({ name, version, options }) => {
+      const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors } = options;
+      const retentionMs = milliseconds(options.retention);
+      const gracePeriodMs = milliseconds(options.gracePeriod);
+      const queue = declared(options.queue);
+      const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors };
+      return { name, version, ...same, retentionMs, gracePeriodMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
+    }),
+  };
+  const ended = new AbortController();
+  let lastEpoch = "";
+  const onHello = (epoch: string = lastEpoch) => {
+    if (lastEpoch && epoch !== lastEpoch) {
+      const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
+      judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
+      // The backup may have the limits of an earlier deploy.
+      if (queues) startUp(settings, queues, ended.signal).catch((error) => judge.warn("edri: the restored queues keep their limits", error));
+    }
+    lastEpoch = epoch;
+    if (inherit?.length && workflows.length > 0 && !link.features.has("memo")) {
+      throw new EdriError("invalid", "the option inherit needs a newer node: upgrade edri");
+    }
+    options.onReady?.();
+  };
+  const receive = (kind: string, message: Message, line: string) => {
+    if (kind === "turn") copies.turn(message);
+    else if (kind === "hello") onHello(message.epoch);
+    else if (kind === "log") log(judge, message);
+    else if (kind === "look") copies.look(message);
+    else if (kind === "drop") copies.drop(message.copy);
+    else if (kind === "step") attempts.step(message);
+    else if (kind === "hold") link.inputs.hold(message.ref);
+    else if (kind === "release") link.inputs.release(message.ref);
+    else if (kind === "cancel") attempts.cancel(message);
+    else if (kind === "forget") attempts.forget(message.key);
+    else if (kind === "deliver") void deliveries.deliver(message);
+    else if (kind === "deleted") subscriptions.deleted(message.subscription, message.message);
+    else if (kind === "abort") deliveries.abort(message.id, "the delivery has timed out or lost its lease");
+    else deliveries.receive(kind, message, line);
+  };
+  const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
+
+  if (queues) await startUp(settings, queues, stop);
+  await subscriptions.define(stop);
+  if (stop.aborted) return;
+  const abort = new AbortController();
+  let deadline: number | undefined;
+  const onStop = () => {
+    link.stop();
+    deadline = setTimeout(() => abort.abort(), 2 * graceMs + goodbyeMs);
+  };
+  stop.addEventListener("abort", onStop);
+  try {
+    const busy = () => attempts.held.length > 0;
+    const silent = (ms: number) => attempts.silent(ms);
+    const greeting = () => ({ ...hello, subscriptions: subscriptions.inHello(deliveries.subscriptions), held: attempts.held });
+    const restored = () => subscriptions.restored(stop);
+    await link.run({ hello: greeting, receive, disconnected, restored, silent, busy }, abort.signal);
+  } finally {
+    stop.removeEventListener("abort", onStop);
+    clearTimeout(deadline);
+    ended.abort();
+    attempts.close();
+  }
+}
+
+/** The host's messages about failed attempts. The SDK reports these itself, with a stack, unless the code intended them. */
+const failedAttempts = new Set<unknown>(["step failed", "event comes again", "event is given up", "tunnel's handler failed"]);
+
+/** Passes on the host's warnings and errors, such as a paused run. */
+function log(judge: Judge, { message, fields: { code, ...fields } = {} }: Message): void {
+  if (failedAttempts.has(message)) return;
+  const details = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
+  const headline = `${message}: ${details.join(" ")}`;
+  // The host has decided by the run's defaults that this is no error.
+  if (code) warn({ ...judge, defaults: undefined }, code, message, { headline });
+  else judge.warn(`edri: ${headline}`, new Error(message));
+}
+
+/** Serves handlers without a host. If one consumer fails, all stop, unless only its subscription was deleted. */
+async function fetchAll(client: Client, { around = [] }: WorkOptions, subscriptions: Subscriptions, stop: AbortSignal): Promise<void> {
+  const all = new AbortController();
+  const end = () => all.abort();
+  if (stop.aborted) return;
+  stop.addEventListener("abort", end);
+  const consuming = [...subscriptions.running.values()].map((each) => {
+    const { concurrency, timeout } = each.options;
+    const handler = wrapHandler(around, each.name, handlerOf(each, settingsOf(client).judge));
+    return client
+      .consume(each.name, handler, { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
+      .catch((error: unknown) => subscriptions.fetchFailed(each.name, error));
+  });
+  for (const each of consuming) each.catch(end);
+  await Promise.allSettled(consuming);
+  stop.removeEventListener("abort", end);
+  await Promise.all(consuming);
+}
+
+function onSignals(): { signal: AbortSignal; remove(): void } {
+  const stop = new AbortController();
+  let first = 0;
+  const listener = (name: string) => {
+    // A terminal and npm both pass Ctrl-C on, so one key press may come twice.
+    if (stop.signal.aborted && performance.now() - first > 200) process.exit(name === "SIGINT" ? 130 : 143);
+    first ||= performance.now();
+    stop.abort();
+  };
+  const names = ["SIGTERM", "SIGINT"];
+  for (const name of names) process.on(name, listener);
+  return { signal: stop.signal, remove: () => names.forEach((name) => process.off(name, listener)) };
+}
