@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 const (
@@ -125,7 +127,9 @@ func (a *archiveBench) awaitUploads(ctx context.Context) error {
 }
 
 func (a *archiveBench) appendOrder(ctx context.Context, n int64) error {
-	return appendOne(ctx, a.client, fmt.Sprint("bench/", n%archiveProducers))
+	e := event.Event{Source: "/bench", Type: "bench.appended", Data: sample.Order(256)}
+	_, err := a.client.Append(ctx, fmt.Sprint("bench/", n%archiveProducers), event.ExpectAny, e)
+	return err
 }
 
 // appendAll appends -full events as fast as it can.

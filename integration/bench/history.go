@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,10 +55,10 @@ func (b *bench) history(ctx context.Context) (err error) {
 		return err
 	}
 	defer h.client.Close()
-	if err := h.fillShop(ctx, 0, b.orderEvents); err != nil {
+	if err := h.fillShop(ctx, b.orderEvents); err != nil {
 		return err
 	}
-	for _, part := range []func(context.Context) error{h.oneCustomer, h.revenue, h.oneStream, h.exports, h.besideSearches, h.filtered, h.largeExport} {
+	for _, part := range []func(context.Context) error{h.oneCustomer, h.revenue, h.oneStream, h.exports, h.besideSearches, h.filtered} {
 		if err := part(ctx); err != nil {
 			return err
 		}
@@ -67,11 +66,11 @@ func (b *bench) history(ctx context.Context) (err error) {
 	return nil
 }
 
-// fillShop appends the events [from, to), and waits until the nodes have flushed and packed them.
-func (h *historyBench) fillShop(ctx context.Context, from, to int) error {
+// fillShop appends events, and waits until the nodes have flushed and packed them.
+func (h *historyBench) fillShop(ctx context.Context, events int) error {
 	began := time.Now()
-	err := eachBy(orderFillers, (to-from)/shopBlock, func(n int64) error {
-		_, err := h.client.Commit(ctx, shopOps(from/shopBlock+int(n)-1)...)
+	err := eachBy(orderFillers, events/shopBlock, func(n int64) error {
+		_, err := h.client.Commit(ctx, shopOps(int(n)-1)...)
 		return err
 	})
 	if err != nil {
@@ -84,7 +83,7 @@ func (h *historyBench) fillShop(ctx context.Context, from, to int) error {
 		return after-before < 200*time.Millisecond, errors.Join(err, failed)
 	})
 	fmt.Printf("%d events of %d orders, stored in %v; all figures are medians of %d rounds in turn\n",
-		to, to/shopBlock*shopPlaced, time.Since(began).Round(time.Second), h.rounds)
+		events, events/shopBlock*shopPlaced, time.Since(began).Round(time.Second), h.rounds)
 	return err
 }
 
@@ -137,34 +136,11 @@ func (h *historyBench) exports(ctx context.Context) error {
 	return nil
 }
 
-// largeExport compares the memory of an export with the memory for ten times as many events.
-func (h *historyBench) largeExport(ctx context.Context) error {
-	if !h.tenfold {
-		fmt.Println("memory of an export of ten times the events: not measured without -tenfold")
-		return nil
-	}
-	last, err := lastPosition(ctx, h.shop)
-	if err != nil {
-		return err
-	}
-	if err := h.fillShop(ctx, h.orderEvents, 10*h.orderEvents); err != nil {
-		return err
-	}
-	a, err := h.inTurn(
-		func() (answer, error) { return h.export(ctx, 10*h.orderEvents) },
-		func() (answer, error) { return h.export(ctx, h.orderEvents, "--to", fmt.Sprint(last)) })
-	if err != nil {
-		return err
-	}
-	atMost(1.2, "memory of an export, ten times the events ÷ once", "MiB", a[0].mebibytes, a[1].mebibytes)
-	return nil
-}
-
 // export writes the orders to a new folder, and has DuckDB count them.
-func (h *historyBench) export(ctx context.Context, events int, flags ...string) (answer, error) {
+func (h *historyBench) export(ctx context.Context, events int) (answer, error) {
 	lake := filepath.Join(h.dir, "lake")
 	defer os.RemoveAll(lake)
-	a, err := h.ask(ctx, slices.Concat(h.command("events", "export", lake, "--type-prefix", "order."), flags))
+	a, err := h.ask(ctx, h.command("events", "export", lake, "--type-prefix", "order."))
 	if err != nil {
 		return a, err
 	}

@@ -19,7 +19,7 @@ func (b *bench) largeEvents(ctx context.Context) error {
 	if err := b.needs("nats-server", "peers"); err != nil {
 		return err
 	}
-	nats, err := b.startNATSAs("large", func(int) string { return "" })
+	nats, err := b.startNATSAs("large")
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,6 @@ import (
 // settings are the command's flags.
 type settings struct {
 	binaries, dir string
-	sample        float64
 	old, postgres string
 	oldSDK, rates string
 	only          string
@@ -34,10 +33,6 @@ type settings struct {
 	fullEvents    int
 	steady        time.Duration
 	orderEvents   int
-	tenfold       bool
-	backlog       int
-	spokeCount    int
-	uploadMiB     int64
 	sizes         string
 	large, hog    bool
 	nodes         int
@@ -48,7 +43,6 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
 	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions compares Python and TypeScript too")
 	flags.StringVar(&s.rates, "rates", allRates, "what versions compares")
-	flags.Float64Var(&s.sample, "sample", 1, "share of the traces that are recorded, for traces")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos and steps (default: a temporary server)")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
 	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "parts to measure, separated by commas")
@@ -58,10 +52,6 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory; the deduplication window's size fills it")
 	flags.IntVar(&s.orderEvents, "orders", 1_000_000, "events of orders for history, a multiple of 1,000")
-	flags.BoolVar(&s.tenfold, "tenfold", false, "history also exports ten times -orders, to compare the memory")
-	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
-	flags.IntVar(&s.spokeCount, "sites", 200, "idle sites that link to a switch; each is a node, with 40 MB on the disk")
-	flags.Int64Var(&s.uploadMiB, "upload", 5<<10, "MiB of the large upload of tunnels, which the disk must have room for")
 	flags.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
 	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 50 GB of the disk for each node")
 	flags.IntVar(&s.nodes, "nodes", 3, "nodes of the cluster; 1 lets growth fit on a smaller disk")
@@ -89,13 +79,6 @@ func (s *settings) parts() ([]string, error) {
 }
 
 func main() {
-	if to := os.Getenv(proxyEnv); to != "" {
-		if err := runProxy(to); err != nil {
-			fmt.Fprintln(os.Stderr, "bench: proxy:", err)
-			os.Exit(1)
-		}
-		return
-	}
 	var s settings
 	s.declare(flag.CommandLine)
 	flag.Parse()
@@ -163,11 +146,8 @@ var all = []struct {
 	{"steps", (*bench).steps, "runs of three steps in each SDK, beside the TypeScript SDKs of DBOS and Restate; after 'make peers outside'"},
 	{"chat", (*bench).chat, "bytes of the history of a long conversation, divided by the bytes of its messages"},
 	{"output", (*bench).output, "tokens that 64 TypeScript runs stream to their readers, beside DBOS's streams; after 'make peers outside'"},
-	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old"},
-	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
-	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
 	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},
 	{"join", (*bench).join, "SQL joins of 100,000 orders and their payments on a field of the data, divided by one scan"},

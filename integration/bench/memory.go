@@ -119,3 +119,19 @@ func tellIdle(ctx context.Context, s side) error {
 	fmt.Printf("%s: the idle leader takes %.2f %% of a processor\n", s.name, 100*(after-before).Seconds()/idleFor.Seconds())
 	return nil
 }
+
+// mostMemory returns the most anonymous memory that a process had during some work.
+func mostMemory(ctx context.Context, pid int, work func() error) (most int64, err error) {
+	watching, stop := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for ; watching.Err() == nil; time.Sleep(10 * time.Millisecond) {
+			now, _ := anonymous(pid) // the work notices a process that is gone
+			most = max(most, now)
+		}
+	})
+	err = work()
+	stop()
+	watcher.Wait()
+	return most, err
+}

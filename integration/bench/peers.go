@@ -250,40 +250,18 @@ func (p *peer) end() error {
 }
 
 // startNATS starts servers that sync each write before they count it.
-func (b *bench) startNATS() (*peer, error) {
-	return b.startNATSAs("nats", func(int) string { return "" })
-}
+func (b *bench) startNATS() (*peer, error) { return b.startNATSAs("nats") }
 
-// startNATSAs is startNATS for a cluster and a domain of a name. more returns further lines for a server's file.
-func (b *bench) startNATSAs(name string, more func(i int) string) (*peer, error) {
+// startNATSAs is startNATS for a cluster whose files have another name.
+func (b *bench) startNATSAs(name string) (*peer, error) {
 	return b.start(name, "nats-server", func(p *peer, i int) ([]string, error) {
 		config := fmt.Sprintf(`server_name: %s
 listen: %q
-jetstream: { domain: %s, store_dir: %q, sync_interval: always, max_file_store: 100GB }
-cluster: { name: %[3]s, listen: %[5]q, advertise: %q, routes: ["nats-route://%s"] }
-%s
-`, p.server(i), p.clientsListen[i], name, p.path(i, "data"), p.othersListen[i], p.others[i], strings.Join(p.others, `", "nats-route://`), more(i))
+jetstream: { store_dir: %q, sync_interval: always, max_file_store: 100GB }
+cluster: { name: nats, listen: %q, advertise: %q, routes: ["nats-route://%s"] }
+`, p.server(i), p.clientsListen[i], p.path(i, "data"), p.othersListen[i], p.others[i], strings.Join(p.others, `", "nats-route://`))
 		return []string{"--config", p.path(i, "conf")}, os.WriteFile(p.path(i, "conf"), []byte(config), 0o600)
 	})
-}
-
-// startNATSWithLeaf starts two clusters. The servers of the first are leaf nodes of the second.
-func (b *bench) startNATSWithLeaf() (*peer, error) {
-	ports, err := cluster.FreeAddresses(peerNodes)
-	if err != nil {
-		return nil, err
-	}
-	hub, err := b.startNATSAs("hub", func(i int) string { return fmt.Sprintf("leafnodes: { listen: %q }", ports[i]) })
-	if err != nil {
-		return nil, err
-	}
-	leaf, err := b.startNATSAs("leaf", func(int) string {
-		return fmt.Sprintf(`leafnodes: { remotes: [{ urls: ["nats-leaf://%s"] }] }`, strings.Join(ports, `", "nats-leaf://`))
-	})
-	if err != nil {
-		return nil, errors.Join(err, hub.end())
-	}
-	return &peer{name: "nats", dir: b.dir, clients: slices.Concat(leaf.clients, hub.clients), servers: slices.Concat(leaf.servers, hub.servers)}, nil
 }
 
 // startEtcd starts servers as they are by default: they sync each write.

@@ -58,5 +58,5 @@ func (b *bench) storeOrders(ctx context.Context, c *cluster.Cluster) error {
 	}
 	defer caller.Close()
 	h := &historyBench{bench: b, shop: c, client: caller}
-	return h.fillShop(ctx, 0, searchedEvents)
+	return h.fillShop(ctx, searchedEvents)
 }

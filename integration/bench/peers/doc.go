@@ -3,8 +3,6 @@
 //
 //	peers nats append HOST:PORT,... CLIENTS DURATION
 //	peers nats deliver HOST:PORT,... CLIENTS DURATION
-//	peers nats copy LEAF:PORT,...,HUB:PORT,... CLIENTS DURATION
-//	peers nats catchup LEAF:PORT,...,HUB:PORT,... CLIENTS DURATION
 //	peers nats spaced-append HOST:PORT,... CLIENTS DURATION
 //	peers etcd append|get|spaced-append|spaced-get HOST:PORT,... CLIENTS DURATION
 //	peers dbos workflow POSTGRES-URL CLIENTS DURATION

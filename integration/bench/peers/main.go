@@ -54,8 +54,6 @@ var loads = map[string]load{
 	"nats append":  natsAppend(closedLoop, eventBytes),
 	"nats large":   natsAppend(closedLoop, largeBytes),
 	"nats deliver": natsDeliver,
-	"nats copy":    natsCopy,
-	"nats catchup": natsCatchUp,
 	"etcd append":  etcdLoad(closedLoop, etcdPut),
 	"etcd get":     etcdLoad(closedLoop, etcdGet),
 
@@ -82,7 +80,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|get|spaced-append|spaced-get|large|deliver|copy|catchup|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|get|spaced-append|spaced-get|large|deliver|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
