@@ -2,7 +2,6 @@ package meetings
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,8 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/objects"
-	"github.com/edri-io/edri/internal/ui/export"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // lake is a folder with exports of the orders. Its owner follows the advice in the export's errors.
@@ -44,6 +42,7 @@ func (l *lake) clone(t *testing.T) *lake {
 func exports() row {
 	r := readers()
 	r.name = "exports"
+	r.prepare = needsCommand
 	r.define = func(s *site) { s.lake = &lake{dir: s.TempDir()} }
 	r.remove = func(s *site) {
 		for hold := range s.Subscriptions(s.ctx, "export-", client.Linearizable) {
@@ -52,8 +51,9 @@ func exports() row {
 	}
 	r.program = func(s *site) {
 		l, m, c, b := s.lake, s.reader, s.Client, s.bank
+		server := s.api
 		s.stops = append(s.stops,
-			s.background(func(ctx context.Context) error { return l.follow(ctx, c, m) }),
+			s.background(func(ctx context.Context) error { return l.follow(ctx, server, m) }),
 			s.background(func(ctx context.Context) error { return l.book(ctx, c, b) }))
 	}
 	const why = "an export writes each event once, and never gives one up"
@@ -61,23 +61,31 @@ func exports() row {
 	return r
 }
 
-func (l *lake) export(ctx context.Context, c *client.Client, cfg export.Config) error {
-	cfg.Query = client.Query{Stream: orders, From: l.from}
-	cfg.Wrote = func(export.File) error { return nil }
-	cfg.Warn = func(string) {}
-	_, err := export.Run(ctx, c, must(objects.Open(filepath.Join(l.dir, strconv.Itoa(l.number)), objects.S3Config{})), cfg)
+// The beginnings of the export's errors.
+const (
+	exportGap      = "the export would have a gap"
+	exportRestored = "a restore has lost exported events"
+	exportMismatch = "the destination has another export"
+)
+
+func (l *lake) export(ctx context.Context, server string, flags ...string) error {
+	args := []string{"events", "export", filepath.Join(l.dir, strconv.Itoa(l.number)), "--stream", orders}
+	if l.from > 0 {
+		args = append(args, "--from", fmt.Sprint(l.from))
+	}
+	_, err := edri(ctx, server, append(args, flags...)...)
 	return err
 }
 
-func (l *lake) follow(ctx context.Context, c *client.Client, m *readModel) error {
-	cfg := export.Config{Follow: true, Every: 50 * time.Millisecond}
+func (l *lake) follow(ctx context.Context, server string, m *readModel) error {
+	flags := []string{"--follow", "--every", "50ms"}
 	for {
-		err := l.export(ctx, c, cfg)
+		err := l.export(ctx, server, flags...)
 		switch {
-		case errors.Is(err, export.ErrGap):
+		case says(err, exportGap):
 			m.losses.Add(1)
-			cfg.AllowGaps = true
-		case errors.Is(err, export.ErrRestored):
+			flags = append(flags, "--allow-gaps")
+		case says(err, exportRestored):
 			_, from, _ := strings.Cut(err.Error(), "--from ")
 			l.from = event.Position(must(strconv.Atoi(from)))
 			l.number++
@@ -122,17 +130,20 @@ func (r exportedRow) book(ctx context.Context, c *client.Client, b *bank) error 
 }
 
 func TestAnExportMeetsMidnightAndOtherHistories(t *testing.T) {
-	meet(t, readers(), column{"export", func(s *site) {
+	slow.Test(t)
+	r := readers()
+	r.prepare = needsCommand
+	meet(t, r, column{"export", func(s *site) {
 		l := &lake{dir: s.TempDir()}
-		want := func(from *site, want error, rows int) {
+		want := func(from *site, want string, rows int) {
 			t.Helper()
-			err := l.export(s.ctx, from.Client, export.Config{})
+			err := l.export(s.ctx, from.api)
 			got := 0
 			for _, file := range l.files() {
 				got += len(must(parquet.ReadFile[exportedRow](file)))
 			}
-			if !errors.Is(err, want) || got != rows {
-				t.Fatalf("got %v and %d rows, want %v and %d", err, got, want, rows)
+			if (err == nil) != (want == "") || err != nil && !says(err, want) || got != rows {
+				t.Fatalf("got %v and %d rows, want %q and %d", err, got, want, rows)
 			}
 		}
 		s.stopProgram()
@@ -143,14 +154,14 @@ func TestAnExportMeetsMidnightAndOtherHistories(t *testing.T) {
 		for i := range 10 { // the export looks at these positions, and the restore gives them to orders
 			must(s.Append(s.ctx, "other", event.ExpectAny, event.Event{ID: strconv.Itoa(i), Source: "/other", Type: "other"}))
 		}
-		want(s, nil, 4)
+		want(s, "", 4)
 		for _, e := range s.events(client.Query{Stream: orders}) {
 			must(os.Stat(filepath.Join(l.dir, "0", "day="+e.Stamp.UTC().Format(time.DateOnly))))
 		}
 		restored := restore()
 		restored.goOn("new")
-		want(restored, nil, 6)
-		want(s, export.ErrRestored, 6)
-		want(s.newSite(s.level), export.ErrMismatch, 6)
+		want(restored, "", 6)
+		want(s, exportRestored, 6)
+		want(s.newSite(s.level), exportMismatch, 6)
 	}})
 }
