@@ -240,8 +240,8 @@ soak: ## Run the long campaigns: older releases, faults, damage, simulated clust
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	if command -v micromamba; then $(MAKE) spark buckets; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects
-	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./internal/ui/sqldb ./cmd/edri
+	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./cmd/edri/internal/export
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./cmd/edri/internal/sqldb ./cmd/edri
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./workflows/internal/simulator
 	$(GO) test -count=20 -timeout 3h -run ARefusedStart ./consensus
 	$(GO) test -count=20 -timeout 3h -run ACloneStops ./consensus

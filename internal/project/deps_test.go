@@ -27,6 +27,10 @@ var groups = map[string]string{
 	"COMMAND":  "FORMATS SDK internal/ui/... cmd/internal/cli cmd/edri/internal/app cmd/edri/internal/flagvalue cmd/edri/internal/output cmd/edri/internal/payload cmd/edri/internal/complete",
 	"PROTO":    "api/edriv1/...",
 
+	"HISTORY_TOOL": "FORMATS SDK core access internal/ui/explain cmd/edri/internal/eventrow cmd/edri/internal/rights",
+	"TOOLS": "cmd/edri/internal/certs cmd/edri/internal/conform cmd/edri/internal/export cmd/edri/internal/importer " +
+		"cmd/edri/internal/sqldb cmd/edri/internal/table cmd/edri/internal/testnode",
+
 	"ENGINE_FORMATS":  "STATE workflows " + inEngine("limits jsonread check attr rows queuerows note history runop"),
 	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
 }
@@ -122,19 +126,26 @@ var layers = map[string]string{
 	"server/internal/restorer": "STATE consensus/backup",
 
 	// Programs.
-	"cmd/...":               "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
-	"cmd/internal/...":      "BASE client cmd/internal/cli",
-	"cmd/internal/importer": "BASE client cmd/internal/cli internal/ui/export internal/ui/table",
-	"cmd/internal/testnode": "BASE internal/virtual consensus server",
-	"cmd/internal/conform":  "FORMATS SDK internal/virtual sdk/conformance cmd/internal/testnode",
-	"sdk/conformance/...":   "SDK",
-	"examples/...":          "SDK server",
-	"bench":                 "BASE SDK gateway",
+	"cmd/...":             "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
+	"cmd/internal/...":    "BASE client cmd/internal/cli",
+	"sdk/conformance/...": "SDK",
+	"examples/...":        "SDK server",
+	"bench":               "BASE SDK gateway",
 
 	// The command line. No group of commands imports another, and the shared packages do not link the server.
 	"cmd/edri":                       "COMMAND server traces cmd/edri/internal/commands/...",
 	"cmd/edri/internal/...":          "COMMAND",
-	"cmd/edri/internal/commands/...": "COMMAND internal/worker/host schema/check gateway server bench traces cmd/internal/...",
+	"cmd/edri/internal/commands/...": "COMMAND TOOLS internal/worker/host schema/check gateway server bench traces cmd/internal/...",
+
+	"cmd/edri/internal/importer":  "BASE client cmd/internal/cli cmd/edri/internal/export cmd/edri/internal/table",
+	"cmd/edri/internal/testnode":  "BASE internal/virtual consensus server",
+	"cmd/edri/internal/conform":   "FORMATS SDK internal/virtual sdk/conformance cmd/edri/internal/testnode",
+	"cmd/edri/internal/certs":     "BASE client cmd/internal/cli",
+	"cmd/edri/internal/eventrow":  "FORMATS",
+	"cmd/edri/internal/rights":    "HISTORY_TOOL",
+	"cmd/edri/internal/table":     "HISTORY_TOOL",
+	"cmd/edri/internal/export":    "HISTORY_TOOL",
+	"cmd/edri/internal/sqldb/...": "HISTORY_TOOL cmd/edri/internal/sqldb/flow",
 
 	"cmd/edri/internal/commands/project": "COMMAND examples/starter",
 
@@ -154,21 +165,21 @@ var layers = map[string]string{
 // testLayers lists the imports that the tests of a folder may have beyond its own layer. Every test
 // may also import FORMATS, PROTO, integration/outside and testSupport.
 var testLayers = map[string]string{
-	"core":                 "MACHINES internal/node/machines",
-	"consensus":            "MACHINES internal/node/... server", // to restore from an archive
-	"router/connector":     "timers",
-	"api":                  "client",
-	"cmd/edri":             "gateway cmd/internal/...",
-	"client":               "api core server",
-	"internal/ui/sqldb":    "server", // to restore a backup
-	"server":               "integration/line",
-	"gateway":              "workflows", // to write the output of a run
-	"traces":               "SDK gateway integration/collector",
-	"internal/worker/host": "SDK",
-	"internal/project":     "internal/node/machines",
-	"integration/meetings": "consensus gateway internal/ui/...", // to set a node's clock, to send webhooks, and to export
-	"integration/...":      "internal/ui/linkfields",
-	"examples/...":         "gateway",
+	"core":                    "MACHINES internal/node/machines",
+	"consensus":               "MACHINES internal/node/... server", // to restore from an archive
+	"router/connector":        "timers",
+	"api":                     "client",
+	"cmd/edri":                "TOOLS gateway cmd/internal/...",
+	"client":                  "api core server",
+	"cmd/edri/internal/sqldb": "server", // to restore a backup
+	"server":                  "integration/line",
+	"gateway":                 "workflows", // to write the output of a run
+	"traces":                  "SDK gateway integration/collector",
+	"internal/worker/host":    "SDK",
+	"internal/project":        "internal/node/machines",
+	"integration/meetings":    "consensus gateway internal/ui/...", // to set a node's clock, to send webhooks, and to use the console
+	"integration/...":         "internal/ui/linkfields",
+	"examples/...":            "gateway",
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
@@ -192,17 +203,17 @@ var external = map[string][]string{
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},
-	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
+	"github.com/parquet-go/parquet-go":       {"cmd/edri/internal/export"},
 	"github.com/robfig/cron/v3":              {"cron", "internal/format/crontab"},
 	"github.com/tidwall/btree":               {"store", "log"},
-	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "cmd/internal/importer"},
+	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "cmd/edri/internal/importer"},
 	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/worker/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
 	"golang.org/x/oauth2":                    {"server/login"},
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
 	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway", "server", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
-	"github.com/ncruces/go-sqlite3":          {"internal/ui/sqldb"},
+	"github.com/ncruces/go-sqlite3":          {"cmd/edri/internal/sqldb"},
 	"github.com/google/jsonschema-go":        {"schema/check"},
 	"github.com/cloudevents/sdk-go/v2/event": {},
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/certs"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/cmd/internal/certs"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 

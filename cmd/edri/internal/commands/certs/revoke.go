@@ -11,8 +11,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/certs"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/cmd/internal/certs"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 

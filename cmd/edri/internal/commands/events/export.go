@@ -13,13 +13,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/export"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/ui/export"
 )
 
 const exportHelp = `Write events as Parquet files, for DuckDB, Spark or Trino. Each time you run the command,

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/export"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
-	"github.com/edri-io/edri/internal/ui/export"
 )
 
 const exportRepairHelp = `

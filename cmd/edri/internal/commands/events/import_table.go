@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/importer"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/cmd/internal/importer"
+	"github.com/edri-io/edri/cmd/edri/internal/table"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
-	"github.com/edri-io/edri/internal/ui/table"
 )
 
 const importTableHelp = `With --type or --type-column, FILE has rows, and each row becomes an event. The rows are CSV

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
-	"github.com/edri-io/edri/cmd/internal/importer"
+	"github.com/edri-io/edri/cmd/edri/internal/importer"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
 )

@@ -15,8 +15,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/edri/internal/sqldb"
 	"github.com/edri-io/edri/internal/ui/explain"
-	"github.com/edri-io/edri/internal/ui/sqldb"
 )
 
 const outputCSV = "csv"

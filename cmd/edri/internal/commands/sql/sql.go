@@ -17,11 +17,11 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
+	"github.com/edri-io/edri/cmd/edri/internal/sqldb"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/textfile"
 	"github.com/edri-io/edri/internal/base/zones"
 	"github.com/edri-io/edri/internal/ui/explain"
-	"github.com/edri-io/edri/internal/ui/sqldb"
 )
 
 const sqlHelp = `Run SQL over the cluster's events, keys, runs and steps. The command has SQLite built in,

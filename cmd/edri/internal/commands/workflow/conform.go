@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/conform"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/cmd/internal/conform"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/ui/explain"

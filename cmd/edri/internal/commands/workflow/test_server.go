@@ -10,7 +10,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/cmd/internal/testnode"
+	"github.com/edri-io/edri/cmd/edri/internal/testnode"
 	"github.com/edri-io/edri/internal/base/checking"
 )
 

@@ -1,0 +1,101 @@
+package sqldb
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
+	"github.com/edri-io/edri/internal/base/warnings"
+)
+
+const (
+	julianDayOfYear0 = 1721059
+	// minUnixMilliseconds is in the year 1973. As seconds, it would be after the year 5000.
+	minUnixMilliseconds = 1e11
+)
+
+// warnOfJulianDays warns of a year or a duration that a date function gets without a modifier.
+func (s *statement) warnOfJulianDays(call *flow.Origin) {
+	args := call.Args
+	if call.Name == "strftime" && len(args) > 0 {
+		args = args[1:]
+	}
+	if len(args) != 1 {
+		return
+	}
+	for _, e := range s.examplesOf(args[0]) {
+		if !e.from.invented && 1 < e.number() && e.number() < julianDayOfYear0 {
+			s.warn(warnings.SQLTimeForm, "%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
+		}
+	}
+}
+
+func (s *statement) warnOfMilliseconds(seconds, other example) {
+	if seconds.from.name == "unixepoch" && other.number() > minUnixMilliseconds {
+		s.warn(warnings.SQLTimeForm, "unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
+	}
+}
+
+// warnOfTimePatterns warns of a pattern that has a T after its date while the times have a space, or the reverse.
+func (s *statement) warnOfTimePatterns(call *flow.Origin) {
+	const day = len(time.DateOnly)
+	for _, pattern := range s.examplesOf(call.Args[0]) {
+		text := pattern.text()
+		if len(text) <= day || !formOf(text[:day]).isDate() || strings.IndexByte(" T", text[day]) < 0 {
+			continue
+		}
+		for _, e := range s.examplesOf(call.Args[1]) {
+			if e.kind == timeKind && e.separator != text[day] {
+				s.warn(warnings.SQLTimeForm, "the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
+			}
+		}
+	}
+}
+
+var clockPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^\d\d?:\d\d(:\d\d(\.\d+)?)?( ?[ap]m)?$`) })
+
+func (e example) isClock() bool { return e.kind == wordKind && clockPattern().MatchString(e.text()) }
+
+// layout returns the text with a zero for each digit.
+func (e example) layout() string {
+	return strings.Map(func(r rune) rune {
+		if '0' <= r && r <= '9' {
+			return '0'
+		}
+		return r
+	}, e.text())
+}
+
+// warnOfTimeParts judges parts of times, such as 09:00, 03 and 2026-03, which compare rightly as texts only
+// if they have one layout. It reports whether it found a mistake.
+func (s *statement) warnOfTimeParts(c flow.Comparison, a, b example) bool {
+	isText := func(e example) bool { return e.kind != numberKind && countDigits(e.text()) > 0 }
+	if !isText(a) || !isText(b) || c.Collation != "" && c.Collation != timeOrTextCollation || !layoutsClash(c.Relation, a, b) {
+		return false
+	}
+	s.warn(warnings.SQLTimeForm, "%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
+	return true
+}
+
+func layoutsClash(relation flow.Relation, a, b example) bool {
+	isPart := func(e example) bool { return e.from.isTimePart || e.isClock() }
+	switch {
+	case a.kind == timeKind:
+		return false
+	case b.kind == timeKind: // a month is less than its own first day; years such as 0000 and 9999 stand for no bound
+		isPeriod := a.layout() == "0000" || a.layout() == "0000-00"
+		return relation == flow.Less && isPeriod && "1900" < a.text() && a.text() < "2100"
+	case !isPart(a) && !isPart(b), a.layout() == b.layout():
+		return false
+	case relation == flow.Sorted, relation == flow.Grouped:
+		isPM := func(e example) bool { return strings.HasSuffix(strings.ToLower(e.text()), "pm") }
+		return relation == flow.Sorted && a.isClock() && b.isClock() && (countDigits(a.text()) != countDigits(b.text()) || isPM(a) != isPM(b))
+	case a.kind == numeralKind && b.kind == numeralKind: // warnOfTextOrder judges their order
+		return relation != flow.Less
+	}
+	// "09:00:00 < 09:00" is false as text too.
+	rest, isLonger := strings.CutPrefix(a.layout(), b.layout())
+	return relation != flow.Less || !isLonger || rest[0] == '0' || strings.ContainsAny(rest, "mM")
+}

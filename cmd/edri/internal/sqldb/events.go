@@ -1,0 +1,204 @@
+package sqldb
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/eventrow"
+	"github.com/edri-io/edri/cmd/edri/internal/rights"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+// timeOrStamp is the hidden column with an event's time, or else its stamp. A column wins over an alias of the same
+// name, so a plain word would change the meaning of existing statements.
+const timeOrStamp = "_time"
+
+func eventsTable() *table[event.Recorded] {
+	type row = event.Recorded
+	return &table[row]{
+		name: "events", ordered: true, size: 1e7, read: readEvents, keeps: keepsEvents,
+		rowID: func(e *row) int64 { return int64(e.Position) },
+		bytes: func(e *row) int { return len(e.Data) },
+		columns: []column[row]{
+			{"position", integerType, func(e *row) any { return int64(e.Position) }},
+			{"stream", textType, func(e *row) any { return e.Stream }},
+			{"revision", integerType, func(e *row) any { return int64(e.Revision) }},
+			{"type", textType, func(e *row) any { return e.Type }},
+			{"id", textType, func(e *row) any { return e.ID }},
+			{"source", textType, func(e *row) any { return e.Source }},
+			{"subject", textType, func(e *row) any { return e.Subject }},
+			{"correlation", textType, func(e *row) any { return eventrow.Correlation(e) }},
+			{"actor", textType, func(e *row) any { return e.Actor }},
+			{"cause", integerType, func(e *row) any { return unlessZero(uint64(e.Cause)) }},
+			{"time", timeType, func(e *row) any { return e.Time }},
+			{"stamp", timeType, func(e *row) any { return e.Stamp }},
+			{"extensions", jsonType, func(e *row) any { return rawText(eventrow.Extensions(e)) }},
+			{"data", jsonType, dataOf},
+			{"bytes", "blob", bytesOf},
+			{filterColumn, hidden, nil},
+			{timeOrStamp, hidden + timeType, timeOrStampOf},
+		},
+		shares: map[string]float64{
+			"position =": 1e-7, "position range": 0.5, "stamp =": 1e-5, "stamp range": 0.5,
+			"stream =": 1e-6, "stream glob": 0.3, "type =": 0.1, "type glob": 0.3,
+			"subject =": 1e-6, "correlation =": 1e-6,
+			"source =": unindexed, "actor =": unindexed, "id =": unindexed, "source in": unindexed, "id in": unindexed,
+		},
+	}
+}
+
+// keepsEvents leaves a stream to the node if only a read of that stream tells of its deleted events or of missing rights,
+// or if a file records the streams that the statement reads.
+func keepsEvents(s *statement, column, name string) bool {
+	if column != "stream" {
+		return true
+	}
+	isRecorded := s.db.cfg.Path != "" && s.words.writes()
+	return !isRecorded && event.CheckUnreserved(name, "") == nil && rights.Readable(s.db.identity, client.Query{Stream: name}) != ""
+}
+
+func timeOrStampOf(e *event.Recorded) any {
+	if e.Time.IsZero() {
+		return e.Stamp
+	}
+	return e.Time
+}
+
+func dataOf(e *event.Recorded) any {
+	text, _ := eventrow.Data(e)
+	return rawText(text)
+}
+
+func bytesOf(e *event.Recorded) any {
+	_, other := eventrow.Data(e)
+	return other
+}
+
+// eventRead is a selection of events in the node's terms.
+type eventRead struct {
+	client.Query
+	// continues is true if position or stamp has a lower bound, as in a read model's statement.
+	continues bool
+	empty     bool // no event can match
+	whole     bool // no gap is allowed
+}
+
+func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error] {
+	return func(yield func(event.Recorded, error) bool) {
+		r, err := s.newEventRead(chosen)
+		if err == nil {
+			err = s.readWhole(r, func(e event.Recorded) bool { return yield(e, nil) })
+		}
+		if err != nil && !errors.Is(err, errStopped) {
+			yield(event.Recorded{}, err)
+		}
+	}
+}
+
+func (s *statement) newEventRead(chosen selection) (eventRead, error) {
+	last := s.db.last
+	r := eventRead{Query: client.Query{Where: chosen.filter, Reverse: chosen.reverse, To: last, MinPosition: last, Epoch: s.db.epoch}}
+	if chosen.whole {
+		r.From = 1
+		r.whole = true
+	}
+	if err := s.addSearch(chosen.filter); err != nil {
+		return r, err
+	}
+	for _, c := range chosen.conditions {
+		switch {
+		case c.operator == "in":
+			if s.db.level >= feature.Where { // older nodes refuse a where
+				r.selectList(c.column, c.value.([]string))
+			}
+		case c.column == "position":
+			r.boundPosition(c)
+		case c.column == "stamp":
+			r.boundStamp(c.operator, c.value.(time.Time))
+		default:
+			r.selectName(c)
+		}
+	}
+	return r, nil
+}
+
+func (r *eventRead) boundPosition(c condition) {
+	text := fmt.Sprint(c.value)
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil || strings.Trim(text, "0123456789+-.eE") != "" { // SQLite compares '1_0', '0x1p2' and 'inf' as texts
+		return
+	}
+	from, to := math.Ceil(n), math.Floor(n)
+	switch c.operator {
+	case ">":
+		from = to + 1
+	case "<":
+		to = from - 1
+	}
+	position := func(n float64) event.Position { return event.Position(min(max(n, 0), 1<<62)) }
+	if c.operator[0] != '<' && from > 1 { // "position > 0" asks for all events that are left
+		r.From = max(r.From, position(from))
+	}
+	if c.operator[0] != '>' {
+		r.To = min(r.To, position(to))
+	}
+	r.continues = r.continues || c.operator[0] == '>'
+}
+
+func (r *eventRead) boundStamp(operator string, t time.Time) {
+	r.continues = r.continues || operator[0] == '>'
+	if t.Unix() <= 0 || t.After(time.Unix(0, math.MaxInt64)) {
+		return // a query cannot hold this time
+	}
+	if operator[0] != '<' && t.After(r.Since) {
+		r.Since = t
+	}
+	if operator[0] != '>' && (r.Until.IsZero() || t.Before(r.Until)) {
+		r.Until = t
+	}
+	r.empty = r.empty || !r.Until.IsZero() && r.Since.After(r.Until)
+}
+
+// selectList passes a list of names to the node as a where. It leaves a list that the node would refuse to SQLite.
+func (r *eventRead) selectList(column string, names []string) {
+	var quoted []string
+	for _, name := range names {
+		if event.CheckName(column, name) != nil {
+			return
+		}
+		quoted = append(quoted, explain.FilterText(name))
+	}
+	where := column + " in (" + strings.Join(quoted, ", ") + ")"
+	if _, err := filter.ParseWhere(where, time.Now()); err == nil && r.Where == "" {
+		r.Where = where
+	}
+}
+
+// selectName leaves a name that the node would refuse to SQLite.
+func (r *eventRead) selectName(c condition) {
+	name, ok := c.text()
+	if ok && name == "" && c.operator == "=" {
+		r.empty = true
+	}
+	check := event.CheckStream[string]
+	if c.column == "type" {
+		check = event.CheckName[string]
+	}
+	if !ok || check(c.column, name) != nil {
+		return
+	}
+	fields := map[string]*string{
+		"stream =": &r.Stream, "stream glob": &r.StreamPrefix, "type =": &r.Type, "type glob": &r.TypePrefix,
+		"subject =": &r.Subject, "correlation =": &r.Correlation, "source =": &r.Source, "actor =": &r.Actor, "id =": &r.EventID,
+	}
+	*fields[c.column+" "+c.operator] = name
+}
