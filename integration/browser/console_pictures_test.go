@@ -41,7 +41,7 @@ func TestTakePictures(t *testing.T) {
 	awaitWithin(t, 5*time.Minute, "the charts fill", func() bool {
 		return tab.ask(`document.querySelectorAll(".chart:first-child rect").length >= 18 && `+find("#concerns")+" !== null") == "true"
 	})
-	take("overview", "light", 860)
+	take("overview", "light", 668) // ends above the archive, whose path is a temporary directory
 
 	tab.visit("events?type=order.paid")
 	tab.click(".events tbody tr:nth-child(20) a")
