@@ -83,7 +83,7 @@ CORES  = $(shell getconf _NPROCESSORS_ONLN)
 DISK  := $(or $(TMPDIR),/tmp)
 
 # Tests that inject faults sync very often, and are up to four times as fast in memory. The nodes
-# of ./integration stay on the disk.
+# of ./integration/tests stay on the disk.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
 TESTS := test test-all race race-short compat
@@ -99,7 +99,8 @@ SUITE = $(GO) run ./integration/suite -missing '$(MISSING)' -remaining '$(REMAIN
 test-all race: MODULES = $(NESTED)
 # More packages and tests run than there are processors, since tests often wait. The slowest packages start first.
 PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
-PACKAGES := ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
+PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/tests/... \
+            ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 # The packages whose goroutines share memory.
 CONCURRENT := ./consensus/... ./client ./server ./api ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
               ./core ./cron ./timers ./internal/frames ./internal/format/duplex ./internal/node/... ./internal/worker/...
@@ -190,7 +191,7 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 
 .PHONY: compat
 compat: ## Run the last release's programs and tests with today's code, and upgrade a cluster (needs git's history, Python and npm)
-	@EDRI_COMPAT=$(RELEASES) $(SUITE) -parallel 4 -timeout 1h -run '^TestCompat' ./integration $(ARGS)
+	@EDRI_COMPAT=$(RELEASES) $(SUITE) -parallel 4 -timeout 1h -run '^TestCompat' ./integration/tests/compat $(ARGS)
 
 .PHONY: bench
 bench: build ## Measure appends and scans on three local nodes beside the disk's own limit
@@ -235,8 +236,8 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 soak: ## Run the long campaigns: older releases, faults, damage, simulated clusters, models (hours)
 	$(MAKE) compat RELEASES=all ARGS=
 	if command -v micromamba; then $(MAKE) pandas; fi
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v -run 'NothingIsLost|UnderFaults' ./integration -round-trip 10ms
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -p 1 -v ./integration/tests/... $(ARGS)
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -p 1 -v -run 'NothingIsLost|UnderFaults' ./integration/tests/... -round-trip 10ms
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	if command -v micromamba; then $(MAKE) spark buckets; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects

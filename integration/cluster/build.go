@@ -41,6 +41,9 @@ func Build(ctx context.Context, dir string) error {
 		programs = slices.Concat(commands, extras)
 	}
 	kept := filepath.Join(root, "bin", ".test")
+	if unlock, err := LockFolder(kept); err == nil { // without the lock, packages only repeat each other's build
+		defer unlock()
+	}
 	copyPrograms(programs, kept, dir)
 	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-ldflags=-w", "-o", dir + string(filepath.Separator)}, programs...)...)
 	cmd.Dir = root

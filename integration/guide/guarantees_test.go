@@ -29,7 +29,8 @@ func soakTests(t *testing.T) (names []string) {
 			selected = regexp.MustCompile(words[at+1])
 		}
 		for file, text := range sources {
-			if !slices.Contains(words, "./"+path.Dir(file)) {
+			dir := path.Dir(file)
+			if !slices.Contains(words, "./"+dir) && !slices.Contains(words, "./"+path.Dir(dir)+"/...") {
 				continue
 			}
 			for line := range strings.Lines(text) {

@@ -22,13 +22,17 @@ func TestContributingNamesOnlyWhatExists(t *testing.T) {
 		files, _ := filepath.Glob(glob) // a bad pattern finds nothing
 		return slices.ContainsFunc(files, func(name string) bool { return strings.Contains(read(name), text) })
 	}
+	sources := goFiles(t)
+	hasTest := func(name string) bool {
+		return slices.ContainsFunc(sources, func(f goFile) bool { return f.test && strings.Contains(read(f.path), "func "+name+"(") })
+	}
 	page := read("CONTRIBUTING.md")
 	for pattern, exists := range map[string]func(match []string) bool{
 		"`([a-z]+/[^` ]*)`": func(m []string) bool {
 			_, err := os.Stat(m[1])
 			return err == nil
 		},
-		"`(Test\\w+)`":                 func(m []string) bool { return inFiles("*/*_test.go", "func "+m[1]+"(") },
+		"`(Test\\w+)`":                 func(m []string) bool { return hasTest(m[1]) },
 		`go test (\S+) -run (Test\w+)`: func(m []string) bool { return inFiles(m[1]+"/*_test.go", "func "+m[2]+"(") },
 		"`make (\\w+)`":                func(m []string) bool { return inFiles("Makefile", "\n"+m[1]+":") },
 		"```go\n(.*)\n```":             func(m []string) bool { return inFiles("api/*.go", m[1]) },

@@ -300,9 +300,9 @@
   after: Only a commit saves progress. If several messages are open, a commit must [name the last one that it covers](../tunnels-retries.md#read-ahead), or the attempt fails.
   check: Name a message in each commit that can follow several, also if the handler has ignored some of them. In Go, call `Commit` after each message.
   tests:
-    - integration/tunnel_drawn_test.go TestDrawnConversationsInGo
-    - integration/tunnel_drawn_test.go TestDrawnConversationsInPython
-    - integration/tunnel_drawn_test.go playsDrawnConversations
+    - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInGo
+    - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInPython
+    - integration/tests/sdk/tunnel_drawn_test.go playsDrawnConversations
 
 - subject: Retries of kept tunnels
   version: "0.7"
@@ -310,9 +310,9 @@
   after: The replies are compared. If they differ, the caller is told that [the answer starts again](../tunnels-retries.md#when-the-answer-starts-again), or gets an error. The handler's declaration decides. A site's declaration adds the server-sent event `restart`.
   check: If your handler's replies can vary, let its callers accept restarts. Pass a reply that follows its commit to that commit instead.
   tests:
-    - integration/tunnel_drawn_test.go TestDrawnConversationsInGo
-    - integration/tunnel_drawn_test.go TestDrawnConversationsInPython
-    - integration/tunnel_drawn_test.go playsDrawnConversations
+    - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInGo
+    - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInPython
+    - integration/tests/sdk/tunnel_drawn_test.go playsDrawnConversations
     - gateway/tunnel_defaults_test.go TestDefaultsOfTunnels
 
 - subject: Closing a kept tunnel
@@ -321,9 +321,9 @@
   after: Closing ends the input, and [the handler finishes](../tunnels.md#leave-or-abort-a-tunnel). The declaration of the caller, or of the gateway's site, decides.
   check: Abort the tunnel if its input is incomplete, or if its handler would never finish by itself.
   tests:
-    - integration/tunnel_drawn_test.go TestDrawnConversationsInGo
-    - integration/tunnel_drawn_test.go TestDrawnConversationsInPython
-    - integration/tunnel_drawn_test.go playsDrawnConversations
+    - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInGo
+    - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInPython
+    - integration/tests/sdk/tunnel_drawn_test.go playsDrawnConversations
     - gateway/tunnel_defaults_test.go TestDefaultsOfTunnels
 
 - subject: Pydantic

@@ -1,4 +1,4 @@
-"""Plays the conversations of integration/tunnel_drawn_test.go, as their caller and as their handler."""
+"""Plays the conversations of integration/tests/sdk/tunnel_drawn_test.go, as their caller and as their handler."""
 
 from __future__ import annotations
 

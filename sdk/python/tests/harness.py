@@ -1,4 +1,4 @@
-"""The tests need the cluster of integration/sdk_test.go: go test ./integration -run TestSDK/python"""
+"""The tests need the cluster of integration/tests/sdk/clients_test.go: go test ./integration/tests/sdk -run TestSDK/python"""
 
 import asyncio
 import logging

@@ -1,4 +1,4 @@
-"""Gathered commits share requests. integration/sdk_proxy_test.go explains the faults."""
+"""Gathered commits share requests. integration/harness/sdk_proxy.go explains the faults."""
 
 import asyncio
 import unittest

@@ -1,4 +1,4 @@
-"""integration/sdk_proxy_test.go explains the faults."""
+"""integration/harness/sdk_proxy.go explains the faults."""
 
 import asyncio
 import base64

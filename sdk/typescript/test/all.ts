@@ -1,4 +1,4 @@
-// The tests need the cluster of integration/sdk_test.go: go test ./integration -run TestSDK/typescript
+// The tests need the cluster of integration/tests/sdk/clients_test.go: go test ./integration/tests/sdk -run TestSDK/typescript
 // They share its proxy, so they run in one process, one after the other.
 import "./calls.js";
 import "./order.js";

@@ -1,4 +1,4 @@
-// Gathered commits share requests. integration/sdk_proxy_test.go explains the faults.
+// Gathered commits share requests. integration/harness/sdk_proxy.go explains the faults.
 import { deepEqual } from "node:assert/strict";
 import { type Client, type Op, OutcomeUnknown } from "edri";
 import { type Case, control, range, take, test } from "./harness.js";

@@ -1,4 +1,4 @@
-// The worker of integration/sdk_typescript_test.go. It prints a line for each thing that the test waits for.
+// The worker of integration/tests/sdk/typescript_test.go. It prints a line for each thing that the test waits for.
 import { existsSync, readFileSync } from "node:fs";
 import { argv } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,4 +1,4 @@
-"""The worker of test_worker.py and of integration/sdk_python_flow_test.go. Files in the folder steer its steps."""
+"""The worker of test_worker.py and of integration/tests/sdk/python_flow_test.go. Files in the folder steer its steps."""
 
 import asyncio
 import logging

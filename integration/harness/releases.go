@@ -1,0 +1,58 @@
+package harness
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/edri-io/edri/integration/cluster"
+)
+
+// LockReleases guards the making of folders in bin/.releases, which several test binaries share.
+func LockReleases(t *testing.T) (unlock func()) {
+	t.Helper()
+	unlock, err := cluster.LockFolder(InCheckout(t, "bin", ".releases"))
+	Must(t, err)
+	return unlock
+}
+
+// ReleasedTree returns a folder with the files of a commit. Its path never changes, so Go caches what it compiles there.
+func ReleasedTree(t *testing.T, commit string) string {
+	t.Helper()
+	defer LockReleases(t)()
+	tree := InCheckout(t, "bin", ".releases", commit)
+	if IsPresent(tree) {
+		return tree
+	}
+	files, err := exec.Command("git", "-C", "..", "archive", commit).Output()
+	if err != nil {
+		t.Skipf("needs the commit %s: run git fetch --unshallow (%v)", commit, err)
+	}
+	part := tree + ".part"
+	Must(t, os.MkdirAll(part, 0o755))
+	unpack := exec.Command("tar", "x", "-C", part)
+	unpack.Stdin = bytes.NewReader(files)
+	if out, err := unpack.CombinedOutput(); err != nil {
+		t.Fatalf("unpack %s: %v\n%s", commit, err, out)
+	}
+	Must(t, os.Rename(part, tree))
+	return tree
+}
+
+// BuildReleased compiles edri-server of a released version, and returns its name in the folder of binaries.
+func BuildReleased(t *testing.T, ctx context.Context, commit string) (program string) {
+	t.Helper()
+	tree := ReleasedTree(t, commit)
+	unlock, err := cluster.LockFolder(tree)
+	Must(t, err)
+	defer unlock()
+	RunGo(t, ctx, tree, "build", "-buildvcs=false", "-ldflags=-w", "-o", "bin/", "./cmd/edri-server")
+	program = "edri-server-" + commit
+	if err := os.Symlink(filepath.Join(tree, "bin", "edri-server"), filepath.Join(Binaries, program)); !os.IsExist(err) {
+		Must(t, err)
+	}
+	return program
+}

@@ -1,0 +1,104 @@
+package compat_test
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/integration/harness"
+)
+
+// releasedResult is the outcome of one of a release's tests. The reporters in testdata/compat write it as JSON.
+type releasedResult struct {
+	Test     string
+	Failures []string // one for each failed line of a script, or case of a test
+	Skipped  bool     // by the test itself
+	Private  bool     // it did not run, because it needs private names
+}
+
+// wholeSuite stands for a test's name if a program fails outside its tests.
+const wholeSuite = "the whole suite"
+
+// releasedSuite runs tests of the last release with today's code.
+type releasedSuite func(*testing.T, suiteOptions) []releasedResult
+
+type suiteOptions struct {
+	tree   string       // the release's files
+	only   []string     // the tests to run; empty: all
+	change sourceChange // to today's code; zero: none
+}
+
+// pattern returns a regular expression for the names of the tests to run.
+func (o suiteOptions) pattern() string {
+	if len(o.only) == 0 {
+		return "."
+	}
+	var names []string
+	for _, name := range o.only {
+		names = append(names, regexp.QuoteMeta(name))
+	}
+	return "^(" + strings.Join(names, "|") + ")$"
+}
+
+// goSDK has the folders of the packages that users' programs import.
+var goSDK = []string{"client", "event", "managers", "managers/managerstest", "schema", "traces", "workflows", "workflows/workflowstest"}
+
+func releasedSuites() map[string]releasedSuite {
+	suites := map[string]releasedSuite{
+		"edri":                 releasedScripts("cmd/edri"),
+		"edri-server":          releasedScripts("cmd/edri-server"),
+		"python-client":        releasedPythonClient,
+		"python-workflows":     releasedPythonWorkflows,
+		"python-pydantic":      releasedPydantic,
+		"typescript-client":    releasedTypeScriptClient,
+		"typescript-workflows": releasedTypeScriptWorkflows,
+	}
+	for _, folder := range goSDK {
+		suites["go-"+path.Base(folder)] = releasedGoTests(folder)
+	}
+	return suites
+}
+
+// The last release's own command scripts and SDK tests pass with today's code, but for the listed exceptions.
+func TestCompatSuites(t *testing.T) {
+	needsCompat(t)
+	for name, suite := range releasedSuites() {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			options := suiteOptions{tree: harness.ReleasedTree(t, releases[0].commit)}
+			j := suite.judge(t, options, exceptions[name])
+			for _, test := range slices.Sorted(maps.Keys(j.broken)) {
+				t.Errorf("%s fails. Fix edri, or see compat_exceptions_test.go.\n%s", test, strings.Join(j.broken[test], "\n"))
+			}
+			for _, e := range j.needless {
+				t.Errorf("%s does not fail with %q: delete its exception", e.test, e.failure)
+			}
+			if j.passed == 0 {
+				t.Error("no test passed")
+			}
+			t.Logf("result: %-20s %4d passed, %2d excepted, %3d left out for private names, %2d skipped",
+				name, j.passed, j.excepted, j.private, j.skipped)
+		})
+	}
+}
+
+// judge runs a suite. A test that fails gets a second try, because nobody can fix a released test that fails now and then.
+func (suite releasedSuite) judge(t *testing.T, options suiteOptions, allowed []exception) judgement {
+	results := suite(t, options)
+	first := judgeResults(results, allowed)
+	if len(first.broken) == 0 || first.broken[wholeSuite] != nil {
+		return first
+	}
+	options.only = slices.Sorted(maps.Keys(first.broken))
+	for _, again := range suite(t, options) {
+		i := slices.IndexFunc(results, func(r releasedResult) bool { return r.Test == again.Test && len(r.Failures) > 0 })
+		if i >= 0 && !again.Skipped && len(again.Failures) < len(results[i].Failures) {
+			t.Logf("result: %s needed a second try\n%s", again.Test, strings.Join(results[i].Failures, "\n"))
+			results[i] = again
+		}
+	}
+	return judgeResults(results, allowed)
+}

@@ -1,0 +1,70 @@
+package sdk_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/harness"
+	"github.com/edri-io/edri/integration/line"
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/workflows"
+)
+
+func TestAPythonWorkerMovesToADistantLeader(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	harness.SkipUnless(t, "Python", "python3", "-c", "import ssl")
+	workerMovesToLeader(t, "python3", filepath.Join(harness.PythonSDK(t), "tests", "bench.py"), "PYTHONPATH="+harness.PythonSDK(t))
+}
+
+func movesToLeader(t *testing.T, sdk harness.TypeScriptSDK) {
+	workerMovesToLeader(t, "node", filepath.Join(string(sdk), "dist", "test", "bench.js"))
+}
+
+// workerMovesToLeader starts a worker that reaches only a follower, and then opens the way to the leader.
+func workerMovesToLeader(t *testing.T, program, script string, env ...string) {
+	c, ctx := harness.Start(t, 3), harness.Within(t, 3*time.Minute)
+	first := harness.Leader(t, c)
+	far := line.Fault{Delay: 10 * time.Millisecond}
+	var lines []*line.Line
+	var urls []string
+	for _, n := range append(c.Followers(first), first) {
+		l, err := line.Open(n.API)
+		harness.Must(t, err)
+		t.Cleanup(l.Close)
+		l.Set(line.Fault{Cut: true})
+		lines, urls = append(lines, l), append(urls, l.Addresses()...)
+	}
+	lines[0].Set(far)
+	log := filepath.Join(t.TempDir(), "worker.log")
+	worker := cluster.NewProcess("worker", log, program, append(env, "EDRI_URL="+strings.Join(urls, ",")), script, "work")
+	harness.Must(t, worker.Start())
+	defer func() { t.Logf("the worker has ended: %v\n%s", worker.Kill(), harness.Tail(log)) }()
+	caller, err := client.New(client.Config{Servers: c.URLs()})
+	harness.Must(t, err)
+	defer caller.Close()
+	harness.Must(t, caller.Define(ctx, workflows.Definition{Name: "bench-steps", Version: 1}))
+	run := func() {
+		id, _, err := caller.StartRun(ctx, workflows.Start{Type: "bench-steps", Input: []byte("5")})
+		harness.Must(t, err)
+		if outcome, err := caller.WaitRun(ctx, id); err != nil || string(outcome.Result) != "5" {
+			t.Fatalf("got %+v, %v, want the result 5", outcome, err)
+		}
+	}
+
+	run()
+	for _, l := range lines {
+		l.Set(far)
+	}
+	for harness.MetricOf(t, ctx, harness.Leader(t, c), "edri_host_workers", "") == 0 {
+		run()
+	}
+	run()
+	for e, err := range caller.Read(ctx, client.Query{Type: workflows.HistoryPrefix + workflows.KindWorkerLost}) {
+		t.Errorf("%s has lost its worker: %v", e.Stream, err)
+	}
+}
