@@ -19,14 +19,14 @@ const (
 )
 
 // advance moves a subscription's cursor forward. It stores the matching events that the cursor passes as pending.
-func (m *Machine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
+func (m *deliveryMachine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
 	g, ok, err := getProgress(tx, o.generation)
 	if !ok || err != nil || g.cursor != o.from {
 		return nil, err
 	}
 	// Copy the name, because it points into a row that is about to change.
 	g.name = append(make([]byte, 0, len(g.name)), g.name...)
-	if err := g.deleteRematchedDead(tx, &o); err != nil {
+	if err := deleteRematchedDead(tx, &g, &o); err != nil {
 		return nil, err
 	}
 	list, err := o.events()
@@ -68,7 +68,7 @@ func (o *advanceOp) events() ([]matched, error) {
 // deleteRematchedDead keeps an event from being both pending and a dead letter. After a backward seek, the cursor
 // passes old events again. If the operation makes such an event pending, its dead letter is deleted. Other dead letters
 // are kept.
-func (g *progress) deleteRematchedDead(tx *core.Tx, o *advanceOp) error {
+func deleteRematchedDead(tx *core.Tx, g *progress, o *advanceOp) error {
 	if g.lastOldDead == 0 {
 		return nil
 	}
@@ -123,7 +123,7 @@ func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 
 // checkpoint moves the cursors of subscriptions over positions that had no matching event. It also lets retention
 // delete the events that these subscriptions no longer need.
-func (m *Machine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
+func (m *deliveryMachine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
 	for _, o := range moves {
 		g, ok, err := getProgress(tx, o.generation)
 		if err != nil {

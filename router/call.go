@@ -33,9 +33,22 @@ type CallAttempt struct {
 	Timeout       time.Duration
 }
 
+// callAttempt has the fields of router.CallAttempt, which explains them.
+type callAttempt struct {
+	Call          event.Position
+	Hash          ids.Hash
+	Stream, Event []byte
+	Timeout       time.Duration
+}
+
 // CallIn is like SendIn, but sends the request as one attempt of a call. A call groups a request with its retries,
 // which all share one response. The router stores the call until ReleaseIn is called.
 func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
+	return m.requests.callIn(tx, callAttempt(a))
+}
+
+// callIn sends a request as one attempt of a call; see router.Machine.CallIn.
+func (m *requestMachine) callIn(tx *core.Tx, a callAttempt) (event.Position, error) {
 	tx = tx.In(machineName)
 	c := &call{hash: a.Hash, owner: ownerRun, keep: int64(callKept)}
 	if a.Call != 0 {
@@ -56,6 +69,11 @@ func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
 // all share one response. The router stores the call until ReleaseIn is called. AdoptIn returns false if the request
 // already belongs to a call.
 func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted bool, _ error) {
+	return m.requests.adoptIn(tx, p, hash)
+}
+
+// adoptIn makes a request the first attempt of a call; see router.Machine.AdoptIn.
+func (m *requestMachine) adoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted bool, _ error) {
 	tx = tx.In(machineName)
 	if c, err := getCall(tx, p); c != nil || err != nil {
 		return false, err
@@ -69,6 +87,11 @@ func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted
 // NameIn attaches an identifying hash to a request that SendIn has just sent. This cluster never retries the request.
 // But a restored cluster may send it again, and linked clusters then recognize it by the hash.
 func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
+	return m.requests.nameIn(tx, p, hash)
+}
+
+// nameIn attaches an identifying hash to a request; see router.Machine.NameIn.
+func (m *requestMachine) nameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 	tx = tx.In(machineName)
 	r, _, err := getRequest(tx, p)
 	if err != nil {
@@ -81,6 +104,11 @@ func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 // ReleaseIn tells the router that a request will not be retried again, so the rows that connect its attempts may
 // expire. It takes the position of the first attempt.
 func (m *Machine) ReleaseIn(tx *core.Tx, first event.Position) error {
+	return m.requests.releaseIn(tx, first)
+}
+
+// releaseIn lets the rows of a call expire; see router.Machine.ReleaseIn.
+func (m *requestMachine) releaseIn(tx *core.Tx, first event.Position) error {
 	tx = tx.In(machineName)
 	c, err := ownCall(tx, first)
 	if err != nil {
@@ -102,7 +130,7 @@ func ownCall(tx *core.Tx, first event.Position) (*call, error) {
 // sendWithUniqueID appends a request, and gives it a new event id if its id is taken. That can happen after a retry, or
 // in a second cluster. A new id is safe, because the router does not recognize retries by their event ids (see the type
 // call).
-func (m *Machine) sendWithUniqueID(tx *core.Tx, o sendOp) (event.Position, error) {
+func (m *requestMachine) sendWithUniqueID(tx *core.Tx, o sendOp) (event.Position, error) {
 	p, duplicate, err := m.sendRequest(tx, o)
 	if !isTaken(duplicate, err) {
 		return p, err
@@ -138,7 +166,7 @@ func withFreshID(tx *core.Tx, encoded []byte) ([]byte, error) {
 
 // addAttempt records the new request at position p as the latest attempt of the call c. A call groups a request with
 // its retries, which all share one response.
-func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) error {
+func (m *requestMachine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) error {
 	now := max(tx.Now(), 0)
 	c.until = max(c.until, now+o.timeout+int64(outcomeKept))
 	if c.owner == ownerTimer || c.first != 0 {
@@ -149,11 +177,11 @@ func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) 
 		c.first, c.last = p, p
 		putCall(tx, c)
 		if c.owner != ownerRun {
-			m.timers.Set(tx, m, c.until, numberKey(timerCall, uint64(p)))
+			m.timers.Set(tx, m.owner, c.until, numberKey(timerCall, uint64(p)))
 		}
 		return nil
 	}
-	if err := m.CancelIn(tx, c.last); err != nil {
+	if err := m.cancelIn(tx, c.last); err != nil {
 		return err
 	}
 	putAttempt(tx, c, p)
@@ -163,7 +191,7 @@ func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) 
 
 // inherit passes the state of a request's earlier attempts to the new attempt at p. That state is either their
 // response, or the linked cluster that has claimed the work.
-func (m *Machine) inherit(tx *core.Tx, c *call, p event.Position) error {
+func (m *requestMachine) inherit(tx *core.Tx, c *call, p event.Position) error {
 	r, _, err := getRequest(tx, p)
 	switch {
 	case err != nil:
@@ -191,13 +219,13 @@ func (c *call) isClosed(now int64) bool {
 
 // forgetCall deletes the rows that connect the attempts of a request. If they must be kept longer, it sets a timer to
 // delete them later.
-func (m *Machine) forgetCall(tx *core.Tx, first event.Position) error {
+func (m *requestMachine) forgetCall(tx *core.Tx, first event.Position) error {
 	c, err := ownCall(tx, first)
 	if err != nil {
 		return err
 	}
 	if tx.Now() < c.until {
-		m.timers.Set(tx, m, c.until, numberKey(timerCall, uint64(first)))
+		m.timers.Set(tx, m.owner, c.until, numberKey(timerCall, uint64(first)))
 		return nil
 	}
 	attempts, err := c.attempts(tx.Get, math.MaxInt)

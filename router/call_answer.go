@@ -72,7 +72,7 @@ func checkUnclaimed(tx *core.Tx, o *settleOp, c *call) error {
 
 // answerCall appends the successful response to a request that may have several attempts. The attempt that is still
 // waiting gets this response too.
-func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position, error) {
+func (m *requestMachine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position, error) {
 	position, _, err := tx.Append(string(o.stream), event.ExpectAny, o.event)
 	if err != nil {
 		return 0, err
@@ -81,7 +81,7 @@ func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position,
 	putCall(tx, c)
 	m.purgeWith(tx, o.request, position)
 	for _, p := range slices.Compact([]event.Position{c.first, o.request, c.last}) {
-		if err := m.share(tx, p, RequestEnd{Response: position, Event: o.event}); err != nil {
+		if err := m.share(tx, p, requestEnd{Response: position, Event: o.event}); err != nil {
 			return 0, err
 		}
 	}
@@ -90,7 +90,7 @@ func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position,
 
 // share gives one attempt of a request the response that all its attempts share. It does nothing if that attempt is
 // already answered.
-func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) error {
+func (m *requestMachine) share(tx *core.Tx, attempt event.Position, end requestEnd) error {
 	r, ok, err := getRequest(tx, attempt)
 	if !ok || err != nil || r.state == requestAnswered {
 		return err
@@ -106,7 +106,7 @@ func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) err
 
 // closeAttempt executes the operation close_attempt. With it, the leader itself answers a retried request whose work
 // must not be done again. Repeating the operation changes nothing.
-func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
+func (m *requestMachine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	switch {
 	case c == nil || err != nil:
@@ -114,7 +114,7 @@ func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
 	case c.response == 0:
 		return nil, m.answerUnclaimed(tx, o)
 	}
-	return nil, m.share(tx, o.request, RequestEnd{Response: c.response, Event: o.event})
+	return nil, m.share(tx, o.request, requestEnd{Response: c.response, Event: o.event})
 }
 
 // CloseAttempt encodes the operation close_attempt, which answers a retried request whose work must not be done again.

@@ -17,7 +17,7 @@ import (
 // call.
 
 // sendKeyed appends a request whose idempotency key is new.
-func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
+func (m *requestMachine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
 	if tx.Feature() < feature.Calls || o.gather > 1 && o.once.forwarded {
 		return m.sendRequest(tx, o)
 	}
@@ -32,7 +32,7 @@ func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate 
 	if err != nil {
 		return 0, false, err
 	}
-	hash := ids.KeyedCall(cluster, o.once.usedKey(tx.Principal()), event.ScanNames(o.event).Type, o.once.digest)
+	hash := ids.KeyedCall(cluster, usedKey(o.once, tx.Principal()), event.ScanNames(o.event).Type, o.once.digest)
 	c := &call{hash: hash, keep: o.once.keep}
 	if o.gather > 1 {
 		c.owner = ownerSingle // The request expects several responses, so the first must not end it.
@@ -41,7 +41,7 @@ func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate 
 }
 
 // sendForwarded appends a request from another cluster.
-func (m *Machine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
+func (m *requestMachine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
 	hash, keep, ok := forward.CallOf(string(o.once.key))
 	if !ok {
 		return m.sendRequest(tx, o)
@@ -107,7 +107,7 @@ func indexedCall(tx *core.Tx, index []byte) (*call, error) {
 //
 // The earlier request may have expired after a linked cluster reserved it. Only that cluster knows the outcome, so
 // sendRepeated then sends it a new attempt.
-func (m *Machine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (event.Position, error) {
+func (m *requestMachine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (event.Position, error) {
 	c, err := getCall(tx, first)
 	if c == nil || err != nil || o.once.forwarded || c.owner != ownerTimer {
 		return first, err

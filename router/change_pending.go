@@ -54,7 +54,7 @@ func checkChangePending(o changePendingOp) error {
 
 // changePending executes change_pending, by which an operator skips a pending event or retries it at once. If a member
 // acknowledges the event while an operator skips it, the first operation in the Raft log wins.
-func (m *Machine) changePending(tx *core.Tx, o changePendingOp) ([]byte, error) {
+func (m *deliveryMachine) changePending(tx *core.Tx, o changePendingOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (m *Machine) changePending(tx *core.Tx, o changePendingOp) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	c := &pendingUpdate{Machine: m, tx: tx, generation: s.generation, position: o.position, pending: p, verb: verbSkip}
+	c := &pendingUpdate{deliveryMachine: m, tx: tx, generation: s.generation, position: o.position, pending: p, verb: verbSkip}
 	switch {
 	case !ok && o.position > g.cursor:
 		return nil, event.Errorf(event.CodeNotFound, "position %d is not pending: the cursor of subscription %q is at %d", o.position, o.name, g.cursor)

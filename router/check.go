@@ -82,7 +82,7 @@ func checkSettle(o settleOp) error {
 	return nil
 }
 
-func (m *Machine) checkSend(o sendOp) error {
+func checkSend(o sendOp, limits *event.Limits) error {
 	switch timeout := time.Duration(o.timeout); {
 	case timeout < minTimeout || timeout > maxTimeout:
 		return event.Errorf(event.CodeInvalid, "timeout %v is not within %v and %v", timeout, minTimeout, maxTimeout)
@@ -97,22 +97,22 @@ func (m *Machine) checkSend(o sendOp) error {
 	if err := checkForwarded(&o); err != nil {
 		return err
 	}
-	return m.checkEvent(o.stream, o.event, event.KindRequest)
+	return checkEvent(limits, o.stream, o.event, event.KindRequest)
 }
 
-func (m *Machine) checkRespond(o respondOp) error {
+func checkRespond(o respondOp, limits *event.Limits) error {
 	if o.request == 0 {
 		return event.Errorf(event.CodeInvalid, "request 0: the first position is 1")
 	}
-	return m.checkEvent(o.stream, o.event, event.KindResponse)
+	return checkEvent(limits, o.stream, o.event, event.KindResponse)
 }
 
 // checkEvent validates an encoded event and its stream. The event must have the given kind.
-func (m *Machine) checkEvent(stream, encoded []byte, kind string) error {
+func checkEvent(limits *event.Limits, stream, encoded []byte, kind string) error {
 	if encoded == nil {
 		return event.Errorf(event.CodeInvalid, "a %s without an event", kind)
 	}
-	h, err := event.CheckEncoded(encoded, m.Limits.EventData)
+	h, err := event.CheckEncoded(encoded, limits.EventData)
 	if err != nil {
 		return err
 	}

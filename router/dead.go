@@ -69,7 +69,7 @@ func (c *pendingUpdate) announce(config *event.Subscription) error {
 	before := c.tx.Position()
 	err = announce(c.tx, config, deadType, c.deadData(config.Name))
 	if c.tx.Position() > before {
-		c.purgeWith(c.tx, c.position, c.tx.Position())
+		c.requests.purgeWith(c.tx, c.position, c.tx.Position())
 	}
 	return err
 }
@@ -101,7 +101,7 @@ func (c *pendingUpdate) deadData(name string) []byte {
 //
 // After a backward seek, some dead letters may lie beyond the cursor. They are left out, because the cursor will reach
 // their events anyway.
-func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
+func (m *deliveryMachine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
 		return nil, err

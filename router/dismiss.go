@@ -57,7 +57,7 @@ func checkSkipReason(name, reason []byte) error {
 
 // dismiss deletes dead letters permanently, and appends an event with the reason. Events that were held back behind
 // them can then be delivered.
-func (m *Machine) dismiss(tx *core.Tx, o dismissOp) ([]byte, error) {
+func (m *deliveryMachine) dismiss(tx *core.Tx, o dismissOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
 		return nil, err

@@ -14,15 +14,14 @@ import (
 // deleted events. The failed attempts and their times stay. The state machine cannot read the journal, so a node first
 // finds the affected rows. It then proposes the operation erase_reasons with their keys.
 
-const (
-	// maxEraseReasons is how many rows one operation changes.
-	maxEraseReasons = 250
-	eventKeyBytes   = 17
-)
+// maxEraseReasons is how many rows one operation changes.
+const maxEraseReasons = 250
+
+const eventKeyBytes = 17
 
 // leftovers implements core.StateMachine.Leftovers. It returns the work that remains before an erasure is complete.
 func leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err error) {
-	if _, found, err := GarbageOf(v); found || err != nil {
+	if _, found, err := firstGarbage(v); found || err != nil {
 		// The erasure waits until the leader has deleted the rows that seeks and deleted subscriptions left behind.
 		return []core.Leftover{{}}, err
 	}

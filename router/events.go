@@ -125,7 +125,7 @@ func deletePending(tx *core.Tx, generation uint64, positions ...event.Position) 
 
 // sweepEvents deletes the event rows that a seek or a deleted subscription has left behind. It deletes no more rows
 // than the limit allows, and returns the unused part of the limit.
-func (m *Machine) sweepEvents(tx *core.Tx, generation uint64, limit int) (left int, err error) {
+func (m *deliveryMachine) sweepEvents(tx *core.Tx, generation uint64, limit int) (left int, err error) {
 	left, err = sweepRows(tx, kindPending, generation, limit, func(_, row []byte) error { return m.sweepPending(tx, row) })
 	if err != nil {
 		return 0, err

@@ -12,7 +12,7 @@ import (
 
 // fail counts a failed attempt for deliveries whose members never reported a result. It ignores finished events. It
 // also ignores events that wait for a retry, because no member had them.
-func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
+func (m *deliveryMachine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 	g, ok, err := getProgress(tx, o.generation)
 	if !ok || err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 		if !ok || err != nil || p.done || p.due != 0 {
 			return err
 		}
-		c := &pendingUpdate{Machine: m, tx: tx, generation: o.generation, position: position, pending: p, verb: verbLost}
+		c := &pendingUpdate{deliveryMachine: m, tx: tx, generation: o.generation, position: position, pending: p, verb: verbLost}
 		c.addFailure(o.reason)
 		switch attempts := c.pending.failures.count; {
 		case attempts >= config.MaxDeliver:

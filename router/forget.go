@@ -5,12 +5,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
+// maxForget is how many dead letters one forget operation deletes.
+const maxForget = 1000
+
 const (
 	// maxGone is how many dead letters a subscription keeps after retention has deleted their events. If there are
 	// more, the oldest are deleted.
 	maxGone = 100_000
-	// maxForget is how many dead letters one forget operation deletes.
-	maxForget = 1000
 	// These constants limit the leader's periodic search for dead letters to delete. The search examines no further
 	// subscription after it has read maxForgetLooked rows. It deletes at most maxForgetAtOnce dead letters of one
 	// subscription.
@@ -19,7 +20,7 @@ const (
 )
 
 // forget permanently deletes the oldest dead letters up to a position, if retention has deleted their events.
-func (m *Machine) forget(tx *core.Tx, o forgetOp) ([]byte, error) {
+func (m *deliveryMachine) forget(tx *core.Tx, o forgetOp) ([]byte, error) {
 	list, err := goneUpTo(tx, o.id, o.through)
 	if err != nil || len(list) == 0 {
 		return nil, err

@@ -187,7 +187,7 @@ func checkWithdraw(o withdrawOp) error {
 
 // withdraw executes withdraw_request, which keeps a forwarded request from starting here if it has not arrived yet. It
 // stores the request's idempotency key with position 0, which means "withdrawn".
-func (m *Machine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
+func (m *requestMachine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
 	once := &onceOp{key: o.key, forwarded: true}
 	first, used, err := m.reserveKey(tx, once)
 	if err != nil {
@@ -201,7 +201,7 @@ func (m *Machine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
 
 // answerUnclaimed appends an error response that comes from the leader and not from a subscription, such as
 // no_responder. It has no effect if a cluster has claimed the request meanwhile.
-func (m *Machine) answerUnclaimed(tx *core.Tx, o answerOp) error {
+func (m *requestMachine) answerUnclaimed(tx *core.Tx, o answerOp) error {
 	r, ok, err := getRequest(tx, o.request)
 	if !ok || err != nil || r.state != requestOpen || !r.holder.IsZero() || tx.Now() >= r.deadline {
 		return err

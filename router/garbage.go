@@ -35,7 +35,7 @@ func discard(tx *core.Tx, number uint64, what byte) error {
 
 // sweep deletes one batch of the rows that a seek or a deleted subscription has left behind. After the last batch, it
 // also deletes the row that marked them as obsolete.
-func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
+func (m *deliveryMachine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	key := numberKey(kindGarbage, o.number)
 	row, err := tx.Get(key)
 	if len(row) != 1 || err != nil {
@@ -79,7 +79,7 @@ func sweepRows(tx *core.Tx, kind byte, number uint64, limit int, each func(key, 
 }
 
 // sweepPending cancels the timer of an event that waits for a retry.
-func (m *Machine) sweepPending(tx *core.Tx, row []byte) error {
+func (m *deliveryMachine) sweepPending(tx *core.Tx, row []byte) error {
 	p, err := parsePending(row)
 	if err == nil && p.due != 0 {
 		m.timers.Cancel(tx, timers.Timer{Due: p.due, Number: p.timer})

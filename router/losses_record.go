@@ -48,7 +48,7 @@ func (g *progress) expectLateAcks(tx *core.Tx, to event.Position) bool {
 
 // releasedEvents returns the events that a release takes from a subscription. They are the given pending events, and
 // the matching events in (cursor, to].
-func (o *releaseOp) releasedEvents(pending []event.Position, cursor, to event.Position) (lost core.Lost) {
+func releasedEvents(o *releaseOp, pending []event.Position, cursor, to event.Position) (lost core.Lost) {
 	for _, p := range pending {
 		if !slices.Contains(o.gone, p) {
 			lost.Events++

@@ -11,20 +11,48 @@ import (
 
 // Machine is the replicated state machine of subscriptions and requests.
 type Machine struct {
-	timers *timers.Table
 	// Limits holds the size limits against which requests and responses are validated. The default is
 	// event.DefaultLimits. Set it before the node is opened.
 	Limits event.Limits
-	enders []Ender
+
+	deliveries deliveryMachine
+	requests   requestMachine
+}
+
+// deliveryMachine executes the operations on subscriptions and their events.
+type deliveryMachine struct {
+	timers   *timers.Table
+	owner    timers.Owner
+	requests *requestMachine
+}
+
+// newDeliveryMachine returns a machine that sets its timers in t, in the name of the owner.
+func newDeliveryMachine(t *timers.Table, owner timers.Owner, r *requestMachine) deliveryMachine {
+	return deliveryMachine{timers: t, owner: owner, requests: r}
+}
+
+// requestMachine executes the operations on requests and idempotency keys.
+type requestMachine struct {
 	// maxUsed limits the number of idempotency keys. Only tests change it.
 	maxUsed int
+
+	timers *timers.Table
+	owner  timers.Owner
+	enders []requestEnder
+}
+
+// newRequestMachine returns a machine that sets its timers in t, in the name of the owner.
+func newRequestMachine(t *timers.Table, owner timers.Owner) requestMachine {
+	return requestMachine{maxUsed: maxUsed, timers: t, owner: owner}
 }
 
 var _ timers.Owner = (*Machine)(nil)
 
 // NewMachine returns a machine that keeps its retry delays and deadlines in t. It registers the machine with t.
 func NewMachine(t *timers.Table) *Machine {
-	m := &Machine{timers: t, Limits: event.DefaultLimits(), maxUsed: maxUsed}
+	m := &Machine{Limits: event.DefaultLimits()}
+	m.requests = newRequestMachine(t, m)
+	m.deliveries = newDeliveryMachine(t, m, &m.requests)
 	t.Register(m)
 	return m
 }
@@ -34,14 +62,26 @@ func (m *Machine) Name() string { return machineName }
 
 // Fire implements timers.Owner.
 func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
+	return m.deliveries.fire(tx, t, payload)
+}
+
+// fire ends the backoff of an event. It passes all other timers to the machine of requests.
+func (m *deliveryMachine) fire(tx *core.Tx, t timers.Timer, payload []byte) error {
+	r := wire.ReadRow(payload)
+	if r.Byte() != timerWait {
+		return m.requests.fire(tx, t, payload)
+	}
+	generation, position := r.BE8(), event.Position(r.BE8())
+	if err := r.Done(errRow, "timer of a wait"); err != nil {
+		return err
+	}
+	return m.endWait(tx, t, generation, position)
+}
+
+// fire executes a timer of a request, a call or an idempotency key.
+func (m *requestMachine) fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 	r := wire.ReadRow(payload)
 	switch r.Byte() {
-	case timerWait:
-		generation, position := r.BE8(), event.Position(r.BE8())
-		if err := r.Done(errRow, "timer of a wait"); err != nil {
-			return err
-		}
-		return m.endWait(tx, t, generation, position)
 	case timerDeadline:
 		position, until := event.Position(r.BE8()), int64(0)
 		if r.More() {

@@ -11,10 +11,10 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-const (
-	// maxUsed is the maximum number of stored idempotency keys.
-	maxUsed = 10_000_000
+// maxUsed is the maximum number of stored idempotency keys.
+const maxUsed = 10_000_000
 
+const (
 	maxDigestBytes = 64
 	maxKeep        = 7 * 24 * time.Hour
 	defaultKeep    = time.Hour
@@ -86,7 +86,7 @@ func parseUsed(row []byte) (usedRow, error) {
 
 // usedKey returns the row key for an idempotency key. It is a hash, so its length is fixed. All nodes count as one
 // principal, because a browser may retry at the gateway of another node.
-func (o *onceOp) usedKey(principal string) []byte {
+func usedKey(o *onceOp, principal string) []byte {
 	const nodes = "node/"
 	switch {
 	case o.forwarded:
@@ -100,7 +100,7 @@ func (o *onceOp) usedKey(principal string) []byte {
 
 // firstUse parses the row of an idempotency key, and returns the position of the commit that first used the key. It
 // fails if that commit had different content, judging by its digest.
-func (o *onceOp) firstUse(row []byte) (event.Position, error) {
+func firstUse(o *onceOp, row []byte) (event.Position, error) {
 	u, err := parseUsed(row)
 	if err != nil {
 		return 0, err
@@ -115,23 +115,23 @@ func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 
 // reserveKey returns the position of the commit that first used an idempotency key. If the key is new, the second
 // result is false, and the key counts against maxUsed. The caller must then store it with storeKey.
-func (m *Machine) reserveKey(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
-	row, err := tx.Get(o.usedKey(tx.Principal()))
+func (m *requestMachine) reserveKey(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
+	row, err := tx.Get(usedKey(o, tx.Principal()))
 	if err != nil {
 		return 0, false, err
 	}
 	if row == nil {
 		return 0, false, countRows(tx, usedCountKey, "idempotency keys", +1, m.maxUsed)
 	}
-	first, err = o.firstUse(row)
+	first, err = firstUse(o, row)
 	return first, true, err
 }
 
 // storeKey stores a new idempotency key with the position of its commit, and sets the timer that deletes it.
-func (m *Machine) storeKey(tx *core.Tx, o *onceOp, first event.Position, until int64) {
-	key := o.usedKey(tx.Principal())
+func (m *requestMachine) storeKey(tx *core.Tx, o *onceOp, first event.Position, until int64) {
+	key := usedKey(o, tx.Principal())
 	tx.Put(key, usedRow{first, o.digest}.append(nil))
-	m.timers.Set(tx, m, until, append([]byte{timerUsed}, key[1:]...))
+	m.timers.Set(tx, m.owner, until, append([]byte{timerUsed}, key[1:]...))
 }
 
 // endUse deletes an expired idempotency key.
@@ -142,7 +142,7 @@ func endUse(tx *core.Tx, sum []byte) error {
 
 // The operation "once" fails if the idempotency key was used before, so that the commit's later operations are not
 // repeated.
-func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
+func (m *requestMachine) once(tx *core.Tx, o onceOp) ([]byte, error) {
 	first, used, err := m.reserveKey(tx, &o)
 	if !used || err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
 }
 
 // finishOnce stores the idempotency key after the operations that it guards have succeeded.
-func (m *Machine) finishOnce(tx *core.Tx, o onceOp, first event.Position) error {
+func (m *requestMachine) finishOnce(tx *core.Tx, o onceOp, first event.Position) error {
 	m.storeKey(tx, &o, first, max(tx.Now(), 0)+o.keep)
 	return nil
 }

@@ -35,7 +35,7 @@ func levelOfSend(o sendOp) uint32 {
 }
 
 // keptUntil returns the time until which the outcome of a request is kept.
-func (o *sendOp) keptUntil(now, deadline int64) int64 {
+func keptUntil(o *sendOp, now, deadline int64) int64 {
 	until := deadline + int64(outcomeKept)
 	if o.once != nil {
 		until = max(until, now+o.once.keep)
@@ -46,7 +46,7 @@ func (o *sendOp) keptUntil(now, deadline int64) int64 {
 // setDigest computes a digest of the request's content if the caller gave none. Two requests with the same idempotency
 // key must have the same digest. The digest leaves out id, source and time, which differ if another program repeats the
 // request.
-func (o *sendOp) setDigest() error {
+func setDigest(o *sendOp) error {
 	if len(o.once.digest) > 0 || o.once.forwarded {
 		return nil
 	}
@@ -64,8 +64,8 @@ func (o *sendOp) setDigest() error {
 }
 
 // sendOnce executes send_request with an idempotency key.
-func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
-	if err := o.setDigest(); err != nil {
+func (m *requestMachine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
+	if err := setDigest(&o); err != nil {
 		return nil, err
 	}
 	first, used, err := m.reserveKey(tx, o.once)
@@ -85,23 +85,28 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 		return nil, err
 	}
 	now := max(tx.Now(), 0)
-	m.storeKey(tx, o.once, position, o.keptUntil(now, now+o.timeout))
+	m.storeKey(tx, o.once, position, keptUntil(&o, now, now+o.timeout))
 	return sent(position, duplicate, false), nil
 }
 
 // SentBefore checks whether a principal has already used the idempotency key of a request, which is given as an encoded
 // edri.v1.SendRequest. It returns the position of the earlier request, or 0 if there is none.
 func SentBefore(v *core.View, principal string, send []byte) (event.Position, error) {
+	return sentBefore(v, principal, send)
+}
+
+// sentBefore finds the request that first used an idempotency key; see router.SentBefore.
+func sentBefore(v *core.View, principal string, send []byte) (event.Position, error) {
 	o, err := decodeSend(send)
 	if err != nil || o.once == nil {
 		return 0, err
 	}
-	row, err := v.Get(machineName, o.once.usedKey(principal))
+	row, err := v.Get(machineName, usedKey(o.once, principal))
 	if row == nil || err != nil {
 		return 0, err
 	}
-	if err := o.setDigest(); err != nil {
+	if err := setDigest(&o); err != nil {
 		return 0, err
 	}
-	return o.once.firstUse(row)
+	return firstUse(o.once, row)
 }

@@ -147,7 +147,7 @@ func TestAKeyKeepsTheOutcome(t *testing.T) {
 func TestKeysAreLimited(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.witness.maxUsed = 2
+	h.witness.requests.maxUsed = 2
 	h.Do(onceOf("a", ""), add("a"))
 	h.Must(ask("b", "b", "", 0))
 	for name, r := range map[string]*edriv1.CommitResult{"commit": h.Do(onceOf("c", ""), add("c")), "request": h.Do(ask("c", "c", "", 0))} {

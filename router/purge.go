@@ -137,9 +137,13 @@ func (s *answerSearch) addRequest(rec *log.Record, h *event.Header) error {
 		s.byCorrelation[correlation] = map[string]event.Position{}
 	}
 	s.byCorrelation[correlation][string(h.ID)] = rec.Position
-	r, known, err := RequestOf(s.view, rec.Position)
-	s.requests[rec.Position] = known && r.State != RequestAnswered || r.call != nil && r.call.response == 0
-	s.found = append(s.found, r.Responses...)
+	c, err := viewCall(s.view, rec.Position)
+	if err != nil {
+		return err
+	}
+	r, known, err := viewRequest(s.view, rec.Position)
+	s.requests[rec.Position] = known && r.state != requestAnswered || c != nil && c.response == 0
+	s.found = append(s.found, r.responses...)
 	if !known {
 		s.unfound[rec.Position] = string(h.Type)
 	}
@@ -218,8 +222,8 @@ func purgeAnswers(tx *core.Tx, o purgeAnswersOp) ([]byte, error) {
 
 // purgeWith purges the new event at p, such as a response, if its request has been purged. It leaves the purge to a
 // timer, because the current commit may still fail.
-func (m *Machine) purgeWith(tx *core.Tx, request, p event.Position) {
+func (m *requestMachine) purgeWith(tx *core.Tx, request, p event.Position) {
 	if tx.IsPurgedEvent(request) {
-		m.timers.Set(tx, m, max(tx.Now(), 0), numberKey(timerPurge, uint64(p)))
+		m.timers.Set(tx, m.owner, max(tx.Now(), 0), numberKey(timerPurge, uint64(p)))
 	}
 }

@@ -16,7 +16,7 @@ const maxRelease = 1000
 // release ends the protection of old events from retention. It applies to a subscription, dead letter or request that
 // has exceeded its age or size limit. If a subscription loses events, release appends an event that says so. The rows
 // of dead letters and requests are kept.
-func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
+func (m *deliveryMachine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	for _, p := range o.pinned {
 		if p.id == 0 {
 			tx.Unpin(p.position, requestPin())
@@ -46,7 +46,7 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 
 // lose drops a subscription's pending events before a position, so that retention can delete them. It examines only a
 // limited number of rows, so another call may be needed.
-func (m *Machine) lose(tx *core.Tx, o *releaseOp, g *progress, before event.Position) error {
+func (m *deliveryMachine) lose(tx *core.Tx, o *releaseOp, g *progress, before event.Position) error {
 	generation, from := o.generation, g.pin
 	list, end, err := pendingBetween(tx, generation, from, before, min(o.limit, maxRelease))
 	if err != nil || end == from {
@@ -78,10 +78,10 @@ func (m *Machine) lose(tx *core.Tx, o *releaseOp, g *progress, before event.Posi
 
 // pendingBetween returns the pending events in [from, before), and the position at which it stopped. It examines at
 // most the given number of rows.
-func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position, rows int) (list []event.Position, end event.Position, err error) {
+func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position, limit int) (list []event.Position, end event.Position, err error) {
 	it := scanEvents(tx, generation, from, before)
 	defer it.Close()
-	for end = from; rows > 0; rows-- {
+	for end = from; limit > 0; limit-- {
 		if !it.Next() {
 			return list, before, it.Err()
 		}
@@ -95,18 +95,18 @@ func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position,
 
 // loseOne marks a pending event as finished, so that retention can delete it. The event that reports this loss takes
 // the place of the acknowledgement.
-func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position event.Position) error {
+func (m *deliveryMachine) loseOne(tx *core.Tx, generation uint64, g *progress, position event.Position) error {
 	p, ok, err := getPending(tx, generation, position)
 	if !ok || err != nil {
 		return err
 	}
-	c := &pendingUpdate{Machine: m, tx: tx, generation: generation, position: position, pending: p}
+	c := &pendingUpdate{deliveryMachine: m, tx: tx, generation: generation, position: position, pending: p}
 	return c.end(g.trimmed)
 }
 
 // announceLost records and reports that a subscription has lost events to retention. The lost range runs from the oldest
 // protected position (g.pin) to the given position.
-func (m *Machine) announceLost(tx *core.Tx, o *releaseOp, g *progress, to event.Position, pending []event.Position) error {
+func (m *deliveryMachine) announceLost(tx *core.Tx, o *releaseOp, g *progress, to event.Position, pending []event.Position) error {
 	s, err := ownSubscription(tx, g.name)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func (m *Machine) announceLost(tx *core.Tx, o *releaseOp, g *progress, to event.
 	if err != nil {
 		return err
 	}
-	if err := recordLoss(tx, s.id, &config, core.ByRetention, false, o.releasedEvents(pending, g.cursor, to)); err != nil {
+	if err := recordLoss(tx, s.id, &config, core.ByRetention, false, releasedEvents(o, pending, g.cursor, to)); err != nil {
 		return err
 	}
 	return announce(tx, &config, lostType, lostData(config.Name, o.generation, g, to, len(pending)))

@@ -18,7 +18,7 @@ import (
 const outcomeKept = time.Hour
 
 // send executes the operation send_request, which appends a request and stores its state.
-func (m *Machine) send(tx *core.Tx, o sendOp) ([]byte, error) {
+func (m *requestMachine) send(tx *core.Tx, o sendOp) ([]byte, error) {
 	if o.once != nil {
 		return m.sendOnce(tx, o)
 	}
@@ -26,7 +26,7 @@ func (m *Machine) send(tx *core.Tx, o sendOp) ([]byte, error) {
 	return sent(position, duplicate, false), err
 }
 
-func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, duplicate bool, err error) {
+func (m *requestMachine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, duplicate bool, err error) {
 	tx.Arrives(o.origin)
 	position, revision, err := tx.Append(string(o.stream), event.ExpectAny, o.event)
 	if err != nil {
@@ -46,10 +46,10 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 		return 0, false, err
 	}
 	timer := numberKey(timerDeadline, uint64(position))
-	if until := o.keptUntil(now, r.deadline); until > r.deadline+int64(outcomeKept) {
+	if until := keptUntil(&o, now, r.deadline); until > r.deadline+int64(outcomeKept) {
 		timer = binary.BigEndian.AppendUint64(timer, uint64(until))
 	}
-	m.timers.Set(tx, m, r.deadline, timer)
+	m.timers.Set(tx, m.owner, r.deadline, timer)
 	putRequest(tx, position, &r)
 	return position, false, nil
 }
@@ -62,7 +62,7 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 // exception is a late error response to a run, because the run's next attempt asks again.
 //
 // Other late responses are dropped without an error, so the rest of their commit takes effect.
-func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
+func (m *requestMachine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	switch {
 	case err != nil:
@@ -98,7 +98,7 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 }
 
 // take appends a response to a request. The request is answered once it has all expected responses.
-func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, response []byte) (event.Position, error) {
+func (m *requestMachine) take(tx *core.Tx, p event.Position, r *request, stream, response []byte) (event.Position, error) {
 	position, _, err := tx.Append(string(stream), event.ExpectAny, response)
 	if err != nil || slices.Contains(r.responses, position) { // the same response again
 		return position, err
@@ -115,12 +115,12 @@ func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, respon
 	if late {
 		return position, nil // The request already ended when it expired.
 	}
-	return position, m.ended(tx, p, RequestEnd{Response: position, Event: response})
+	return position, m.ended(tx, p, requestEnd{Response: position, Event: response})
 }
 
 // expire runs at the deadline of a request, and marks it as expired if it is still open. The request's outcome is then
 // kept at least until the given time.
-func (m *Machine) expire(tx *core.Tx, t timers.Timer, position event.Position, until int64) error {
+func (m *requestMachine) expire(tx *core.Tx, t timers.Timer, position event.Position, until int64) error {
 	r, ok, err := getRequest(tx, position)
 	if err != nil {
 		return err
@@ -128,11 +128,11 @@ func (m *Machine) expire(tx *core.Tx, t timers.Timer, position event.Position, u
 	if !ok {
 		return fmt.Errorf("%w: no request at position %d for its deadline", errRow, position)
 	}
-	m.timers.Set(tx, m, max(until, t.Due+int64(outcomeKept)), numberKey(timerForget, uint64(position)))
+	m.timers.Set(tx, m.owner, max(until, t.Due+int64(outcomeKept)), numberKey(timerForget, uint64(position)))
 	if r.state == requestOpen {
 		r.state = requestExpired
 		putRequest(tx, position, &r)
-		return m.ended(tx, position, RequestEnd{})
+		return m.ended(tx, position, requestEnd{})
 	}
 	return nil
 }

@@ -99,3 +99,13 @@ func getRequest(tx *core.Tx, position event.Position) (request, bool, error) {
 func putRequest(tx *core.Tx, position event.Position, r *request) {
 	tx.Put(numberKey(kindRequest, uint64(position)), r.append(nil))
 }
+
+// viewRequest is like getRequest, but reads from a read-only view instead of a transaction.
+func viewRequest(v *core.View, position event.Position) (request, bool, error) {
+	row, err := v.Get(machineName, numberKey(kindRequest, uint64(position)))
+	if row == nil || err != nil {
+		return request{}, false, err
+	}
+	r, err := parseRequest(row)
+	return r, err == nil, err
+}

@@ -15,7 +15,7 @@ import (
 // settle applies a member's result for a delivery: ack (done), nak (retry), park (dead letter) or skip. The event must
 // still be pending, and there must have been no seek since the delivery. settle does not check which member holds the
 // event, because only the leader knows that.
-func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
+func (m *deliveryMachine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	t, bad := parseToken(o.token)
 	if bad != nil {
 		return nil, fmt.Errorf("%w: settle: %v", core.ErrUndecodable, bad)
@@ -51,7 +51,7 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	if tx.Feature() >= feature.Causes {
 		tx.Settles(o.position)
 	}
-	c := &pendingUpdate{Machine: m, tx: tx, generation: t.generation, position: o.position, pending: p, verb: o.verb}
+	c := &pendingUpdate{deliveryMachine: m, tx: tx, generation: t.generation, position: o.position, pending: p, verb: o.verb}
 	gone := false
 	switch o.verb {
 	case verbAck, verbSkip:
@@ -80,7 +80,7 @@ func alreadyAcked(position, by event.Position) *event.Error {
 
 // pendingUpdate is a pending event that an operation is changing.
 type pendingUpdate struct {
-	*Machine
+	*deliveryMachine
 	tx         *core.Tx
 	generation uint64
 	position   event.Position
@@ -144,7 +144,7 @@ func (c *pendingUpdate) wait(delay time.Duration) error {
 	c.pending.due, c.pending.timer = 0, 0
 	if delay > 0 {
 		payload := eventKey(timerWait, c.generation, c.position)
-		t := c.timers.Set(c.tx, c.Machine, max(c.tx.Now(), 0)+int64(delay), payload)
+		t := c.timers.Set(c.tx, c.owner, max(c.tx.Now(), 0)+int64(delay), payload)
 		c.pending.due, c.pending.timer = t.Due, t.Number
 	}
 	c.tx.Note(noteWaiting{c.generation, c.position, c.pending.failures.count, c.pending.due, c.verb})
@@ -159,7 +159,7 @@ func (c *pendingUpdate) cancel() {
 }
 
 // endWait makes an event ready when its retry timer fires. It does nothing if the event is done or has another timer.
-func (m *Machine) endWait(tx *core.Tx, t timers.Timer, generation uint64, position event.Position) error {
+func (m *deliveryMachine) endWait(tx *core.Tx, t timers.Timer, generation uint64, position event.Position) error {
 	_, ok, err := getProgress(tx, generation)
 	if !ok || err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 const maxSubscriptions = 100_000
 
 // create executes the operation create_subscription.
-func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
+func (m *deliveryMachine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	s, ok, err := getSubscription(tx, o.name)
 	switch {
 	case err != nil:
@@ -71,7 +71,7 @@ func notOlder(code event.Code, name, was, is []byte) error {
 }
 
 // update executes the operation update_subscription, which replaces a subscription's config.
-func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
+func (m *deliveryMachine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 }
 
 // configure replaces a subscription's config. byStart is true if a program sent the config at startup.
-func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []byte, byStart bool) ([]byte, error) {
+func (m *deliveryMachine) configure(tx *core.Tx, name []byte, s subscription, config []byte, byStart bool) ([]byte, error) {
 	config, err := retarget(tx, name, s.config, config)
 	if err != nil {
 		return nil, err
@@ -146,7 +146,7 @@ func auditConfig(tx *core.Tx, done string, name, config []byte) error {
 }
 
 // delete executes delete_subscription. It also discards the subscription's dead letters.
-func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
+func (m *deliveryMachine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 	s, err := mustSubscription(tx, name)
 	if err != nil {
 		return nil, err
@@ -172,7 +172,7 @@ func (m *Machine) delete(tx *core.Tx, name []byte) ([]byte, error) {
 }
 
 // pause executes the operation pause_subscription, which pauses or resumes deliveries.
-func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
+func (m *deliveryMachine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func (m *Machine) pause(tx *core.Tx, o pauseOp) ([]byte, error) {
 
 // seek executes seek_subscription. It discards the subscription's progress, and starts again at the requested position
 // under a new generation number.
-func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
+func (m *deliveryMachine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
 		return nil, err

@@ -11,55 +11,55 @@ import (
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: tellLoss, RecordsLosses: core.Subscriptions, Leftovers: leftovers, Dependents: dependents, Unreached: unreached, Restored: pausePushes, Ops: []core.Row{
-		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
+		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.deliveries.create).
 			SinceFor(levelOfCreate).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return rightsToRedefine(v, o.name, o.config) }),
-		core.Op(ops.UpdateSubscription, "update_subscription", decodeUpdate, checkUpdate, m.update).
+		core.Op(ops.UpdateSubscription, "update_subscription", decodeUpdate, checkUpdate, m.deliveries.update).
 			SinceFor(func(o updateOp) uint32 { return levelOfConfig(o.config) }).
 			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return rightsToRedefine(v, o.name, o.config) }),
-		core.Op(ops.DeleteSubscription, "delete_subscription", decodeDelete, checkName, m.delete).Spares().
+		core.Op(ops.DeleteSubscription, "delete_subscription", decodeDelete, checkName, m.deliveries.delete).Spares().
 			Audits(func(name []byte) core.Act { return act("deleted", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
-		core.Op(ops.PauseSubscription, "pause_subscription", decodePause, checkPause, m.pause).Spares().
+		core.Op(ops.PauseSubscription, "pause_subscription", decodePause, checkPause, m.deliveries.pause).Spares().
 			Audits(func(o pauseOp) core.Act { return act(core.PausedOrResumed(o.paused), o.name) }).
 			Needs(func(o pauseOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.SeekSubscription, "seek_subscription", decodeSeek, checkSeek, m.seek).
+		core.Op(ops.SeekSubscription, "seek_subscription", decodeSeek, checkSeek, m.deliveries.seek).
 			Audits(func(o seekOp) core.Act { return act("moved", o.name) }).
 			Needs(func(o seekOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.Redrive, "redrive", decodeRedrive, checkRedrive, m.redrive).
+		core.Op(ops.Redrive, "redrive", decodeRedrive, checkRedrive, m.deliveries.redrive).
 			Audits(func(o redriveOp) core.Act { return act("redriven", o.name) }).
 			Needs(func(o redriveOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.dismiss).Since(feature.Barriers).
+		core.Op(ops.Dismiss, "dismiss", decodeDismiss, checkDismiss, m.deliveries.dismiss).Since(feature.Barriers).
 			Audits(func(o dismissOp) core.Act { return act("dismissed", o.name) }).
 			Needs(func(o dismissOp) []core.Right { return on(core.Control, o.name) }),
 		core.DismissLossesOp(ops.DismissSubscriptionLosses, "subscription", core.Subscriptions),
-		core.Op(ops.ChangePending, "change_pending", decodeChangePending, checkChangePending, m.changePending).Since(feature.RetryNow).
+		core.Op(ops.ChangePending, "change_pending", decodeChangePending, checkChangePending, m.deliveries.changePending).Since(feature.RetryNow).
 			Audits(actOnPending).
 			Needs(func(o changePendingOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.settle).Spares().Alone(settlesAlone).
+		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.deliveries.settle).Spares().Alone(settlesAlone).
 			Needs(rightsToSettle),
-		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(feature.IdempotencyKeys).Guards(m.finishOnce),
-		core.Op(ops.SendRequest, "send_request", decodeSend, m.checkSend, m.send).SinceFor(levelOfSend).
+		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.requests.once).Since(feature.IdempotencyKeys).Guards(m.requests.finishOnce),
+		core.Op(ops.SendRequest, "send_request", decodeSend, m.checkSend, m.requests.send).SinceFor(levelOfSend).
 			Needs(rightsToSend),
-		core.Op(ops.Respond, "respond", decodeRespond, m.checkRespond, m.respond).
+		core.Op(ops.Respond, "respond", decodeRespond, m.checkRespond, m.requests.respond).
 			NeedsIn(rightsToRespond),
 		core.Op(ops.ClaimRequest, "claim_request", decodeClaim, checkClaim, claimRequest).Since(feature.ForwardedRequests).
 			Needs(func(o claimOp) []core.Right { return on(core.Consume, o.name) }),
-		core.Op(ops.WithdrawRequest, "withdraw_request", decodeWithdraw, checkWithdraw, m.withdraw).Since(feature.ForwardedRequests).
+		core.Op(ops.WithdrawRequest, "withdraw_request", decodeWithdraw, checkWithdraw, m.requests.withdraw).Since(feature.ForwardedRequests).
 			Needs(func(o withdrawOp) []core.Right { return []core.Right{rightToConnect(o.link)} }),
 
 		// Only the leader proposes these operations; see ops_leader.go.
-		core.Op(ops.Advance, "advance", decodeAdvance, nil, m.advance),
-		core.Op(ops.Fail, "fail", decodeFail, nil, m.fail),
-		core.Op(ops.Checkpoint, "checkpoint", decodeCheckpoint, nil, m.checkpoint).Spares(),
+		core.Op(ops.Advance, "advance", decodeAdvance, nil, m.deliveries.advance),
+		core.Op(ops.Fail, "fail", decodeFail, nil, m.deliveries.fail),
+		core.Op(ops.Checkpoint, "checkpoint", decodeCheckpoint, nil, m.deliveries.checkpoint).Spares(),
 		core.Op(ops.SetIDForm, "set_id_form", decodeSetForm, nil, setForm).Spares().Since(feature.DeliveryIDs),
 		core.Op(ops.TallySkipped, "tally_skipped", decodeTally, nil, tallySkipped).Since(feature.FilterLosses),
 		core.Op(ops.SaveFindings, "save_findings", decodeFindings, nil, putFindings).Since(feature.WhereFindings),
-		core.Op(ops.Sweep, "sweep", decodeSweep, nil, m.sweep).Spares(),
-		core.Op(ops.Release, "release", decodeRelease, nil, m.release).Spares(),
-		core.Op(ops.Answer, "answer", decodeAnswer, nil, m.answer),
-		core.Op(ops.CloseAttempt, "close_attempt", decodeAnswer, nil, m.closeAttempt).Since(feature.Calls),
-		core.Op(ops.Forget, "forget", decodeForget, nil, m.forget).Spares().Since(feature.ForgetDeadLetters),
+		core.Op(ops.Sweep, "sweep", decodeSweep, nil, m.deliveries.sweep).Spares(),
+		core.Op(ops.Release, "release", decodeRelease, nil, m.deliveries.release).Spares(),
+		core.Op(ops.Answer, "answer", decodeAnswer, nil, m.requests.answer),
+		core.Op(ops.CloseAttempt, "close_attempt", decodeAnswer, nil, m.requests.closeAttempt).Since(feature.Calls),
+		core.Op(ops.Forget, "forget", decodeForget, nil, m.deliveries.forget).Spares().Since(feature.ForgetDeadLetters),
 
 		// Any node may propose these internal operations; see erase.go and purge.go.
 		core.Op(ops.PurgeAnswers, "purge_answers", decodePurgeAnswers, nil, purgeAnswers).Spares().Since(feature.PurgeResponses),
@@ -151,3 +151,7 @@ func actOnPending(o changePendingOp) core.Act {
 	}
 	return act("retried", o.name)
 }
+
+func (m *Machine) checkSend(o sendOp) error { return checkSend(o, &m.Limits) }
+
+func (m *Machine) checkRespond(o respondOp) error { return checkRespond(o, &m.Limits) }

@@ -32,7 +32,20 @@ const (
 	Afresh                   // the count of failed attempts is reset
 )
 
-func (t Taken) parse() (generation uint64, position event.Position, f failures, err error) {
+// returnReason is the reason why a delivery is handed back.
+type returnReason int
+
+// These reasons have the values of router.Return, which explains them.
+const (
+	returnUnfinished returnReason = iota
+	returnFailed
+	returnLost
+	returnRejected
+	returnAfresh
+)
+
+// parseTaken decodes a router.Taken, which shows the layout.
+func parseTaken(t []byte) (generation uint64, position event.Position, f failures, err error) {
 	r := wire.ReadRow(t)
 	generation, position = r.BE8(), event.Position(r.BE8())
 	f = readFailures(&r)
@@ -43,6 +56,11 @@ func (t Taken) parse() (generation uint64, position event.Position, f failures, 
 // encoded edri.v1.Settle, and executes it. It returns the delivery and its attempt number. The caller must protect the
 // event from retention for as long as it may call HandBack.
 func (m *Machine) TakeOver(tx *core.Tx, settle []byte) (_ Taken, attempt int, _ error) {
+	return m.deliveries.takeOver(tx, settle)
+}
+
+// takeOver acknowledges a delivery for another state machine; see router.Machine.TakeOver.
+func (m *deliveryMachine) takeOver(tx *core.Tx, settle []byte) (_ []byte, attempt int, _ error) {
 	tx = tx.In(machineName)
 	o, err := decodeSettle(settle)
 	if err != nil {
@@ -63,12 +81,17 @@ func (m *Machine) TakeOver(tx *core.Tx, settle []byte) (_ Taken, attempt int, _ 
 // HandBack returns false if no further attempt follows: the event is now a dead letter, or the subscription was deleted
 // or moved by a seek.
 func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, delay time.Duration) (again bool, _ error) {
+	return m.deliveries.handBack(tx, t, returnReason(why), reason, delay)
+}
+
+// handBack makes the event of a delivery pending again; see router.Machine.HandBack.
+func (m *deliveryMachine) handBack(tx *core.Tx, t []byte, why returnReason, reason string, delay time.Duration) (again bool, _ error) {
 	tx = tx.In(machineName)
-	generation, position, failed, err := Taken(bytes.Clone(t)).parse()
+	generation, position, failed, err := parseTaken(bytes.Clone(t))
 	if err != nil {
 		return false, err
 	}
-	if why == Afresh {
+	if why == returnAfresh {
 		failed = failures{}
 	}
 	g, ok, err := getProgress(tx, generation)
@@ -80,20 +103,20 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 		return false, err
 	}
 	putProgress(tx, generation, &g)
-	c := &pendingUpdate{Machine: m, tx: tx, generation: generation, position: position, pending: pending{failures: failed}, verb: verbNak}
+	c := &pendingUpdate{deliveryMachine: m, tx: tx, generation: generation, position: position, pending: pending{failures: failed}, verb: verbNak}
 	if err := putPending(tx, generation, position, &c.pending); err != nil {
 		return false, err
 	}
 	tx.Note(noteReturned{generation, position, failed.count})
 	o := settleOp{name: g.name, reason: []byte(reason), delay: int64(delay), delayed: delay > 0}
 	switch why {
-	case Unfinished, Afresh:
+	case returnUnfinished, returnAfresh:
 		return true, nil
-	case Rejected:
+	case returnRejected:
 		c.verb = verbPark
 		c.addFailure(o.reason)
 		return false, c.giveUpAs(g.name)
-	case Lost:
+	case returnLost:
 		c.verb, o.delayed = verbLost, failed.count == 0 // If this is the first failure, retry without a delay.
 	}
 	gone, err := c.nak(&o)
@@ -102,7 +125,7 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 
 // Pending reports whether a delivery that was handed back may still reach a member.
 func (t Taken) Pending(v *core.View) (bool, error) {
-	generation, position, _, err := t.parse()
+	generation, position, _, err := parseTaken(t)
 	if err != nil {
 		return false, err
 	}

@@ -25,12 +25,11 @@ import (
 // The nodes act with the permissions of the principal that set the target, called its maker. Sending an identical
 // target does not change the maker, because clients send back the config that they have read.
 
-const (
-	// fieldTarget is the protobuf field number of the target in an edri.v1.SubscriptionConfig.
-	fieldTarget = 17
-	// maxTargets is how many subscriptions may have a target, such as a push URL. Each costs one member on every node.
-	maxTargets = 1000
-)
+// fieldTarget is the protobuf field number of the target in an edri.v1.SubscriptionConfig.
+const fieldTarget = 17
+
+// maxTargets is how many subscriptions may have a target, such as a push URL. Each costs one member on every node.
+const maxTargets = 1000
 
 // noteTarget reports a change to a subscription that has or had a target, such as a push URL.
 type noteTarget struct{}

@@ -67,7 +67,7 @@ func clearUnanswered(tx *core.Tx, id uint64, p event.Position) error {
 
 // answer appends the leader's error response to a request that became a dead letter. It has no effect if the request
 // has ended or the dead letter was redriven, so the leader can safely propose it again.
-func (m *Machine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
+func (m *requestMachine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
 	if o.id == 0 {
 		return nil, m.answerUnclaimed(tx, o)
 	}

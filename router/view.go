@@ -139,7 +139,10 @@ func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 
 // GarbageOf finds rows that a seek or a deleted subscription has left behind. It returns the Subscription.Generation or
 // Subscription.ID under which they are stored, or false if there are none.
-func GarbageOf(v *core.View) (number uint64, ok bool, err error) {
+func GarbageOf(v *core.View) (number uint64, ok bool, err error) { return firstGarbage(v) }
+
+// firstGarbage returns the first generation or id that has obsolete rows, or false if there is none.
+func firstGarbage(v *core.View) (number uint64, ok bool, err error) {
 	it := v.Scan(machineName, []byte{kindGarbage}, []byte{kindGarbage + 1}, false)
 	defer it.Close()
 	if !it.Next() {

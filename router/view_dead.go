@@ -90,14 +90,10 @@ func RequestOf(v *core.View, position event.Position) (q Request, known bool, er
 	if q.call != nil {
 		q.Call = q.call.hash
 	}
-	row, err := v.Get(machineName, numberKey(kindRequest, uint64(position)))
-	if row == nil || err != nil {
-		return q, false, err
-	}
-	r, err := parseRequest(row)
+	r, known, err := viewRequest(v, position)
 	q.State, q.Deadline, q.Gather = RequestState(r.state), r.deadline, r.gather
 	q.Responses, q.Sender, q.claims = r.responses, r.sender, r.claims
-	return q, err == nil, err
+	return q, known, err
 }
 
 // LastFailure returns an event's last failed attempt, if the event waits for a retry or is a dead letter. Otherwise it
@@ -109,7 +105,7 @@ func LastFailure(v *core.View, s *Subscription, position event.Position) (last A
 	}
 	if ok && !p.done {
 		if p.due != 0 {
-			last = p.failures.lastAttempt()
+			last = lastAttempt(p.failures)
 		}
 		return last, false, nil
 	}
@@ -121,10 +117,10 @@ func LastFailure(v *core.View, s *Subscription, position event.Position) (last A
 	if err != nil {
 		return last, false, err
 	}
-	return d.failures.lastAttempt(), true, nil
+	return lastAttempt(d.failures), true, nil
 }
 
-func (f failures) lastAttempt() Attempt {
+func lastAttempt(f failures) Attempt {
 	if f.count == 0 {
 		return Attempt{}
 	}
