@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
+	"github.com/edri-io/edri/router/internal/routerop"
 )
 
 // BenchmarkSettle measures the cost of one event in apply: its part of an advance of 100,
@@ -25,7 +26,7 @@ func BenchmarkSettle(b *testing.B) {
 	b.ReportAllocs()
 	for n := 0; n < b.N; n += batch {
 		b.StopTimer()
-		commits := [][]byte{machinetest.LeaderCommit(ops.Advance, encodeAdvance(g, cursor, cursor+batch, positionsUpTo(cursor, cursor+batch), nil))}
+		commits := [][]byte{machinetest.LeaderCommit(ops.Advance, routerop.EncodeAdvance(g, cursor, cursor+batch, positionsUpTo(cursor, cursor+batch), nil))}
 		for i := range batch {
 			op := &edriv1.Commit{Ops: []*edriv1.Op{ack("s", g, uint64(cursor)+uint64(i)+1)}}
 			c, err := proto.Marshal(op)

@@ -12,6 +12,8 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/router/internal/requests"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func newCallStage(t *testing.T, links ...string) *stage {
@@ -27,7 +29,7 @@ func (s *stage) attempt(hash ids.Hash) event.Position {
 	unique := event.Event{ID: v.Journal().Last().String()}
 	v.Close()
 	op := forwarded("q", siteC)
-	op.GetSendRequest().Once.Key = forward.Key(string(routeOf(siteC)), &unique, forward.Call(hash, callKept))
+	op.GetSendRequest().Once.Key = forward.Key(string(routeOf(siteC)), &unique, forward.Call(hash, requests.CallKept))
 	op.GetSendRequest().Timeout = int64(1500 * time.Millisecond)
 	p := s.Must(op).GetRequestSent().GetPosition()
 	s.run()
@@ -105,9 +107,9 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 		}
 		s.expectResponse(s.attempt(ids.Hash{2}), "open")
 		for range 3 {
-			s.pass(callKept)
+			s.pass(requests.CallKept)
 		}
-		if n := s.rows(kindCall) + s.rows(kindCallIndex); n != 0 {
+		if n := s.rows(rows.KindCall) + s.rows(rows.KindCallIndex); n != 0 {
 			t.Errorf("seed %d: %d rows of calls stay", seed, n)
 		}
 	}
@@ -198,7 +200,7 @@ func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 			t.Fatalf("the repeat waits for request %d, want 2", p)
 		}
 	}
-	if r := s.request(2); r.Call != s.request(1).Call || r.claims.holder != siteA {
+	if r := s.request(2); r.Call != s.request(1).Call || r.claims.Holder != siteA {
 		t.Errorf("the new attempt is %+v", r)
 	}
 	s.Must(response(2, "r"))
@@ -282,7 +284,7 @@ func TestAPurgeTakesOldAndFutureResponses(t *testing.T) {
 	var left []event.Position
 	for p := event.Position(1); p <= v.Journal().Last(); p++ {
 		r, err := v.Journal().Get(p)
-		if typ := string(event.ScanNames(r.Event).Type); err == nil && (typ == "test" || typ == deadType || typ == answerType) {
+		if typ := string(event.ScanNames(r.Event).Type); err == nil && (typ == "test" || typ == rows.DeadType || typ == answerType) {
 			left = append(left, p)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func TestSeekTakesAwayWhatIsOut(t *testing.T) {
@@ -63,7 +64,7 @@ func TestDeleteEndsMembers(t *testing.T) {
 	s.run()
 	other.gets("1")
 	s.wait(time.Second)
-	if n := s.rows(kindGarbage); n != 0 {
+	if n := s.rows(rows.KindGarbage); n != 0 {
 		t.Errorf("%d rows of garbage are left", n)
 	}
 }
@@ -223,7 +224,7 @@ func TestReservedTypesMatchWhereTheyAreNamed(t *testing.T) {
 	s.subscribe("s", config)
 	all := &edriv1.SubscriptionConfig{Filter: `{"prefix":{"source":"/"}}`}
 	s.subscribe("all", all)
-	s.subscribe("dead", of(deadType))
+	s.subscribe("dead", of(rows.DeadType))
 	s.append("a")
 	m, d := s.join("s", "m", 9), s.join("dead", "d", 9)
 	a := s.join("all", "a", 9)

@@ -2,8 +2,6 @@ package router
 
 import (
 	"bytes"
-	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"slices"
 	"strings"
@@ -19,6 +17,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/node/machinetest"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/subconfig"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -88,12 +88,12 @@ func TestCheckRefusesWhatApplyCouldNotDo(t *testing.T) {
 		"a request of no kind":   {&edriv1.Op{Op: &edriv1.Op_SendRequest{SendRequest: &edriv1.SendRequest{Event: wireEvent("q", "")}}}, "edrikind"},
 		"a request of no event":  {&edriv1.Op{Op: &edriv1.Op_SendRequest{SendRequest: &edriv1.SendRequest{}}}, "without an event"},
 		"a request of no id":     {request1("", 0, 1), "id"},
-		"a request with a key":   {ask("q", "k", "", maxKeep), ""},
+		"a request with a key":   {ask("q", "k", "", routerop.MaxKeep), ""},
 		"a request with no key":  {ask("q", "", "d", 0), "idempotency key"},
 		"a key":                  {onceOf("k", ""), ""},
 		"a long key":             {onceOf(long, ""), "idempotency key"},
 		"a long digest":          {onceOf("k", long), "digest"},
-		"a key for long":         {ask("q", "k", "", maxKeep+1), "keep"},
+		"a key for long":         {ask("q", "k", "", routerop.MaxKeep+1), "keep"},
 		"a response":             {response(1, "r"), ""},
 		"a response to none":     {response(0, "r"), "request 0"},
 		"a response as request":  {&edriv1.Op{Op: &edriv1.Op_Respond{Respond: &edriv1.Respond{Request: 1, Event: wireEvent("q", event.KindRequest)}}}, "edrikind"},
@@ -171,7 +171,7 @@ func TestClientsDoNotSendWhatIsTheLeaders(t *testing.T) {
 func TestUnreadableOperationOfTheLeaderEndsTheNode(t *testing.T) {
 	t.Parallel()
 	advance := func(positions, keys string) string {
-		return string(wire.AppendBytes(wire.AppendBytes(encodeAdvance(1, 0, 5, nil, nil), 4, []byte(positions)), 5, []byte(keys)))
+		return string(wire.AppendBytes(wire.AppendBytes(routerop.EncodeAdvance(1, 0, 5, nil, nil), 4, []byte(positions)), 5, []byte(keys)))
 	}
 	for name, c := range map[string]struct {
 		op   uint32
@@ -184,9 +184,9 @@ func TestUnreadableOperationOfTheLeaderEndsTheNode(t *testing.T) {
 		"a position cut off":     {ops.Advance, advance("\x80", "")},
 		"fewer keys":             {ops.Advance, advance("\x01\x01", "12345678")},
 		"more keys":              {ops.Advance, advance("\x01", "1234567812345678")},
-		"backwards":              {ops.Advance, string(encodeAdvance(1, 5, 4, nil, nil))},
-		"no reason why":          {ops.Fail, string(encodeFail(1, []event.Position{1}, "", 3))},
-		"a failure at 0":         {ops.Fail, string(wire.AppendUint(wire.AppendBytes(wire.AppendUint(nil, 1, 1), 2, []byte{0}), 4, failLost))},
+		"backwards":              {ops.Advance, string(routerop.EncodeAdvance(1, 5, 4, nil, nil))},
+		"no reason why":          {ops.Fail, string(routerop.EncodeFail(1, []event.Position{1}, "", 3))},
+		"a failure at 0":         {ops.Fail, string(wire.AppendUint(wire.AppendBytes(wire.AppendUint(nil, 1, 1), 2, []byte{0}), 4, routerop.FailLost))},
 		"a move that is cut off": {ops.Checkpoint, "\x0a\x02\x01\x01"},
 		"a move backwards":       {ops.Checkpoint, "\x0a\x03\x01\x02\x01"},
 		"a sweep of text":        {ops.Sweep, "\x0a\x01x"},
@@ -216,7 +216,7 @@ func keysAreKept(t *testing.T, h *hall) {
 	t.Helper()
 	h.publish(3)
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{OrderingKey: "subject"})
-	h.lead(ops.Advance, encodeAdvance(g, 0, 3, []event.Position{1, 2, 3}, []uint64{1<<63 + 1, 5, 0}))
+	h.lead(ops.Advance, routerop.EncodeAdvance(g, 0, 3, []event.Position{1, 2, 3}, []uint64{1<<63 + 1, 5, 0}))
 	h.Must(nak("s", g, 1, ""))
 	v := h.Core.View()
 	defer v.Close()
@@ -230,21 +230,6 @@ func keysAreKept(t *testing.T, h *hall) {
 	if !slices.Equal(keys, []uint64{1<<63 + 1, 5, 0}) {
 		t.Errorf("keys %x", keys)
 	}
-}
-
-func FuzzToken(f *testing.F) {
-	f.Add(uint64(1), uint64(2), uint32(3), uint32(1<<32-1), []byte("short"))
-	f.Add(uint64(1), uint64(1<<63-1), uint32(0), uint32(0), []byte("\x00\x00\x00\x00\x00\x00\x00\x07, term 8, lease 8"))
-	f.Fuzz(func(t *testing.T, generation, position uint64, term, lease uint32, b []byte) {
-		want := token{generation, int(position >> attemptShift & maxAttempt), event.Position(position & (1<<attemptShift - 1)), uint64(term), lease}
-		if got, err := parseToken(want.appendTo(nil)); err != nil || got != want {
-			t.Errorf("%+v became %+v, %v", want, got, err)
-		}
-		if got, err := parseToken(b); err == nil && b[8]&0x80 != 0 && !bytes.Equal(got.appendTo(nil), b[:tokenBytes]) ||
-			err == nil && b[8]&0x80 == 0 && got != (token{generation: binary.BigEndian.Uint64(b)}) {
-			t.Errorf("%x became %+v", b, got)
-		}
-	})
 }
 
 // The hand-written decoder reads an operation that Check accepts like the generated one, and
@@ -271,20 +256,20 @@ func FuzzCheck(f *testing.F) {
 			t.Fatalf("unknown fields in %x", body)
 		}
 		if c := op.GetSettle(); c != nil {
-			o, err := decodeSettle(body)
-			if err != nil || string(o.name) != c.Subscription || uint64(o.position) != c.Position || !bytes.Equal(o.token, c.Token) ||
-				o.verb != int(c.Verb) || string(o.reason) != c.Reason || o.delayed != (c.Delay != nil) || o.delay != c.GetDelay() {
+			o, err := routerop.DecodeSettle(body)
+			if err != nil || string(o.Name) != c.Subscription || uint64(o.Position) != c.Position || !bytes.Equal(o.Token, c.Token) ||
+				o.Verb != int(c.Verb) || string(o.Reason) != c.Reason || o.Delayed != (c.Delay != nil) || o.Delay != c.GetDelay() {
 				t.Fatalf("%v became %+v, %v", c, o, err)
 			}
 		}
 		if c := op.GetCreateSubscription(); c != nil {
-			o, _ := decodeCreate(body)
-			s, filter, err := decodeConfig(o.config)
+			o, _ := routerop.DecodeCreate(body)
+			s, filter, err := subconfig.Decode(o.Config)
 			want := c.GetConfig()
-			if err != nil || string(o.name) != c.Name || o.ensure != c.Ensure || string(filter) != want.GetFilter() || s.OrderingKey != want.GetOrderingKey() ||
+			if err != nil || string(o.Name) != c.Name || o.Ensure != c.Ensure || string(filter) != want.GetFilter() || s.OrderingKey != want.GetOrderingKey() ||
 				int64(s.AckWait) != want.GetAckWait() || s.MaxDeliver != int(want.GetMaxDeliver()) || len(s.Backoff) != len(want.GetBackoff()) ||
 				s.MaxInFlight != int(want.GetMaxInFlight()) || s.MaxPending != int(want.GetMaxPending()) || s.Priority != int(want.GetPriority()) ||
-				s.DeadLetterStream != want.GetDeadLetterStream() || s.Description != want.GetDescription() || int64(s.MaxHoldAge) != want.GetMaxHoldAge() || s.MaxHoldBytes != want.GetMaxHoldBytes() || uint64(o.start.position) != c.GetStart().GetPosition() {
+				s.DeadLetterStream != want.GetDeadLetterStream() || s.Description != want.GetDescription() || int64(s.MaxHoldAge) != want.GetMaxHoldAge() || s.MaxHoldBytes != want.GetMaxHoldBytes() || uint64(o.Start.Position) != c.GetStart().GetPosition() {
 				t.Fatalf("%v became %+v with %+v, %v", c, o, s, err)
 			}
 		}
@@ -296,13 +281,13 @@ func FuzzCheck(f *testing.F) {
 
 // The leader's operations are read as they were written, and no bytes stumble apply.
 func FuzzLeaderOperations(f *testing.F) {
-	f.Add(uint32(ops.Advance), encodeAdvance(1, 0, 2, []event.Position{1, 2}, []uint64{3, 4}))
-	f.Add(uint32(ops.Fail), encodeFail(1, []event.Position{1}, "r", failLost))
-	f.Add(uint32(ops.Checkpoint), encodeCheckpoint([]move{{1, 0, 2}}))
-	f.Add(uint32(ops.Sweep), encodeSweep(1, 5))
-	f.Add(uint32(ops.Release), encodeRelease(1, 2, 5))
-	f.Add(uint32(ops.Release), encodeUnpin([]pinned{{1, 2}, {0, 1}}))
-	f.Add(uint32(ops.Forget), encodeForget(1, 2))
+	f.Add(uint32(ops.Advance), routerop.EncodeAdvance(1, 0, 2, []event.Position{1, 2}, []uint64{3, 4}))
+	f.Add(uint32(ops.Fail), routerop.EncodeFail(1, []event.Position{1}, "r", routerop.FailLost))
+	f.Add(uint32(ops.Checkpoint), routerop.EncodeCheckpoint([]routerop.Move{{Generation: 1, From: 0, To: 2}}))
+	f.Add(uint32(ops.Sweep), routerop.EncodeSweep(1, 5))
+	f.Add(uint32(ops.Release), routerop.EncodeRelease(1, 2, 5))
+	f.Add(uint32(ops.Release), routerop.EncodeUnpin([]routerop.Pinned{{ID: 1, Position: 2}, {ID: 0, Position: 1}}))
+	f.Add(uint32(ops.Forget), routerop.EncodeForget(1, 2))
 	f.Fuzz(func(t *testing.T, number uint32, body []byte) {
 		if number < ops.Advance || number > ops.Forget {
 			return
@@ -312,53 +297,6 @@ func FuzzLeaderOperations(f *testing.F) {
 		h.subscribe("s", nil)
 		if _, err := h.ApplyEntry(machinetest.LeaderCommit(number, body)); err != nil && !errors.Is(err, core.ErrUndecodable) {
 			t.Errorf("operation %d, %x: %v", number, body, err)
-		}
-	})
-}
-
-// Rows that are read are written to the same bytes.
-func FuzzRows(f *testing.F) {
-	for _, row := range [][]byte{
-		(&subscription{generation: 1, id: 2, paused: true, note: []byte("n"), config: []byte("c")}).append(nil),
-		(&progress{name: []byte("s"), cursor: 1, trimmed: 2, pin: 3, lastOldDead: 4}).append(nil),
-		(&pending{done: true, settled: 7}).append(nil),
-		(&pending{key: 1, due: 2, timer: 3, failures: failures{}.with(5, []byte("r"))}).append(nil),
-		(&block{has: 5, done: 4, values: [8 * blockPositions]byte{7: 7, 15: 9}}).append(nil),
-		(&dead{generation: 1, stamp: 2, failures: failures{}.with(5, []byte("r"))}).append(nil),
-		(&request{deadline: 5, gather: 2, responses: []event.Position{4}}).append(nil),
-		usedRow{first: 5, digest: []byte("d")}.append(nil),
-	} {
-		f.Add(row)
-	}
-	f.Fuzz(func(t *testing.T, row []byte) {
-		again := map[string][]byte{}
-		if s, err := parseSubscription(row); err == nil {
-			again["subscription"] = s.append(nil)
-		}
-		if g, err := parseProgress(row); err == nil {
-			again["progress"] = g.append(nil)
-		}
-		if p, err := parsePending(row); err == nil {
-			again["pending"] = p.append(nil)
-			_ = joinFailures(p.failures.all())
-		}
-		if b := new(block); len(row) > 0 && b.parse(0, row) == nil {
-			again["block"] = b.append(nil)
-		}
-		if d, err := parseDead(row); err == nil {
-			again["dead"] = d.append(nil)
-		}
-		if r, err := parseRequest(row); err == nil {
-			again["request"] = r.append(nil)
-		}
-		if u, err := parseUsed(row); err == nil {
-			again["idempotency key"] = u.append(nil)
-		}
-		for what, b := range again {
-			// A number may be written longer than it has to be, and true as any byte.
-			if len(b) > len(row) {
-				t.Errorf("%s %s became %s", what, hex.EncodeToString(row), hex.EncodeToString(b))
-			}
 		}
 	})
 }

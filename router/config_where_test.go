@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 func TestAWhereNeedsItsFeatureLevel(t *testing.T) {
@@ -15,7 +16,7 @@ func TestAWhereNeedsItsFeatureLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := levelOfConfig(config)
+	got := subconfig.Level(config)
 	if got != feature.Where {
 		t.Errorf("got level %d, want %d", got, feature.Where)
 	}

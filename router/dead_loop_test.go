@@ -8,6 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // monitor creates a subscription to the edri.deadletter events.
@@ -31,7 +33,7 @@ func TestDeadLetterOfADeadLetterIsNotAnnounced(t *testing.T) {
 	}
 	h.Must(nak("m1", nakking, 3, "no"))
 	h.Must(park("m2", parking, 3, "no"))
-	h.fails(losing, failLost, "gone", 3)
+	h.fails(losing, routerop.FailLost, "gone", 3)
 	for _, name := range []string{"m1", "m2", "m3"} {
 		h.expectState(name, "cursor 3;; 3(1)")
 	}
@@ -61,7 +63,7 @@ func TestDeadLetterIsGivenUpInItsOwnEntry(t *testing.T) {
 	g, m := h.subscribe("s", nil), h.monitor("m")
 	h.advance(g, 0, 1, 1)
 	results, err := h.ApplyEntry(
-		h.Seal(park("s", g, 1, "poison")), machinetest.LeaderCommit(ops.Advance, encodeAdvance(m, 0, 2, []event.Position{2}, nil)), h.Seal(nak("m", m, 2, "no")),
+		h.Seal(park("s", g, 1, "poison")), machinetest.LeaderCommit(ops.Advance, routerop.EncodeAdvance(m, 0, 2, []event.Position{2}, nil)), h.Seal(nak("m", m, 2, "no")),
 	)
 	if err != nil || results[2].Error != nil {
 		t.Fatalf("got %v, %v", results, err)
@@ -82,14 +84,14 @@ func TestAnnouncedEventsAreForgottenWithRetention(t *testing.T) {
 	for p := range uint64(8) {
 		h.Must(park("s", g, p+1, "poison"))
 	}
-	if n := h.rows(kindAnnounced); n != 8 {
+	if n := h.rows(rows.KindAnnounced); n != 8 {
 		t.Fatalf("%d rows, want 8", n)
 	}
 	h.Must(redriveOf("s"))
 	for p := range uint64(10) {
 		h.Must(ack("s", g, p+1))
 	}
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 10, 17}}))
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: 10, To: 17}}))
 	if first := h.retain(18); first != 18 {
 		t.Fatalf("the journal begins at %d, want 18", first)
 	}
@@ -98,7 +100,7 @@ func TestAnnouncedEventsAreForgottenWithRetention(t *testing.T) {
 	for p := range uint64(2) {
 		h.Must(park("s", g, p+19, "poison"))
 	}
-	if n := h.rows(kindAnnounced); n != 3 {
+	if n := h.rows(rows.KindAnnounced); n != 3 {
 		t.Errorf("%d rows are left, want 3: of positions 18, 21 and 22", n)
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // world draws the events around a leader: members that come, ask for deliveries,
@@ -278,16 +280,16 @@ func (w *world) sendAgain(a *actor) {
 // send submits a settlement with its effect.
 func (w *world) send(a *actor, settle *edriv1.Settle) {
 	var effects []*edriv1.Op
-	t, _ := parseToken(settle.Token)
+	t, _ := token.Parse(settle.Token)
 	switch settle.Verb {
 	case edriv1.Settle_SKIP:
-		w.skipped[fmt.Sprint(t.generation, "/", settle.Position)] = true
+		w.skipped[fmt.Sprint(t.Generation, "/", settle.Position)] = true
 	case edriv1.Settle_ACK:
 		w.effects++
 		effects = append(effects, &edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: &edriv1.CloudEvent{
 			Id: fmt.Sprint("effect ", w.effects), Source: "tests", SpecVersion: "1.0", Type: "effect",
 			Attributes: map[string]*edriv1.CloudEvent_CloudEventAttributeValue{"subject": {
-				Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: fmt.Sprint(t.generation, "/", settle.Position)},
+				Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: fmt.Sprint(t.Generation, "/", settle.Position)},
 			}},
 		}}}})
 	}
@@ -382,13 +384,13 @@ func (w *world) check() {
 
 // onceEach holds the failures of an event to its deliveries: none has failed twice, however
 // often its nak is sent and whoever leads.
-func (w *world) onceEach(p event.Position, f failures) {
+func (w *world) onceEach(p event.Position, f rows.Failures) {
 	seen := map[string]bool{}
-	for _, one := range f.all() {
-		if strings.HasPrefix(one.reason, "nak of ") && seen[one.reason] {
-			w.Fatalf("a delivery of %d is counted twice: %s", p, one.reason)
+	for _, one := range f.All() {
+		if strings.HasPrefix(one.Reason, "nak of ") && seen[one.Reason] {
+			w.Fatalf("a delivery of %d is counted twice: %s", p, one.Reason)
 		}
-		seen[one.reason] = true
+		seen[one.Reason] = true
 	}
 }
 
@@ -396,17 +398,17 @@ func (w *world) onceEach(p event.Position, f failures) {
 func (w *world) failures() {
 	v := w.s.Core.View()
 	defer v.Close()
-	for kind, parse := range map[byte]func([]byte) (failures, error){
-		kindPending: func(row []byte) (failures, error) { p, err := parsePending(row); return p.failures, err },
-		kindDead:    func(row []byte) (failures, error) { d, err := parseDead(row); return d.failures, err },
+	for kind, parse := range map[byte]func([]byte) (rows.Failures, error){
+		rows.KindPending: func(row []byte) (rows.Failures, error) { p, err := rows.ParsePending(row); return p.Failures, err },
+		rows.KindDead:    func(row []byte) (rows.Failures, error) { d, err := rows.ParseDead(row); return d.Failures, err },
 	} {
-		it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
+		it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
 		for it.Next() {
 			f, err := parse(it.Value())
 			if err != nil {
 				w.Fatalf("read: %v", err)
 			}
-			w.onceEach(positionOf(it.Key()), f)
+			w.onceEach(rows.PositionOf(it.Key()), f)
 		}
 		if err := it.Err(); err != nil {
 			w.Fatalf("scan: %v", err)

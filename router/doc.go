@@ -1,6 +1,25 @@
 // Package router delivers events to the members of subscriptions, and accepts responses to requests. An event may be
 // delivered several times, but the effects of its handler are committed only once.
 //
+// # Folders
+//
+// This folder has the public types, the table of operations (table.go), their permissions (rights.go), reads (view*.go,
+// retention*.go) and the leader's loop (lead*.go). The rest is in internal. No package imports one above it in this list,
+// so apply cannot reach the leader's memory:
+//
+//	deliveries  applies the operations on subscriptions, pending events and dead letters
+//	requests    applies the operations on requests, calls and idempotency keys
+//	purge       finds and removes the responses and failure reasons of purged events
+//	effectid    stores the keys of effect ids, and computes the ids
+//	routerop    encodes, decodes and checks operations
+//	subconfig   decodes and checks a subscription's config
+//	rows        reads and writes rows
+//	note        the notifications from apply to the leader
+//	token       the token that identifies a delivery
+//
+// The leader's loop is no package of its own. The released types Router, Member, Join, Delivery, Info and a dozen others
+// belong to it, and each would need a copy or a wrapper. The code that reads a Subscription stays for the same reason.
+//
 // # The machine
 //
 // Machine is the replicated part, which every node executes. It stores the subscriptions, their cursors and their
@@ -30,50 +49,21 @@
 // follows the event's advance. The state machine accepts it only if the event is still pending in the same generation.
 // So the first settlement wins, and its effects are committed with it.
 //
-// An operator may end an event's backoff, or skip a pending event (change_pending.go).
+// An operator may end an event's backoff, or skip a pending event (internal/deliveries/change_pending.go).
 //
 // A new filter applies from the cursor on. The leader counts the events that are skipped because of the change
-// (filter_change.go).
+// (internal/deliveries/filter_change.go).
 //
 // # Effect ids
 //
 // Effect ids are derived from a key that is stored for each generation. Their format, called the form, is stored for
-// each range of positions (ids.go). The leader commits a form before using it, and never changes the form of an event
+// each range of positions (internal/effectid/keys.go). The leader commits a form before using it, and never changes the form of an event
 // that a member may have received (lead_ids.go). Key and form together are called a recipe. A dead letter keeps its
 // recipe, and so its effect id, after a seek.
 //
-// # Rows
+// # Invariants
 //
-// Integers are big-endian (BE8: 8 bytes) or uvarints. The row layouts are in row_*.go and failures.go.
-//
-//	key                                  row
-//	's' name                             subscription: generation, id, flags, note, config
-//	'g' BE8 generation                   progress: cursor, trimmed, pin, lastOldDead, lastLost, name
-//	'p' BE8 generation, BE8 position     pending: key's hash, due, timer, failed attempts;
-//	                                     or done: position of the commit that settled it
-//	'q' BE8 generation, BE8 position     block: takes the place of 'p' for up to 32 events that have
-//	                                     no failed attempts, see events.go
-//	'd' BE8 id, BE8 position             dead letter: recipe, generation, stamp, failed attempts
-//	'i' BE8 generation                   key and forms of effect ids
-//	'o' BE8 generation, BE8 position     recipe of a dead letter that was redriven after a seek
-//	'f' BE8 generation, BE8 stamp        a replaced filter, and how many of its events are skipped
-//	'w' BE8 generation                   statistics for the warnings about its where condition
-//	'e'                                  mark of the last deletion of a subscription
-//	'r' BE8 position                     request: state, deadline, gather, responses, claims
-//	'l' BE8 position                     call, at its first attempt; at a later attempt: a pointer to the call
-//	'h' hash of call and stream          position of a call that came over a link
-//	'x' BE8 generation or id             garbage: rows to be swept, see garbage.go
-//	'u' BE8 position                     a request that was given up, its caller not told
-//	'a' BE8 position                     an event that announces a dead letter or lost events
-//	'b' BE8 generation, BE8 position     barrier: hash of the ordering key that a dead letter blocks
-//	'n'                                  number of subscriptions
-//	't' name                             the subscription has a target, see target.go
-//	'm'                                  number of subscriptions with a target
-//	'k' hash of principal and key        idempotency key: position of its first commit, digest
-//	'c'                                  number of idempotency keys
-//	'y' name, 'z' name                   recorded losses, see core/losses_record.go
-//
-// Invariants after every operation:
+// Package rows lists the kinds of rows. These invariants hold after every operation:
 //
 //   - A subscription stores an event in at most one place: a 'p' row, a 'q' block or a 'd' row. Below, "the row
 //     of an event" means its 'p' row or its place in a 'q' block.
@@ -83,10 +73,10 @@
 //     tell a repeated settlement which commit was first. An event without a row is done. `trimmed` begins just
 //     above the generation's first cursor, so a redriven dead letter below it leaves no row when it is done.
 //   - A pin is a row that keeps retention from deleting events. A subscription's pin is at or below every pending
-//     event that still exists. Dead letters and requests pin their own events until they are released (release.go).
-//   - If there are too many dead letters whose events are gone, the oldest are deleted (forget.go).
-//   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (needs.go).
-//     The commit that deletes a needed event announces the loss (losses.go), and records it (losses_record.go).
+//     event that still exists. Dead letters and requests pin their own events until they are released (internal/deliveries/release.go).
+//   - If there are too many dead letters whose events are gone, the oldest are deleted (internal/deliveries/dead_letter_limit.go).
+//   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (retention_needs.go).
+//     The commit that deletes a needed event announces the loss, and records it (internal/deliveries/losses.go).
 //   - A barrier belongs to a dead letter of its generation. Later events of its ordering key stay pending, and the
 //     leader does not deliver them. A redriven dead letter is delivered before them. An operator may also dismiss
 //     the dead letter, but it is never deleted automatically.
@@ -98,15 +88,15 @@
 // Unrecorded requests have no rows. The leader keeps them in memory (lead_unrecorded.go, lead_unrecorded_settle.go).
 // If the leader fails, the caller sends the request to the next leader.
 //
-// All attempts of a run's request share one response, and so do all attempts with one idempotency key (call.go).
-// Purging a request also purges its responses (purge.go).
+// All attempts of a run's request share one response, and so do all attempts with one idempotency key (internal/requests/call.go).
+// Purging a request also purges its responses (internal/purge/responses.go).
 //
 // The subscriptions of links forward requests to other clusters. Claims and withdrawals ensure that such a request
-// takes effect in only one cluster (forward.go, lead_forward.go, lead_local_first.go).
+// takes effect in only one cluster (internal/requests/forward.go, lead_forward.go, lead_forward_local_first.go).
 //
 // Another state machine may take a delivery over, as a tunnel does. The event then counts as done. If the delivery is
 // handed back, the event is pending again and keeps its failed attempts. Its ordering key no longer applies
-// (takeover.go).
+// (internal/deliveries/takeover.go).
 //
 // A fetch is a temporary member that receives one batch of deliveries (lead_fetch.go). The events stay reserved after
 // that member has left. Any caller that has their delivery tokens can extend the reservation.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // A member keeps its events over a change of the leader, whether they have rows or not. An
@@ -47,7 +48,7 @@ func TestClaimsBeyondTheCursor(t *testing.T) {
 	m.gets("1 2 3 4")
 	s.elect()
 	delete(m.held, 1)
-	m.held[3].Token = token{m.held[3].Generation, 1, 3, s.Term, 9}.appendTo(nil) // of no leader before
+	m.held[3].Token = token.Token{Generation: m.held[3].Generation, Attempt: 1, Position: 3, Term: s.Term, Lease: 9}.AppendTo(nil) // of no leader before
 	other := s.join("s", "other", 9)
 	s.rejoin(m, "s", 0)
 	m.loses("3")
@@ -94,8 +95,8 @@ func TestASettlementWithoutAMemberIsComeTo(t *testing.T) {
 	s.elect()
 	m.refused(2, "unavailable")
 	m.acks(2)
-	s.append("a")                                                                                // beyond the events of the leader before
-	m.held[5] = &Delivery{Token: token{m.held[1].Generation, 1, 5, s.Term - 1, 9}.appendTo(nil)} // made up
+	s.append("a")                                                                                                                                  // beyond the events of the leader before
+	m.held[5] = &Delivery{Token: token.Token{Generation: m.held[1].Generation, Attempt: 1, Position: 5, Term: s.Term - 1, Lease: 9}.AppendTo(nil)} // made up
 	m.refused(5, "invalid")
 	s.wait(adoptionTime + checkpointTick)
 	s.expectState("s", "cursor 3; 1;")

@@ -1,7 +1,6 @@
 package router
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -11,7 +10,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/store"
+	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // useBlocks raises the cluster's level.
@@ -22,13 +23,13 @@ func (h *hall) scanned(generation uint64, from, end event.Position) (open, done 
 	h.Helper()
 	v := h.Core.View()
 	defer v.Close()
-	it := viewEvents(v, generation, from, end)
+	it := rows.ViewEvents(v, generation, from, end)
 	defer it.Close()
 	for it.Next() {
-		if it.done {
-			done = append(done, it.position)
+		if it.Done {
+			done = append(done, it.Position)
 		} else {
-			open = append(open, it.position)
+			open = append(open, it.Position)
 		}
 	}
 	if err := it.Err(); err != nil {
@@ -45,13 +46,13 @@ func TestEventsShareRowsUntilAnAttemptFails(t *testing.T) {
 	g := h.subscribe("s", nil)
 	expectRows := func(blocks, own int) {
 		t.Helper()
-		if b, o := h.rows(kindBlock), h.rows(kindPending); b != blocks || o != own {
+		if b, o := h.rows(rows.KindBlock), h.rows(rows.KindPending); b != blocks || o != own {
 			t.Errorf("%d blocks and %d other rows, want %d and %d", b, o, blocks, own)
 		}
 	}
-	const last = 3*blockPositions - 1
+	const last = 3*rows.BlockPositions - 1
 	cursor := event.Position(0)
-	for _, to := range []event.Position{blockPositions - 1, blockPositions, blockPositions + 1, last} {
+	for _, to := range []event.Position{rows.BlockPositions - 1, rows.BlockPositions, rows.BlockPositions + 1, last} {
 		h.advance(g, cursor, to, positionsUpTo(cursor, to)...)
 		cursor = to
 	}
@@ -70,7 +71,7 @@ func TestEventsShareRowsUntilAnAttemptFails(t *testing.T) {
 			t.Errorf("second ack of %d: %q, want %q", p, got, want)
 		}
 	}
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, last, last + 2*keptDone}}))
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: last, To: last + 2*deliveries.KeptDone}}))
 	expectRows(0, 0)
 }
 
@@ -94,7 +95,7 @@ func TestUnsettledEventsWithinBlocksOutliveARestart(t *testing.T) {
 	h.Reopen()
 	h.expectState("s", "cursor 70; 31 32 40(1) 64;")
 	for _, hole := range append(holes, last+1) {
-		h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, last, last}}))
+		h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: last, To: last}}))
 		if first := h.retain(last + 1); uint64(first) != hole {
 			t.Errorf("retention stops at %d, want %d", first, hole)
 		}
@@ -115,7 +116,7 @@ func TestAScanMergesRowsAndBlocksWithinItsBounds(t *testing.T) {
 	h.Must(nak("s", g, 130, "")) // its block is empty now
 	h.Must(ack("s", g, 2))
 	h.Must(ack("s", g, 33))
-	bounds := []event.Position{0, 2, 3, 6, 7, 31, 32, 33, 34, 64, 65, 130, 131, noEnd}
+	bounds := []event.Position{0, 2, 3, 6, 7, 31, 32, 33, 34, 64, 65, 130, 131, rows.NoEnd}
 	for _, from := range bounds {
 		for _, end := range bounds {
 			within := func(list ...event.Position) []event.Position {
@@ -125,22 +126,6 @@ func TestAScanMergesRowsAndBlocksWithinItsBounds(t *testing.T) {
 			if !slices.Equal(open, within(5, 6, 31, 32, 63, 64, 130)) || !slices.Equal(done, within(2, 33)) {
 				t.Errorf("[%d, %d) has the pending events %v and the done events %v", from, end, open, done)
 			}
-		}
-	}
-}
-
-func TestAMalformedBlockIsCorrupt(t *testing.T) {
-	t.Parallel()
-	const value = "12345678"
-	for name, row := range map[string]string{
-		"empty":                "",
-		"no events":            "\x00\x00\x00\x00\x00\x00\x00\x00",
-		"a missing value":      "\x00\x00\x00\x03\x00\x00\x00\x00" + value,
-		"a value too many":     "\x00\x00\x00\x01\x00\x00\x00\x00" + value + value,
-		"a done event missing": "\x00\x00\x00\x01\x00\x00\x00\x02" + value,
-	} {
-		if err := new(block).parse(0, []byte(row)); !errors.Is(err, store.ErrCorrupt) {
-			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // parkAll gives up the events from one position to another.
@@ -26,20 +28,20 @@ func TestForgetDeletesTheOldestDeadLettersWithoutEvents(t *testing.T) {
 	h.parkAll(g, 1, 5)
 	h.advance(other, 0, 5, 1)
 	h.Must(park("other", other, 1, "no"))
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 5, 5}, {other, 5, 5}}))
-	h.lead(ops.Forget, encodeForget(g, 99)) // all have their events
-	if n := h.rows(kindDead); n != 6 {
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: 5, To: 5}, {Generation: other, From: 5, To: 5}}))
+	h.lead(ops.Forget, routerop.EncodeForget(g, 99)) // all have their events
+	if n := h.rows(rows.KindDead); n != 6 {
 		t.Fatalf("%d dead letters, want 6", n)
 	}
-	h.lead(ops.Release, encodeUnpin([]pinned{{other, 1}, {g, 1}, {g, 2}, {g, 3}}))
+	h.lead(ops.Release, routerop.EncodeUnpin([]routerop.Pinned{{ID: other, Position: 1}, {ID: g, Position: 1}, {ID: g, Position: 2}, {ID: g, Position: 3}}))
 	if first := h.retain(5); first != 4 {
 		t.Fatalf("the first is %d", first)
 	}
-	h.lead(ops.Forget, encodeForget(g, 2))
+	h.lead(ops.Forget, routerop.EncodeForget(g, 2))
 	if got := h.state("s"); !strings.HasSuffix(got, "; 3(1) 4(1) 5(1)") {
 		t.Errorf("up to 2: got %q", got)
 	}
-	h.lead(ops.Forget, encodeForget(g, 99))
+	h.lead(ops.Forget, routerop.EncodeForget(g, 99))
 	if got := h.state("s"); !strings.HasSuffix(got, "; 4(1) 5(1)") {
 		t.Errorf("up to 99: got %q", got)
 	}
@@ -57,16 +59,16 @@ func TestADeadLetterThatHoldsItsKeyBackIsNotForgotten(t *testing.T) {
 	h := newHall(t)
 	h.publish(4)
 	g := h.subscribe("s", keeping())
-	h.lead(ops.Advance, encodeAdvance(g, 0, 3, positionsUpTo(0, 3), []uint64{0, 7, 0}))
+	h.lead(ops.Advance, routerop.EncodeAdvance(g, 0, 3, positionsUpTo(0, 3), []uint64{0, 7, 0}))
 	for p := range uint64(3) {
 		h.Must(park("s", g, p+1, "no"))
 	}
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 3, 3}}))
-	h.lead(ops.Release, encodeUnpin([]pinned{{g, 1}, {g, 2}, {g, 3}}))
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: 3, To: 3}}))
+	h.lead(ops.Release, routerop.EncodeUnpin([]routerop.Pinned{{ID: g, Position: 1}, {ID: g, Position: 2}, {ID: g, Position: 3}}))
 	if first := h.retain(5); first != 4 {
 		t.Fatalf("the first is %d", first)
 	}
-	h.lead(ops.Forget, encodeForget(g, 99))
+	h.lead(ops.Forget, routerop.EncodeForget(g, 99))
 	if got := h.state("s"); !strings.HasSuffix(got, "; 2(1)") {
 		t.Errorf("got %q, want 2 alone to stay", got)
 	}
@@ -83,7 +85,7 @@ func TestLeaderForgetsDeadLettersBeyondTheMost(t *testing.T) {
 	k.d.keepGone = 2
 	k.wait(holdFor / 2)
 	h.parkAll(g, 6, 6)
-	if n := h.rows(kindDead); n != 6 {
+	if n := h.rows(rows.KindDead); n != 6 {
 		t.Fatalf("%d dead letters while retention is held, want 6", n)
 	}
 	k.wait(holdFor)

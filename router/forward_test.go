@@ -15,6 +15,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 var (
@@ -243,7 +245,7 @@ func TestNoResponderLosesAgainstAClaim(t *testing.T) {
 	p := s.ask("q", time.Minute)
 	a.claims(p, "")
 	encoded, _ := proto.Marshal(wireEvent("late", event.KindResponse))
-	s.lead(ops.Answer, encodeAnswer(p, 0, encoded))
+	s.lead(ops.Answer, routerop.EncodeAnswer(p, 0, encoded))
 	s.expectResponse(p, "open")
 }
 
@@ -328,7 +330,7 @@ func TestAKeyStandsForTheRequestOrItsWithdrawal(t *testing.T) {
 		t.Error("a client shares the keys of links")
 	}
 	s.pass(2 * time.Hour)
-	if n := s.rows(kindUsed); n != 0 {
+	if n := s.rows(rows.KindUsed); n != 0 {
 		t.Errorf("%d keys are left", n)
 	}
 }

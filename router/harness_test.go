@@ -15,6 +15,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/token"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -153,7 +156,7 @@ func atPosition(p uint64) *edriv1.Start {
 func settleOf(name string, generation, position uint64, verb edriv1.Settle_Verb) *edriv1.Settle {
 	return &edriv1.Settle{
 		Subscription: name, Position: position, Verb: verb,
-		Token: token{generation, 0, event.Position(position), 1, 7}.appendTo(nil),
+		Token: token.Token{Generation: generation, Attempt: 0, Position: event.Position(position), Term: 1, Lease: 7}.AppendTo(nil),
 	}
 }
 
@@ -190,19 +193,19 @@ func (h *hall) subscribe(name string, config *edriv1.SubscriptionConfig) uint64 
 // advance moves a cursor and lets events be pending.
 func (h *hall) advance(generation uint64, from, to event.Position, positions ...event.Position) {
 	h.Helper()
-	h.lead(ops.Advance, encodeAdvance(generation, from, to, positions, nil))
+	h.lead(ops.Advance, routerop.EncodeAdvance(generation, from, to, positions, nil))
 }
 
 func (h *hall) fails(generation uint64, how int, reason string, positions ...event.Position) {
 	h.Helper()
-	h.lead(ops.Fail, encodeFail(generation, positions, reason, how))
+	h.lead(ops.Fail, routerop.EncodeFail(generation, positions, reason, how))
 }
 
 // told returns the notes since the last call.
 func (h *hall) told() string {
 	var list []string
 	for _, n := range h.witness.notes {
-		list = append(list, strings.TrimPrefix(fmt.Sprintf("%T%v", n, n), "router.note"))
+		list = append(list, strings.TrimPrefix(fmt.Sprintf("%T%v", n, n), "note."))
 	}
 	h.witness.notes = nil
 	return strings.Join(list, " ")
@@ -284,7 +287,7 @@ func (h *hall) rows(kind byte) int {
 	h.Helper()
 	v := h.Core.View()
 	defer v.Close()
-	it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
+	it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
 	defer it.Close()
 	n := 0
 	for it.Next() {

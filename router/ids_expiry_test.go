@@ -6,17 +6,19 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func TestTheEffectIDOfAnExpiryFollowsFromItsHashedID(t *testing.T) {
 	v := newStage(t).useIDs().View()
 	defer v.Close()
-	keys, err := newEffectKeys(v)
+	keys, err := effectid.NewKeys(v)
 	if err != nil {
 		t.Fatal(err)
 	}
 	key := func(id string, p event.Position) string {
-		got, err := keys.of(v, recipe{form: formHashed}, &log.Record{Position: p}, &event.Header{Type: []byte("edri.kv.expired"), ID: []byte(id)})
+		got, err := keys.Of(v, rows.Recipe{Form: rows.FormHashed}, &log.Record{Position: p}, &event.Header{Type: []byte("edri.kv.expired"), ID: []byte(id)})
 		if err != nil {
 			t.Fatal(err)
 		}

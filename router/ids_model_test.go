@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // work is a piece of work as the model knows it.
@@ -80,7 +81,7 @@ func (m *idModel) play(steps int) {
 	}
 	m.Do(remove("s"))
 	m.wait(checkpointTick)
-	if n := m.rows(kindForms) + m.rows(kindRecipe); n > 0 {
+	if n := m.rows(rows.KindForms) + m.rows(rows.KindRecipe); n > 0 {
 		m.Errorf("%d rows outlast the subscription", n)
 	}
 }

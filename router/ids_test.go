@@ -14,6 +14,8 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // useIDs raises the level.
@@ -97,12 +99,12 @@ func TestAnUpgradeKeepsTheIDsAndTokensOfEarlierEvents(t *testing.T) {
 	c.acks(1)
 	s.append("a")
 	c.credits(3)
-	if backlog, later := c.key(3), c.key(5); backlog != countedKey(g, 3) || later == countedKey(g, 5) { // 4 announces the dead letter
+	if backlog, later := c.key(3), c.key(5); backlog != effectid.CountedKey(g, 3) || later == effectid.CountedKey(g, 5) { // 4 announces the dead letter
 		t.Errorf("generation %d: got the keys %s and %s", g, backlog, later)
 	}
 	s.Must(seekTo("s", atNow()))
 	s.Must(redriveOf("s"))
-	if got := c.key(2); got != countedKey(g, 2) || len(s.alarms) > 0 {
+	if got := c.key(2); got != effectid.CountedKey(g, 2) || len(s.alarms) > 0 {
 		t.Errorf("the dead letter of generation %d has the key %s; alarms: %v", g, got, s.alarms)
 	}
 }
@@ -205,7 +207,7 @@ func TestAnEventKeepsItsIDWhenItLeavesTheWindow(t *testing.T) {
 func TestOwnEventsHaveOtherIDsInEachRestoredCopy(t *testing.T) {
 	s := newStage(t).useIDs()
 	s.subscribe("s", of("a"))
-	s.subscribe("dead", of(deadType))
+	s.subscribe("dead", of(rows.DeadType))
 	restore := s.backUp(t)
 	seen := map[string]bool{}
 	for n := range byte(2) {

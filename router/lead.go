@@ -13,6 +13,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -109,8 +111,8 @@ func (r *Router) StateMachine() core.StateMachine {
 	return s
 }
 
-func (r *Router) foresee(note any) {
-	if _, ok := note.(noteSubscription); ok {
+func (r *Router) foresee(n any) {
+	if _, ok := n.(note.Subscription); ok {
 		r.changing.Store(true)
 	}
 }
@@ -119,7 +121,7 @@ func (r *Router) observe(index uint64, notes []any) {
 	r.waiting.wake(notes)
 	r.tellChange(notes)
 	r.counts.observe(notes)
-	if slices.ContainsFunc(notes, func(n any) bool { _, ok := n.(noteTarget); return ok }) {
+	if slices.ContainsFunc(notes, func(n any) bool { _, ok := n.(note.Target); return ok }) {
 		r.tellTargets()
 	}
 	if d := r.leading.Load(); d != nil {
@@ -158,7 +160,7 @@ type dispatcher struct {
 	// work lists the subscriptions that may have events to deliver.
 	work []*queue
 	// effectKeys computes effect ids. It is nil until the cluster reaches feature.DeliveryIDs.
-	effectKeys *effectKeys
+	effectKeys *effectid.Keys
 	// This counter numbers the leader's deliveries. The number goes into the token that identifies a delivery.
 	leases uint32
 	// These subscriptions have cursors that are not committed yet. Each tick commits some of the cursors.

@@ -6,6 +6,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/reasons"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 func (r *Router) admits(op uint32) bool {
@@ -32,7 +34,7 @@ func (r *Router) admit(op uint32, body []byte) *event.Error {
 	case op == ops.ClaimRequest:
 		return d.admitClaim(body)
 	}
-	s, err := decodeSettle(body)
+	s, err := routerop.DecodeSettle(body)
 	if err != nil {
 		return event.Errorf(event.CodeInvalid, "settle: %v", err)
 	}
@@ -41,45 +43,45 @@ func (r *Router) admit(op uint32, body []byte) *event.Error {
 
 // admitSettle checks a member's result for a delivery, such as an acknowledgement. It rejects the result if the event
 // has been delivered again since. If the event is not stored as pending yet, admitSettle first proposes to store it.
-func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
-	t, err := tokenOf(s.token, s.position)
+func (d *dispatcher) admitSettle(s *routerop.Settle) *event.Error {
+	t, err := token.ParseFor(s.Token, s.Position)
 	if err != nil {
 		return err
 	}
-	if !d.ofThisEpoch(Held{s.position, s.token}) {
-		return staleToken("the token of position %d is from before a restore, or of another cluster", s.position)
+	if !d.ofThisEpoch(Held{s.Position, s.Token}) {
+		return token.Stale("the token of position %d is from before a restore, or of another cluster", s.Position)
 	}
-	q := d.byGeneration[t.generation]
-	if q == nil || q.Config.Name != string(s.name) {
+	q := d.byGeneration[t.Generation]
+	if q == nil || q.Config.Name != string(s.Name) {
 		return nil // The state machine will reject the operation, unless it repeats an executed commit.
 	}
-	it := q.open[s.position]
+	it := q.open[s.Position]
 	switch {
-	case it == nil && s.position > q.position(d.live):
-		if t.term < d.term && s.position <= q.start {
-			q.claim(s.position, lease{})
+	case it == nil && s.Position > q.position(d.live):
+		if t.Term < d.term && s.Position <= q.start {
+			q.claim(s.Position, lease{})
 			d.enqueue(q)
-			return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", s.position)
+			return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", s.Position)
 		}
-		return event.Errorf(event.CodeInvalid, "position %d was never delivered to subscription %q", s.position, q.Config.Name)
+		return event.Errorf(event.CodeInvalid, "position %d was never delivered to subscription %q", s.Position, q.Config.Name)
 	case it == nil:
 		return nil // The leader does not track the event as unfinished, so the state machine decides the result.
 	case it.state == stateLeased && !it.lease.is(t):
-		return staleToken("position %d is with another member, or delivered once more", s.position)
-	case t.term > d.term:
-		return staleToken("the token is of term %d, this is %d", t.term, d.term)
+		return token.Stale("position %d is with another member, or delivered once more", s.Position)
+	case t.Term > d.term:
+		return token.Stale("the token is of term %d, this is %d", t.Term, d.term)
 	case it.state != stateLeased && it.blocked:
-		return staleToken("position %d waits for another of its key", s.position)
-	case it.state != stateLeased && s.fails() && d.counted(it, t):
-		return staleToken("the lease of position %d is over: its attempt is counted, or it was given back", s.position)
+		return token.Stale("position %d waits for another of its key", s.Position)
+	case it.state != stateLeased && s.Fails() && d.counted(it, t):
+		return token.Stale("the lease of position %d is over: its attempt is counted, or it was given back", s.Position)
 	}
-	if s.verb == verbNak && bytes.HasPrefix(s.reason, []byte(reasons.WorkerLost)) {
+	if s.Verb == routerop.VerbNak && bytes.HasPrefix(s.Reason, []byte(reasons.WorkerLost)) {
 		it.crashed = true
 	}
 	switch it.state {
 	case stateLeased:
 		it.settling = true
-		if s.verb == verbAck && it.lease.member != nil {
+		if s.Verb == routerop.VerbAck && it.lease.member != nil {
 			it.lease.member.answered()
 		}
 	case stateFailing, stateWaiting:
@@ -88,7 +90,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 		// is being committed.
 		d.holdBriefly(q, it, t)
 	}
-	if s.position > q.proposed {
+	if s.Position > q.proposed {
 		d.advance(q)
 	}
 	return nil
@@ -99,28 +101,28 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 //
 // If an earlier leader made the delivery, the attempt number in its token decides. If the token has no attempt number,
 // any recorded failure is taken to be this failure. A new leader counts interrupted deliveries anyway.
-func (d *dispatcher) counted(it *item, t token) bool {
+func (d *dispatcher) counted(it *item, t token.Token) bool {
 	switch it.state {
 	case stateReady, stateAside, stateUncovered, stateSuspect:
-		return t.term == d.term || t.isCounted(it.attempts) || t.attempt == 0 && it.attempts > 0
+		return t.Term == d.term || t.IsCounted(it.attempts) || t.Attempt == 0 && it.attempts > 0
 	}
 	return true
 }
 
 // admitRequest refuses a request if its caller waits for a response and no subscription would receive it.
 func (d *dispatcher) admitRequest(body []byte) *event.Error {
-	s, err := decodeSend(body)
+	s, err := routerop.DecodeSend(body)
 	if err != nil {
 		return event.Errorf(event.CodeInvalid, "send_request: %v", err)
 	}
-	if !s.call {
+	if !s.Call {
 		return nil
 	}
-	h, err := event.ScanHeader(s.event)
+	h, err := event.ScanHeader(s.Event)
 	if err != nil {
 		return event.Errorf(event.CodeInvalid, "send_request: %v", err)
 	}
-	stream := s.stream
+	stream := s.Stream
 	if len(stream) == 0 {
 		stream = h.DefaultStream()
 	}

@@ -8,6 +8,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/router/internal/note"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // answerType is the event type of the error response that a caller gets if a subscription stops retrying its request.
@@ -49,7 +52,7 @@ func (a *answering) lookAtAll() {
 
 // loadUnanswered loads the requests that became dead letters under an earlier leader, and still need an error response.
 func (d *dispatcher) loadUnanswered(v *core.View) error {
-	it := v.Scan(machineName, []byte{kindUnanswered}, []byte{kindUnanswered + 1}, false)
+	it := v.Scan(rows.Table, []byte{rows.KindUnanswered}, []byte{rows.KindUnanswered + 1}, false)
 	defer it.Close()
 	for it.Next() {
 		r := wire.ReadRow(it.Key()[1:])
@@ -82,7 +85,7 @@ func (d *dispatcher) answerSome() (more bool, err error) {
 // answer proposes the error response to a request that became a dead letter. It does nothing while another subscription
 // may still answer the request.
 func (d *dispatcher) answer(v *core.View, p event.Position) error {
-	row, err := v.Get(machineName, unansweredKey(p))
+	row, err := v.Get(rows.Table, rows.UnansweredKey(p))
 	if err != nil {
 		return err
 	}
@@ -90,11 +93,11 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 		delete(d.answering.open, p)
 		return nil
 	}
-	u, err := parseUnanswered(row)
+	u, err := rows.ParseUnanswered(row)
 	if err != nil {
 		return err
 	}
-	if u.id == 0 {
+	if u.ID == 0 {
 		body, err := CloseAttempt(v, p, d.node.Now())
 		if body != nil && err == nil {
 			d.proposeAnswer(p, ops.CloseAttempt, body)
@@ -120,18 +123,18 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 		return err // The deadline's timer ends the request.
 	}
 	for q := range d.matcher.matching(&h, rec.Stream, rec.Stamp) {
-		if q.Linked && q.ID != u.id && d.linksAreDone(u.id, &rec, &h, &r.claims) {
+		if q.Linked && q.ID != u.ID && d.linksAreDone(u.ID, &rec, &h, &r.claims) {
 			continue
 		}
 		if q.open[p] != nil || p > q.position(d.live) {
 			return nil
 		}
 	}
-	e, err := d.givenUpEvent(v, u.id, p, &h)
+	e, err := d.givenUpEvent(v, u.ID, p, &h)
 	if err != nil {
 		return err
 	}
-	d.proposeAnswer(p, ops.Answer, encodeAnswer(p, u.id, event.AppendEvent(nil, &e)))
+	d.proposeAnswer(p, ops.Answer, routerop.EncodeAnswer(p, u.ID, event.AppendEvent(nil, &e)))
 	return nil
 }
 
@@ -145,12 +148,12 @@ func (d *dispatcher) proposeAnswer(p event.Position, op uint32, body []byte) {
 
 // supersede runs when one attempt of a retried request has been answered. It tells the members that work on the other
 // attempts to stop, and skips these attempts.
-func (d *dispatcher) supersede(n noteSuperseded) {
-	q := d.byGeneration[n.generation]
+func (d *dispatcher) supersede(n note.Superseded) {
+	q := d.byGeneration[n.Generation]
 	if q == nil {
 		return
 	}
-	for _, p := range n.attempts {
+	for _, p := range n.Attempts {
 		if it := q.open[p]; it != nil && it.state == stateLeased {
 			q.revoke(it)
 			d.skip(q, it)
@@ -160,13 +163,13 @@ func (d *dispatcher) supersede(n noteSuperseded) {
 
 // givenUpEvent builds the error response to a request that a subscription has stopped retrying.
 func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
-	row, err := v.Get(machineName, eventKey(kindDead, id, p))
+	row, err := v.Get(rows.Table, rows.EventKey(rows.KindDead, id, p))
 	if err != nil {
 		return event.Event{}, err
 	}
-	var letter dead // It stays zero if the dead letter was deleted, for example with its subscription.
+	var letter rows.Dead // It stays zero if the dead letter was deleted, for example with its subscription.
 	if row != nil {
-		if letter, err = parseDead(row); err != nil {
+		if letter, err = rows.ParseDead(row); err != nil {
 			return event.Event{}, err
 		}
 	}
@@ -176,10 +179,10 @@ func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *
 			name = q.Config.Name
 		}
 	}
-	if failed := letter.failures.all(); len(failed) > 0 {
-		detail = fmt.Sprintf("attempt %d: %s", len(failed), cmp.Or(failed[len(failed)-1].reason, "no reason was given"))
+	if failed := letter.Failures.All(); len(failed) > 0 {
+		detail = fmt.Sprintf("attempt %d: %s", len(failed), cmp.Or(failed[len(failed)-1].Reason, "no reason was given"))
 	}
-	return problemOf(h, answerID(id, letter.generation, p), name, detail), nil
+	return problemOf(h, answerID(id, letter.Generation, p), name, detail), nil
 }
 
 // problemOf builds the error response that says why a subscription has stopped retrying a request.

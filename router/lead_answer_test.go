@@ -8,6 +8,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // ask sends a request whose handlers have so long.
@@ -45,7 +47,7 @@ func TestCallerHearsThatItsRequestWasGivenUp(t *testing.T) {
 		t.Errorf("response\n%s, want\n%s", got, want)
 	}
 	s.expectState("clerks", "cursor 1;; 1(1)")
-	if n := s.rows(kindUnanswered); n != 0 {
+	if n := s.rows(rows.KindUnanswered); n != 0 {
 		t.Errorf("%d requests are kept as not answered", n)
 	}
 	// Brought back it has no effect: its caller was told that it has none.
@@ -123,7 +125,7 @@ func TestCallerHearsItFromTheNextLeader(t *testing.T) {
 	s.answered(p, "answered[3]")
 	// An entry of the leader before that is committed after all has no effect.
 	e := wireEvent("other", event.KindResponse)
-	s.lead(ops.Answer, encodeAnswer(p, 1, []byte(e.String())))
+	s.lead(ops.Answer, routerop.EncodeAnswer(p, 1, []byte(e.String())))
 	s.answered(p, "answered[3]")
 }
 
@@ -159,7 +161,7 @@ func TestGivenUpRequestExpires(t *testing.T) {
 	c.says(p, edriv1.Settle_PARK)
 	s.wait(2 * time.Second)
 	s.answered(p, "expired[]")
-	if n := s.rows(kindUnanswered); n != 0 || len(s.d.answering.open) != 0 {
+	if n := s.rows(rows.KindUnanswered); n != 0 || len(s.d.answering.open) != 0 {
 		t.Errorf("%d rows and %d in memory are left", n, len(s.d.answering.open))
 	}
 }
@@ -172,7 +174,7 @@ func TestGivenUpWithATakenID(t *testing.T) {
 	c := s.join("clerks", "c", 10)
 	p := s.ask("q", time.Second)
 	s.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: &edriv1.CloudEvent{
-		Id: answerID(g, g, p), Source: deadSource, SpecVersion: "1.0", Type: "x",
+		Id: answerID(g, g, p), Source: rows.DeadSource, SpecVersion: "1.0", Type: "x",
 	}}}})
 	c.says(p, edriv1.Settle_PARK)
 	s.answered(p, "open[]")

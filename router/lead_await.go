@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/note"
 )
 
 // waiting holds the callers on this node that wait until a request is answered or expires. They wake when this node
@@ -22,11 +23,11 @@ func (w *waiting) wake(notes []any) {
 		return
 	}
 	for _, n := range notes {
-		if n, ok := n.(noteRequest); ok {
-			for _, c := range w.at[n.position] {
+		if n, ok := n.(note.Request); ok {
+			for _, c := range w.at[n.Position] {
 				close(c)
 			}
-			delete(w.at, n.position)
+			delete(w.at, n.Position)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 const (
@@ -61,7 +63,7 @@ func (r *Router) BacklogOf(v *core.View, name string, limit int) (Backlog, error
 // countMatching counts the matching events beyond the cursor. It stops at a maximum number of matches (most) or of
 // examined events (look).
 func countMatching(v *core.View, s *Subscription, most, look int) (count int, more bool, err error) {
-	query := queryOf(&s.Config)
+	query := subconfig.Query(&s.Config)
 	query.From = max(s.Cursor+1, v.Journal().Begin(query))
 	if query.From > v.Mark.Last {
 		return 0, false, nil
@@ -85,16 +87,16 @@ func countMatching(v *core.View, s *Subscription, most, look int) (count int, mo
 
 // firstPending returns the oldest pending events of a subscription.
 func firstPending(v *core.View, generation uint64, limit int) (list []PendingEvent, err error) {
-	it := viewEvents(v, generation, 0, noEnd)
+	it := rows.ViewEvents(v, generation, 0, rows.NoEnd)
 	defer it.Close()
 	for len(list) < limit && it.Next() {
-		if it.done {
+		if it.Done {
 			continue
 		}
-		e := PendingEvent{Position: it.position, Attempts: it.failures.count, Due: it.due}
-		if all := it.failures.all(); len(all) > 0 {
+		e := PendingEvent{Position: it.Position, Attempts: it.Failures.Count, Due: it.Due}
+		if all := it.Failures.All(); len(all) > 0 {
 			last := all[len(all)-1]
-			e.Last = Attempt{Stamp: last.stamp, Reason: last.reason}
+			e.Last = Attempt{Stamp: last.Stamp, Reason: last.Reason}
 		}
 		list = append(list, e)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // heldAlarm, followed by a subscription's name, is the subject of the alarm about events that wait behind dead
@@ -22,14 +23,14 @@ func (q *queue) loadBarriers(v *core.View) error {
 		}
 		return nil
 	}
-	it := v.Scan(machineName, eventKey(kindBarrier, q.Generation, 0), eventsEnd(kindBarrier, q.Generation), false)
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindBarrier, q.Generation, 0), rows.EventsEnd(rows.KindBarrier, q.Generation), false)
 	defer it.Close()
 	for it.Next() {
-		key, err := parseBarrier(it.Value())
+		key, err := rows.ParseBarrier(it.Value())
 		if err != nil {
 			return err
 		}
-		q.addBarrier(positionOf(it.Key()), key)
+		q.addBarrier(rows.PositionOf(it.Key()), key)
 	}
 	return it.Err()
 }

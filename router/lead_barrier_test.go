@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // keeping is a subscription that gives an event up at the first failure, and holds its key back.
@@ -80,7 +81,7 @@ func TestADeadLetterHoldsTheLaterEventsOfItsKeyBack(t *testing.T) {
 	s.run()
 	m.gets("7")
 	m.acks(7)
-	if n := s.rows(kindBarrier) + s.rows(kindDead); n != 0 {
+	if n := s.rows(rows.KindBarrier) + s.rows(rows.KindDead); n != 0 {
 		t.Errorf("%d rows of dead letters are left", n)
 	}
 }
@@ -115,7 +116,7 @@ func TestToContinueLetsTheHeldEventsGo(t *testing.T) {
 	s.Must(seekTo("s", atFirst()))
 	s.wait(time.Second)
 	m.gets("1")
-	if n := s.rows(kindBarrier); n != 0 {
+	if n := s.rows(rows.KindBarrier); n != 0 {
 		t.Errorf("%d barriers are left, want none", n)
 	}
 }

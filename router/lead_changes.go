@@ -1,6 +1,10 @@
 package router
 
-import "github.com/edri-io/edri/internal/forward"
+import (
+	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/router/internal/note"
+)
 
 // NextChange returns a value that signals when this node next applies a change to any subscription. Call it before you
 // read the subscriptions, so that you miss no change. Installing a Raft snapshot also counts as a change, with Stamp 0.
@@ -18,8 +22,8 @@ func (r *Router) tellChange(notes []any) {
 		return
 	}
 	for _, n := range notes {
-		if n, ok := n.(noteSubscription); ok {
-			r.endChange(n.stamp)
+		if n, ok := n.(note.Subscription); ok {
+			r.endChange(n.Stamp)
 			return
 		}
 	}
@@ -30,4 +34,12 @@ func (r *Router) endChange(stamp int64) {
 		c.Stamp = stamp
 		close(c.Done)
 	}
+}
+
+// TargetsChanged returns a channel that receives a value when the result of Targets may have changed. Only one
+// goroutine may receive from it.
+func (r *Router) TargetsChanged() <-chan struct{} { return r.targets }
+
+func (r *Router) tellTargets() {
+	wakeup.Send(r.targets)
 }

@@ -5,12 +5,13 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
 )
 
 // advance proposes to move the subscription's cursor as far as the leader has scanned, and to store the matched events
 // as pending. Operations that are enqueued afterwards may acknowledge these events.
 //
-// The events are stored once the state machine sends noteAdvanced. If one such proposal is rejected, the later
+// The events are stored once the state machine sends note.Advanced. If one such proposal is rejected, the later
 // proposals have no effect either, and the leader repeats them all.
 func (d *dispatcher) advance(q *queue) {
 	to := q.position(d.live)
@@ -41,7 +42,7 @@ func (q *queue) encodeFresh(to event.Position) []byte {
 			keys = append(keys, it.key)
 		}
 	}
-	return encodeAdvance(q.Generation, q.proposed, to, list, keys)
+	return routerop.EncodeAdvance(q.Generation, q.proposed, to, list, keys)
 }
 
 // advanceEnded checks whether a proposed move of the cursor took effect. It runs after the dispatcher has processed the
@@ -104,7 +105,7 @@ func (d *dispatcher) checkpoint() {
 	n := min(len(d.unwritten), max(maxMoves, len(d.queues)/int(checkpointTick/leaseTick)+1))
 	some := d.unwritten[:n]
 	d.unwritten = d.unwritten[n:]
-	var moves []move
+	var moves []routerop.Move
 	for _, q := range some {
 		if d.byGeneration[q.Generation] != q {
 			continue
@@ -114,7 +115,7 @@ func (d *dispatcher) checkpoint() {
 		case len(q.fresh) > 0:
 			d.advance(q)
 		case to > q.proposed, q.committed > q.pinned:
-			moves = append(moves, move{q.Generation, q.proposed, to})
+			moves = append(moves, routerop.Move{Generation: q.Generation, From: q.proposed, To: to})
 			q.proposed, q.pinned = max(q.proposed, to), to
 		}
 		if len(moves) == maxMoves {
@@ -131,16 +132,16 @@ func (d *dispatcher) checkpoint() {
 // dispatcher.checkpoint goes through the waiting subscriptions.
 const maxMoves = 200
 
-func (d *dispatcher) moveCursors(moves []move) {
+func (d *dispatcher) moveCursors(moves []routerop.Move) {
 	chains := make([]uint64, len(moves))
 	for i, m := range moves {
-		chains[i] = d.byGeneration[m.generation].chain
+		chains[i] = d.byGeneration[m.Generation].chain
 	}
-	d.node.Enqueue(ops.Checkpoint, encodeCheckpoint(moves), func(err *event.Error) {
+	d.node.Enqueue(ops.Checkpoint, routerop.EncodeCheckpoint(moves), func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: func() {
 			for i, m := range moves {
-				if q := d.byGeneration[m.generation]; q != nil {
-					d.advanceEnded(q, chains[i], m.to)
+				if q := d.byGeneration[m.Generation]; q != nil {
+					d.advanceEnded(q, chains[i], m.To)
 				}
 			}
 		}})

@@ -3,6 +3,8 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // Info is the status of a subscription.
@@ -91,39 +93,39 @@ func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 		return info, err
 	}
 	h, err := event.ScanHeader(rec.Event)
-	info.OldestStamp, info.BlockingKey = rec.Stamp, string(parseOrderKey(s.Config.OrderingKey).of(&rec, &h))
+	info.OldestStamp, info.BlockingKey = rec.Stamp, string(subconfig.ParseOrderKey(s.Config.OrderingKey).Of(&rec, &h))
 	return info, err
 }
 
 func (i *Info) addPending(v *core.View) error {
-	it := viewEvents(v, i.Generation, 0, noEnd)
+	it := rows.ViewEvents(v, i.Generation, 0, rows.NoEnd)
 	defer it.Close()
 	for it.Next() {
-		if it.done {
+		if it.Done {
 			continue
 		}
 		i.Pending++
 		if i.Pending == 1 {
-			i.Oldest = it.position
+			i.Oldest = it.Position
 		}
-		i.addFailures(it.position, it.failures)
+		i.addFailures(it.Position, it.Failures)
 	}
 	return it.Err()
 }
 
 func (i *Info) addLastDead(v *core.View) error {
-	it := v.Scan(machineName, eventKey(kindDead, i.ID, 0), eventsEnd(kindDead, i.ID), true)
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, i.ID, 0), rows.EventsEnd(rows.KindDead, i.ID), true)
 	defer it.Close()
 	if !it.Next() {
 		return it.Err()
 	}
-	d, err := parseDead(it.Value())
-	i.addFailures(positionOf(it.Key()), d.failures)
+	d, err := rows.ParseDead(it.Value())
+	i.addFailures(rows.PositionOf(it.Key()), d.Failures)
 	return err
 }
 
-func (i *Info) addFailures(p event.Position, f failures) {
-	if stamp, reason := f.last(); f.count > 0 && stamp >= i.LastFailure.Stamp {
+func (i *Info) addFailures(p event.Position, f rows.Failures) {
+	if stamp, reason := f.Last(); f.Count > 0 && stamp >= i.LastFailure.Stamp {
 		i.LastFailure, i.LastFailed = Attempt{stamp, string(reason)}, p
 	}
 }

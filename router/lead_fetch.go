@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 const (
@@ -233,7 +234,7 @@ func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held
 // renew extends a member's time for a delivery, and reports whether it could. Unlike dispatcher.adopt, it does not
 // revive a delivery that has ended, because a client's calls may arrive out of order.
 func (d *dispatcher) renew(m *Member, h Held) bool {
-	t, err := tokenOf(h.Token, h.Position)
+	t, err := token.ParseFor(h.Token, h.Position)
 	if it := m.queue.open[h.Position]; err != nil || it != nil && it.state != stateLeased && d.counted(it, t) {
 		return false
 	}

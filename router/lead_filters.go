@@ -11,6 +11,9 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // After a filter change, the leader counts the events that the old filter selects and the new filter skips. It counts
@@ -31,38 +34,34 @@ const (
 // filterChange tracks a replaced filter of a subscription, and the events that were skipped because of the change. Only
 // the dispatcher's goroutine uses it.
 type filterChange struct {
-	oldFilter
+	rows.OldFilter
 	was Subscription
 
 	wantedBy *Member // a member that expects the old filter, or nil
 	wanted   int64   // when a member last expected the filter, or when it was loaded
 
-	written          skipTally      // the count of skipped events that the leader last proposed to save
+	written          rows.SkipTally // the count of skipped events that the leader last proposed to save
 	writing          bool           // true while a proposal to save the count is in flight
 	firstUnannounced event.Position // the first skipped event that has not been reported yet, or 0
 	announced        int64          // when the leader last proposed to report newly skipped events
 }
 
-func viewOldFilters(v *core.View, generation uint64) ([]oldFilter, error) {
-	return readOldFilters(v.Scan(machineName, numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
-}
-
 // loadChanges loads the replaced filters of a subscription, and returns the filters that this leader did not know yet.
 func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange, _ error) {
-	rows, err := viewOldFilters(v, q.Generation)
+	rows, err := rows.ViewOldFilters(v, q.Generation)
 	if err != nil {
 		return nil, err
 	}
 	known := d.changes[q]
 	delete(d.changes, q)
 	for _, row := range rows {
-		if i := slices.IndexFunc(known, func(c *filterChange) bool { return c.stamp == row.stamp }); i >= 0 {
-			known[i].byStart = row.byStart
+		if i := slices.IndexFunc(known, func(c *filterChange) bool { return c.Stamp == row.Stamp }); i >= 0 {
+			known[i].ByStart = row.ByStart
 			d.changes[q] = append(d.changes[q], known[i])
 			continue
 		}
-		c := &filterChange{oldFilter: row, written: row.skipTally, wanted: d.node.Now()}
-		if err := c.was.configure(q.Config.Name, row.config, q.meaning); err != nil {
+		c := &filterChange{OldFilter: row, written: row.SkipTally, wanted: d.node.Now()}
+		if err := c.was.configure(q.Config.Name, row.Config, q.meaning); err != nil {
 			return nil, err
 		}
 		d.changes[q] = append(d.changes[q], c)
@@ -78,17 +77,17 @@ func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 	for _, c := range added {
 		// Commit the cursor, or the next leader would apply the new filter to events that are already delivered.
 		d.advance(q)
-		c.passed = max(c.passed, q.matched)
-		c.counted = c.passed
+		c.Passed = max(c.Passed, q.matched)
+		c.Counted = c.Passed
 		earlier := d.changes[q][:slices.Index(d.changes[q], c)]
 		var connected int
-		c.programs, connected = q.programsBefore(c, earlier)
+		c.Programs, connected = q.programsBefore(c, earlier)
 		if connected > 0 {
 			d.logger.Warn("a program's start changed the filter of a subscription while members with the earlier filter run",
 				"subscription", q.Config.Name, "members", connected, "by", q.Actor)
 		}
 		if q.mayLackPrograms(c, earlier) {
-			c.programs = append(c.programs, anyProgram)
+			c.Programs = append(c.Programs, rows.AnyProgram)
 		}
 		d.writeTally(q, c, false)
 	}
@@ -108,7 +107,7 @@ func (d *dispatcher) tickChanges(now int64) {
 		for i, c := range changes {
 			c.wantedBy = q.memberExpecting(c, now)
 			if c.wantedBy != nil {
-				c.wanted, c.through = now, v.Mark.Last
+				c.wanted, c.Through = now, v.Mark.Last
 			}
 			switch {
 			case c.writing:
@@ -126,27 +125,27 @@ func (d *dispatcher) tickChanges(now int64) {
 
 func (c *filterChange) isDue(now int64) bool {
 	switch {
-	case c.counted < c.end:
+	case c.Counted < c.End:
 		return false // Count the whole backlog first, so that it is announced as one number.
 	case c.firstUnannounced != 0:
-		return c.announced == 0 || c.wantedBy == nil && c.counted >= c.through || now-c.announced >= int64(tallyEvery)
+		return c.announced == 0 || c.wantedBy == nil && c.Counted >= c.Through || now-c.announced >= int64(tallyEvery)
 	}
-	return c.written.counted < c.end || c.counted-c.written.counted >= maxUnwritten || c.wantedBy == nil && c.through > c.written.through
+	return c.written.Counted < c.End || c.Counted-c.written.Counted >= maxUnwritten || c.wantedBy == nil && c.Through > c.written.Through
 }
 
 func (c *filterChange) isOver(now int64) bool {
-	return c.counted >= c.through && now-c.wanted >= int64(wantedFor) && !c.alarms(now)
+	return c.Counted >= c.Through && now-c.wanted >= int64(wantedFor) && !c.alarms(now)
 }
 
 func (d *dispatcher) writeTally(q *queue, c *filterChange, closes bool) {
-	o := tallyOp{generation: q.Generation, stamp: c.stamp, from: c.firstUnannounced, closes: closes, skipTally: c.skipTally}
+	o := routerop.Tally{Generation: q.Generation, Stamp: c.Stamp, From: c.firstUnannounced, Closes: closes, SkipTally: c.SkipTally}
 	if c.firstUnannounced != 0 {
 		c.announced = d.node.Now()
-		d.logger.Warn("a changed filter skips events", "subscription", q.Config.Name, "events", c.events-c.written.events,
-			"from", uint64(c.firstUnannounced), "to", uint64(c.last))
+		d.logger.Warn("a changed filter skips events", "subscription", q.Config.Name, "events", c.Events-c.written.Events,
+			"from", uint64(c.firstUnannounced), "to", uint64(c.Last))
 	}
-	c.written, c.writing, c.firstUnannounced = c.skipTally, true, 0
-	d.proposeTally(c, o.encode())
+	c.written, c.writing, c.firstUnannounced = c.SkipTally, true, 0
+	d.proposeTally(c, o.Encode())
 }
 
 // proposeTally proposes to save a count of skipped events, and retries until the operation is known to be applied.
@@ -173,8 +172,8 @@ func (d *dispatcher) countSkipped() (more bool, err error) {
 	for i, c := range d.changes[q] {
 		// An event that is newer than the filter change counts as skipped only once the subscription has passed it.
 		// Until then, someone may restore the old filter.
-		to := min(c.through, max(c.end, q.position(d.live)))
-		if c.counted < to {
+		to := min(c.Through, max(c.End, q.position(d.live)))
+		if c.Counted < to {
 			d.counting = append(d.counting, q)
 			return true, d.countBatch(q, c, d.changes[q][i+1:], to)
 		}
@@ -185,10 +184,10 @@ func (d *dispatcher) countSkipped() (more bool, err error) {
 func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange, to event.Position) error {
 	v := d.node.View()
 	defer v.Close()
-	query := queryOf(&c.was.Config)
-	query.From, query.To = max(c.counted+1, v.Journal().Begin(query)), to
+	query := subconfig.Query(&c.was.Config)
+	query.From, query.To = max(c.Counted+1, v.Journal().Begin(query)), to
 	if query.From > query.To {
-		c.counted = to
+		c.Counted = to
 		return nil
 	}
 	r := v.Journal().Read(query)
@@ -201,17 +200,17 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 			return fmt.Errorf("count the events that %q skips: %w", q.Config.Name, err)
 		}
 		if skipped {
-			c.events++
-			c.first, c.firstUnannounced = cmp.Or(c.first, rec.Position), cmp.Or(c.firstUnannounced, rec.Position)
-			c.last, c.found = rec.Position, d.node.Now()
+			c.Events++
+			c.First, c.firstUnannounced = cmp.Or(c.First, rec.Position), cmp.Or(c.firstUnannounced, rec.Position)
+			c.Last, c.Found = rec.Position, d.node.Now()
 		}
-		c.counted = rec.Position
+		c.Counted = rec.Position
 		if looked == batchLooked || cache.Work() >= batchExamined {
 			return nil
 		}
 	}
 	if r.Err() == nil {
-		c.counted = to
+		c.Counted = to
 	}
 	return ignoreCompacted(r.Err())
 }
@@ -227,10 +226,10 @@ func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, c
 	for _, next := range later {
 		selected := matches(&next.was, &h, rec.Stream, rec.Stamp, cache)
 		switch {
-		case rec.Position <= next.passed:
+		case rec.Position <= next.Passed:
 			// This later filter was in effect when the subscription's cursor reached the event.
 			return !selected, nil
-		case rec.Position <= next.through && selected:
+		case rec.Position <= next.Through && selected:
 			return false, nil
 		}
 	}

@@ -14,7 +14,7 @@ import (
 const filterAlarm = "filter of " // The subscription's name follows this prefix.
 
 func (c *filterChange) alarms(now int64) bool {
-	return c.events > 0 && now-c.found < int64(skippedFor)
+	return c.Events > 0 && now-c.Found < int64(skippedFor)
 }
 
 // checkFilterChanges raises an alarm for each subscription whose changed filter skips events.
@@ -49,17 +49,17 @@ type skipSum struct {
 // expects a replaced filter, or nil. Filters that have been restored do not count for that second result.
 func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, expecting *Member) {
 	for _, c := range changes {
-		back, last := q.isBackAt(c), c.last
+		back, last := q.isBackAt(c), c.Last
 		if back {
 			// The old filter was restored at this position, so later events are not skipped.
-			last = min(last, changes[len(changes)-1].passed)
+			last = min(last, changes[len(changes)-1].Passed)
 		}
-		if !c.alarms(now) || last < c.first {
+		if !c.alarms(now) || last < c.First {
 			continue
 		}
-		sum.atMost = sum.atMost || last < c.last
-		sum.events += c.events
-		sum.first, sum.last = min(cmp.Or(sum.first, c.first), c.first), max(sum.last, last)
+		sum.atMost = sum.atMost || last < c.Last
+		sum.events += c.Events
+		sum.first, sum.last = min(cmp.Or(sum.first, c.First), c.First), max(sum.last, last)
 		if !back {
 			expecting = cmp.Or(expecting, c.wantedBy)
 		}

@@ -10,6 +10,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 var paidOrRefunded = &edriv1.SubscriptionConfig{Filter: `{"any":[{"exact":{"type":"paid"}},{"exact":{"type":"refunded"}}]}`}
@@ -145,7 +147,7 @@ func TestEachKindOfFilterTellsHowManyWaitingEventsItDrops(t *testing.T) {
 			s.wantNotices(`"events":` + c.events)
 			s.pass(skippedFor)
 			s.wantAlarm("")
-			if n := s.rows(kindOldFilter) + len(s.d.changes); n != 0 {
+			if n := s.rows(rows.KindOldFilter) + len(s.d.changes); n != 0 {
 				t.Errorf("%d old filters are left", n)
 			}
 		})
@@ -173,7 +175,7 @@ func TestDroppedEventsAreToldOnceDespiteLostLeadersAndAnswers(t *testing.T) {
 	s.wantNotices(`"events":2`)
 	s.Must(remove("s"))
 	s.wantAlarm("")
-	if n := s.rows(kindOldFilter); n != 0 {
+	if n := s.rows(rows.KindOldFilter); n != 0 {
 		t.Errorf("%d old filters are left", n)
 	}
 }
@@ -212,12 +214,12 @@ func TestOldFiltersNeedTheFeatureLevelAndHaveABound(t *testing.T) {
 	h.subscribe("s", of("a"))
 	for i, level := range []uint32{feature.Where, feature.FilterLosses} {
 		h.Apply(core.FeatureCommit(level, 0))
-		for range maxOldFilters {
+		for range deliveries.MaxOldFilters {
 			h.Must(update("s", of("b")))
 			h.publish(1)
 			h.Must(update("s", of("a")))
 		}
-		if got := h.rows(kindOldFilter); got != i*maxOldFilters {
+		if got := h.rows(rows.KindOldFilter); got != i*deliveries.MaxOldFilters {
 			t.Errorf("level %d keeps %d old filters", level, got)
 		}
 	}

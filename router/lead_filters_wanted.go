@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // A program may change a subscription's filter at startup, while other programs still rely on the old filter. Members
@@ -60,29 +61,29 @@ func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 	}
 	v := d.node.View()
 	defer v.Close()
-	rows, err := viewOldFilters(v, q.Generation)
+	rows, err := rows.ViewOldFilters(v, q.Generation)
 	if len(rows) == 0 {
 		return 0, err
 	}
-	return rows[len(rows)-1].stamp, nil
+	return rows[len(rows)-1].Stamp, nil
 }
 
 // programsBefore returns the programs that were members before another program changed the filter at startup. It also
 // returns how many of these members are still connected.
 func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (programs []uint64, connected int) {
-	if !c.byStart || !q.Config.Target.IsZero() {
+	if !c.ByStart || !q.Config.Target.IsZero() {
 		// If the subscription has a target, such as a push URL, its members are the nodes. They always use the current
 		// filter.
 		return nil, 0
 	}
 	for m := range q.consumers {
-		if m.joinedAfter < c.stamp && !q.hasFilterOf(m.program, earlier) {
+		if m.joinedAfter < c.Stamp && !q.hasFilterOf(m.program, earlier) {
 			programs = append(programs, m.program)
 		}
 	}
 	connected = len(programs)
 	for _, a := range q.absent {
-		if a.joinedAfter < c.stamp && !q.hasFilterOf(a.program, earlier) {
+		if a.joinedAfter < c.Stamp && !q.hasFilterOf(a.program, earlier) {
 			programs = append(programs, a.program)
 		}
 	}
@@ -98,7 +99,7 @@ func (q *queue) hasFilterOf(program uint64, earlier []*filterChange) bool {
 		if c.names(program) {
 			return program != fetchers && q.isBackAt(c)
 		}
-		if c.names(anyProgram) {
+		if c.names(rows.AnyProgram) {
 			break
 		}
 	}
@@ -109,18 +110,18 @@ func (q *queue) hasFilterOf(program uint64, earlier []*filterChange) bool {
 // This is possible just after an election. It is also possible if another program had just changed the filter at
 // startup, and no member has joined since.
 func (q *queue) mayLackPrograms(c *filterChange, earlier []*filterChange) bool {
-	if c.stamp < q.rejoinUntil {
+	if c.Stamp < q.rejoinUntil {
 		return true
 	}
 	if len(earlier) == 0 {
 		return false
 	}
 	last := earlier[len(earlier)-1]
-	return last.byStart && q.lastJoin < last.stamp && c.stamp-last.stamp < int64(returnTime)
+	return last.ByStart && q.lastJoin < last.Stamp && c.Stamp-last.Stamp < int64(returnTime)
 }
 
 func (c *filterChange) names(program uint64) bool {
-	_, found := slices.BinarySearch(c.programs, program)
+	_, found := slices.BinarySearch(c.Programs, program)
 	return found
 }
 
@@ -152,12 +153,12 @@ func (q *queue) consumers(yield func(*Member) bool) {
 // memberExpecting returns a member that expects an old filter, or nil. If it cannot tell which member, it returns an
 // unnamed placeholder.
 func (q *queue) memberExpecting(c *filterChange, now int64) *Member {
-	if !c.byStart {
+	if !c.ByStart {
 		return nil
 	}
 	kept := exactTypes(nil, &q.Config.Filter)
 	removed := slices.DeleteFunc(exactTypes(nil, &c.was.Config.Filter), func(typ string) bool { return slices.Contains(kept, typ) })
-	recent := now-c.stamp < int64(wantedFor)
+	recent := now-c.Stamp < int64(wantedFor)
 	for m := range q.consumers {
 		if c.names(m.program) && (m.program != fetchers || recent) {
 			return m
@@ -166,7 +167,7 @@ func (q *queue) memberExpecting(c *filterChange, now int64) *Member {
 			return m
 		}
 	}
-	if recent && c.names(anyProgram) && len(q.members) > 0 && q.Config.Target.IsZero() {
+	if recent && c.names(rows.AnyProgram) && len(q.members) > 0 && q.Config.Target.IsZero() {
 		return &Member{}
 	}
 	return nil

@@ -11,6 +11,9 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // Each member of a link's subscription forwards requests to one cluster. The leader's choice of a member depends on the
@@ -45,15 +48,15 @@ func (r *Router) ClustersOf(subscription string) (clusters []event.Epoch, _ erro
 }
 
 // mayGo reports whether a request may be forwarded to the linked cluster that the member serves.
-func mayGo(rec *log.Record, c *claims, m *Member) bool {
-	return !m.cluster.IsZero() && c.allows(m.cluster) && m.streams.Has(rec.Stream) &&
+func mayGo(rec *log.Record, c *rows.Claims, m *Member) bool {
+	return !m.cluster.IsZero() && c.Allows(m.cluster) && m.streams.Has(rec.Stream) &&
 		!origin.Passed(rec.Origin, m.cluster) && origin.Links(rec.Origin) < origin.MaxLinks
 }
 
 // nextCarrier returns the next member of a link's subscription that may forward the request and has capacity, or nil.
 // The second result is true if some member may forward the request, even if that member is busy now.
 // A cluster that has stopped answering is the last choice.
-func (q *queue) nextCarrier(rec *log.Record, c *claims, now int64) (m *Member, there bool) {
+func (q *queue) nextCarrier(rec *log.Record, c *rows.Claims, now int64) (m *Member, there bool) {
 	var avoided *Member
 	for range q.members {
 		q.turn++
@@ -67,7 +70,7 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims, now int64) (m *Member, t
 		case q.silence.avoids(m.cluster, now):
 			avoided = m
 		default:
-			if c.holder.IsZero() {
+			if c.Holder.IsZero() {
 				q.asked(m.cluster, now)
 			}
 			return m, true
@@ -78,7 +81,7 @@ func (q *queue) nextCarrier(rec *log.Record, c *claims, now int64) (m *Member, t
 }
 
 // hasCarrier reports whether any member of a link's subscription may forward the request to its cluster.
-func (q *queue) hasCarrier(rec *log.Record, c *claims) bool {
+func (q *queue) hasCarrier(rec *log.Record, c *rows.Claims) bool {
 	return slices.ContainsFunc(q.members, func(m *Member) bool { return mayGo(rec, c, m) })
 }
 
@@ -89,8 +92,8 @@ func (q *queue) handles(typ []byte) bool {
 }
 
 // staysLocal reports whether this cluster has a handler for a request that no other cluster has claimed.
-func (d *dispatcher) staysLocal(rec *log.Record, h *event.Header, c *claims) bool {
-	if !c.holder.IsZero() {
+func (d *dispatcher) staysLocal(rec *log.Record, h *event.Header, c *rows.Claims) bool {
+	if !c.Holder.IsZero() {
 		return false
 	}
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
@@ -119,7 +122,7 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 		d.setAside(q, it, 0)
 	default:
 		d.setAside(q, it, asideTime)
-		if v.Feature >= feature.ForwardedRequests && r.claims.holder.IsZero() && !d.mayBeAnswered(rec, h, &r.claims) {
+		if v.Feature >= feature.ForwardedRequests && r.claims.Holder.IsZero() && !d.mayBeAnswered(rec, h, &r.claims) {
 			d.answerNoResponder(rec.Position, h)
 		}
 	}
@@ -127,7 +130,7 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 }
 
 // mayBeAnswered reports whether any subscription may still answer a request that no linked cluster has claimed.
-func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) bool {
+func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *rows.Claims) bool {
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		switch {
 		case !q.Linked && rec.Origin != "":
@@ -148,7 +151,7 @@ func (d *dispatcher) answerNoResponder(p event.Position, h *event.Header) {
 	data := []byte(`{"type":"` + event.ProblemNoResponder + `","title":"the request has no responder","status":503,"detail":`)
 	data = append(event.AppendQuoted(data, "no linked cluster receives a request of type "+string(h.Type)), '}')
 	e := responseTo(h, answerID(0, 0, p), forward.NoResponderType, data)
-	d.node.Enqueue(ops.Answer, encodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
+	d.node.Enqueue(ops.Answer, routerop.EncodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
 }
 
 // setAside postpones the delivery of a request for at most the given time.
@@ -189,8 +192,8 @@ func (d *dispatcher) tickAside(now int64) {
 
 // linksAreDone reports whether it is pointless to wait for a response from a linked cluster. It takes the id of the
 // subscription in which the request became a dead letter.
-func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *claims) bool {
-	if c.holder.IsZero() {
+func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *rows.Claims) bool {
+	if c.Holder.IsZero() {
 		return d.staysLocal(rec, h, c)
 	}
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
@@ -204,32 +207,32 @@ func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c
 // admitClaim checks a linked cluster's claim to be the only handler of a request. It rejects the claim if the request
 // is not pending in the link's subscription, or if a local handler has got the request meanwhile.
 func (d *dispatcher) admitClaim(body []byte) *event.Error {
-	o, err := decodeClaim(body)
+	o, err := routerop.DecodeClaim(body)
 	if err != nil {
 		return event.Errorf(event.CodeInvalid, "claim_request: %v", err)
 	}
-	q := d.queues[string(o.name)]
+	q := d.queues[string(o.Name)]
 	switch {
 	case d.inbox.behind():
 		return errBehind()
 	case q == nil:
-		return noSubscription(string(o.name))
+		return noSubscription(string(o.Name))
 	case !q.Linked:
-		return event.Errorf(event.CodeInvalid, "subscription %q does not belong to a link; only links claim requests", o.name)
-	case q.open[o.request] == nil && o.request > q.position(d.live) && o.request <= q.start:
-		q.claim(o.request, lease{})
+		return event.Errorf(event.CodeInvalid, "subscription %q does not belong to a link; only links claim requests", o.Name)
+	case q.open[o.Request] == nil && o.Request > q.position(d.live) && o.Request <= q.start:
+		q.claim(o.Request, lease{})
 		d.enqueue(q)
-		return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", o.request)
-	case q.open[o.request] == nil:
-		return staleToken("position %d is not pending in subscription %q", o.request, o.name)
-	case o.decline:
+		return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", o.Request)
+	case q.open[o.Request] == nil:
+		return token.Stale("position %d is not pending in subscription %q", o.Request, o.Name)
+	case o.Decline:
 		return nil
 	}
-	switch home, err := d.staysLocalAt(o.request); {
+	switch home, err := d.staysLocalAt(o.Request); {
 	case err != nil:
 		return event.AsError(err)
 	case home:
-		return event.Errorf(event.CodeExists, "request %d has a handler in its own cluster", o.request)
+		return event.Errorf(event.CodeExists, "request %d has a handler in its own cluster", o.Request)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // Handled describes a subscription's progress on the events up to a position.
@@ -162,10 +163,27 @@ func handled(node Viewer, name string, to event.Position) (Handled, error) {
 
 // lastDeadOf returns a subscription's newest dead letters up to a position, newest first.
 func lastDeadOf(v *core.View, id uint64, to event.Position, most int) (list []event.Position, err error) {
-	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventKey(kindDead, id, to+1), true)
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, id, 0), rows.EventKey(rows.KindDead, id, to+1), true)
 	defer it.Close()
 	for len(list) < most && it.Next() {
-		list = append(list, positionOf(it.Key()))
+		list = append(list, rows.PositionOf(it.Key()))
 	}
 	return list, it.Err()
+}
+
+// lastLostOf returns a subscription's newest lost positions up to a position, newest first. It leaves out the losses of
+// an earlier subscription with the same name, and the events that the filter no longer selects.
+func lastLostOf(v *core.View, s *Subscription, to event.Position, most int) ([]event.Position, error) {
+	var lost core.Ranges
+	for list, err := range v.RecordedLosses(core.LossQuery{Object: core.Subscriptions, Name: s.Config.Name}) {
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range list.Losses {
+			if l.Reader == s.ID && l.By != core.ByFilter {
+				lost.AddAll(l.Positions.Within(0, to))
+			}
+		}
+	}
+	return lost.Newest(most), nil
 }

@@ -1,16 +1,22 @@
 package router
 
 import (
+	"context"
+	"time"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // take adds a newly matched event to the queue, and delivers it at once if possible.
 func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
-	it := &item{position: rec.Position, key: q.order.hash(rec, h)}
+	it := &item{position: rec.Position, key: q.order.Hash(rec, h)}
 	d.countKeyless(q, it)
 	q.add(it)
 	q.fresh = append(q.fresh, it)
@@ -54,11 +60,11 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 				return nil
 			}
 		}
-		if c := request.call; c != nil && (!known || c.isClosed(d.node.Now())) {
+		if c := request.call; c != nil && (!known || c.IsClosed(d.node.Now())) {
 			d.skip(q, it)
 			return nil
 		}
-		if !request.claims.holder.IsZero() && q.handles(h.Type) {
+		if !request.claims.Holder.IsZero() && q.handles(h.Type) {
 			d.skip(q, it) // Another cluster claimed the request before this handler existed.
 			return nil
 		}
@@ -119,7 +125,7 @@ func (d *dispatcher) skip(q *queue, it *item) {
 	if it.position > q.proposed {
 		d.advance(q)
 	}
-	body := encodeSettle(q.Config.Name, token{generation: q.Generation, position: it.position, term: d.term}, verbSkip)
+	body := encodeSettle(q.Config.Name, token.Token{Generation: q.Generation, Position: it.position, Term: d.term}, routerop.VerbSkip)
 	d.node.Enqueue(ops.Settle, body, func(err *event.Error) {
 		if err != nil && err.Code != event.CodeAlreadyAcked {
 			d.inbox.add(outcome{failed: true, then: func() {
@@ -132,10 +138,10 @@ func (d *dispatcher) skip(q *queue, it *item) {
 }
 
 // encodeSettle encodes the result of a delivery, such as a skip, as an edri.v1.Settle.
-func encodeSettle(name string, t token, verb uint64) []byte {
+func encodeSettle(name string, t token.Token, verb uint64) []byte {
 	b := wire.AppendBytes(nil, 1, []byte(name))
-	b = wire.AppendUint(b, 2, uint64(t.position))
-	b = wire.AppendBytes(b, 3, t.appendTo(nil))
+	b = wire.AppendUint(b, 2, uint64(t.Position))
+	b = wire.AppendBytes(b, 3, t.AppendTo(nil))
 	return wire.AppendUint(b, 4, verb)
 }
 
@@ -163,7 +169,7 @@ func (d *dispatcher) countSuspects(q *queue) {
 		batch = append(batch, it.position)
 	}
 	if len(batch) > 0 {
-		d.fail(q, batch, failSuspect, "the node that had handed it out stopped to lead")
+		d.fail(q, batch, routerop.FailSuspect, "the node that had handed it out stopped to lead")
 	}
 }
 
@@ -187,7 +193,7 @@ func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason stri
 	if batch[len(batch)-1] > q.proposed {
 		d.advance(q)
 	}
-	d.node.Enqueue(ops.Fail, encodeFail(q.Generation, batch, reason, how), func(err *event.Error) {
+	d.node.Enqueue(ops.Fail, routerop.EncodeFail(q.Generation, batch, reason, how), func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: func() {
 			again := func() { d.failAgain(q, batch, how, reason) }
 			if err != nil {
@@ -228,4 +234,18 @@ func (d *dispatcher) ready(q *queue, it *item) {
 	q.put(it, stateReady)
 	q.place(it)
 	d.enqueue(q)
+}
+
+// traceDelivery records a tracing span from the commit of an event to its delivery, if the event belongs to a trace.
+func (d *dispatcher) traceDelivery(subscription string, delivery *Delivery) {
+	rec := delivery.Record
+	e := spans.ItemOf(rec.Event)
+	if e.Trace.IsZero() {
+		return
+	}
+	_, span := spans.Start(context.Background(), spans.Options{
+		Name: "deliver " + subscription, Kind: spans.Internal, Parent: e.Trace, Age: time.Duration(d.node.Now() - rec.Stamp),
+		Attributes: spans.Messaging("deliver", "receive", string(e.Type), string(e.ID), spans.Delivery(subscription, rec.Position, delivery.Attempt)...),
+	})
+	span.End("")
 }

@@ -10,10 +10,13 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 const (
-	// Older clients compute effect ids themselves, and need the format formCounted. countedFor is how long a
+	// Older clients compute effect ids themselves, and need the format rows.FormCounted. countedFor is how long a
 	// subscription keeps that format after the last such client has left.
 	countedFor = 24 * time.Hour
 	// confirmEvery is how often the leader records that older clients, which compute their own effect ids, are still
@@ -29,7 +32,7 @@ const (
 type queueIDs struct {
 	// forms holds the committed effect id formats. It is empty for a link's subscription, and until the cluster reaches
 	// feature.DeliveryIDs.
-	forms idForms
+	forms rows.IDForms
 	// This flag is true while a change of the id format is being committed. Nothing is delivered meanwhile.
 	setting bool
 	// This is the highest position that this leader has delivered to a member.
@@ -40,7 +43,7 @@ type queueIDs struct {
 	alarmUntil int64
 }
 
-func (q *queue) hasForms() bool { return len(q.ids.forms.spans) > 0 }
+func (q *queue) hasForms() bool { return len(q.ids.forms.Spans) > 0 }
 
 // noticeLevel makes the leader compute effect ids once the cluster has reached feature.DeliveryIDs. The dispatcher
 // calls it with each view of the state, before it delivers events from that view.
@@ -48,7 +51,7 @@ func (d *dispatcher) noticeLevel(v *core.View) (err error) {
 	if d.effectKeys != nil || v.Feature < feature.DeliveryIDs {
 		return nil
 	}
-	if d.effectKeys, err = newEffectKeys(v); err != nil {
+	if d.effectKeys, err = effectid.NewKeys(v); err != nil {
 		return err
 	}
 	for _, q := range d.queues {
@@ -62,7 +65,7 @@ func (d *dispatcher) noticeLevel(v *core.View) (err error) {
 
 func (d *dispatcher) loadForms(v *core.View, q *queue) (err error) {
 	if d.effectKeys != nil && !q.Linked {
-		q.ids.forms, err = d.effectKeys.forms(v, q.Generation)
+		q.ids.forms, err = d.effectKeys.Forms(v, q.Generation)
 	}
 	return err
 }
@@ -73,23 +76,23 @@ func (d *dispatcher) chooseForm(q *queue) {
 	if !q.hasForms() || q.ids.setting || len(q.members) == 0 {
 		return
 	}
-	now, last := d.node.Now(), q.ids.forms.last()
-	next := span{max(q.start, q.ids.handed) + 1, formHashed}
+	now, last := d.node.Now(), q.ids.forms.Last()
+	next := rows.Span{From: max(q.start, q.ids.handed) + 1, Form: rows.FormHashed}
 	if slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs }) {
 		q.ids.computed = now
-		next.form = formCounted
+		next.Form = rows.FormCounted
 	}
-	if last.form == formOpen || last.from > next.from {
-		next.from = last.from
+	if last.Form == rows.FormOpen || last.From > next.From {
+		next.From = last.From
 	}
 	var due bool
 	switch {
-	case last.form != formCounted:
-		due = last.form != next.form
-	case next.form == formCounted:
-		due = now-q.ids.forms.set >= int64(confirmEvery)
+	case last.Form != rows.FormCounted:
+		due = last.Form != next.Form
+	case next.Form == rows.FormCounted:
+		due = now-q.ids.forms.Set >= int64(confirmEvery)
 	default:
-		due = now-max(q.ids.forms.set, q.ids.computed) >= int64(countedFor)
+		due = now-max(q.ids.forms.Set, q.ids.computed) >= int64(countedFor)
 	}
 	if due {
 		q.ids.setting = true
@@ -98,16 +101,16 @@ func (d *dispatcher) chooseForm(q *queue) {
 }
 
 // proposeForm proposes a new effect id format, and retries until the operation is known to be applied.
-func (d *dispatcher) proposeForm(q *queue, next span) {
-	d.node.Enqueue(ops.SetIDForm, setFormOp{q.Generation, next}.encode(), func(err *event.Error) {
+func (d *dispatcher) proposeForm(q *queue, next rows.Span) {
+	d.node.Enqueue(ops.SetIDForm, routerop.SetForm{Generation: q.Generation, Span: next}.Encode(), func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: func() {
 			switch {
 			case d.byGeneration[q.Generation] != q:
 			case err != nil:
 				d.proposeForm(q, next)
 			default:
-				q.ids.forms.add(next)
-				q.ids.forms.set = d.node.Now()
+				q.ids.forms.Add(next)
+				q.ids.forms.Set = d.node.Now()
 				q.ids.setting = false
 				d.chooseForm(q) // Members that need another format may have joined meanwhile.
 				d.enqueue(q)
@@ -118,50 +121,50 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 
 // identify sets the effect id in the delivery of a journal event. If the event is a request that may be retried, c
 // describes its attempts. Otherwise c is nil.
-func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
+func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *rows.Call) (err error) {
 	q, p := m.queue, out.Record.Position
 	if q.Linked && c != nil && !m.computesIDs {
 		// For a link, EffectKey carries the hash that all attempts of the request share.
-		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
+		out.EffectKey = forward.Call(c.Hash, time.Duration(c.Keep))
 	}
 	if !q.hasForms() {
 		d.warnOfAttemptID(m, p, c)
 		return nil
 	}
-	r := q.ids.forms.at(q.Generation, p)
+	r := q.ids.forms.At(q.Generation, p)
 	// A redriven dead letter keeps its original effect id. Events beyond the committed cursor cannot have been
 	// redriven, so they need no lookup.
 	if p <= q.committed {
-		if r, err = keptRecipe(v, r, p); err != nil {
+		if r, err = effectid.KeptRecipe(v, r, p); err != nil {
 			return err
 		}
 	}
 	q.ids.handed = max(q.ids.handed, p)
-	if m.computesIDs || r.form != formHashed {
+	if m.computesIDs || r.Form != rows.FormHashed {
 		d.warnOfAttemptID(m, p, c)
 	}
 	if m.computesIDs {
-		out.Generation = d.effectKeys.number(r, p)
-		if r.form == formHashed {
+		out.Generation = d.effectKeys.Number(r, p)
+		if r.Form == rows.FormHashed {
 			d.alarmChanged(q, p)
 		}
 		return nil
 	}
-	out.EffectKey, err = d.effectKeys.of(v, r, out.Record, h)
-	if err != nil || r.form != formHashed {
+	out.EffectKey, err = d.effectKeys.Of(v, r, out.Record, h)
+	if err != nil || r.Form != rows.FormHashed {
 		return err
 	}
-	work, err := d.effectKeys.ofWork(r, out.Record, h, c)
+	work, err := d.effectKeys.OfWork(r, out.Record, h, c)
 	if err != nil || work == "" {
 		return err
 	}
-	out.EffectKey, out.EventKey = work, out.EffectKey+workMark+work
+	out.EffectKey, out.EventKey = work, out.EffectKey+effectid.WorkMark+work
 	if c == nil {
 		return nil
 	}
-	if first := q.ids.forms.at(q.Generation, c.first); p != c.first && first.form != formHashed {
+	if first := q.ids.forms.At(q.Generation, c.First); p != c.First && first.Form != rows.FormHashed {
 		// Keep the effect id of the request's first attempt, which was made before ids were hashed.
-		out.EffectKey = d.effectKeys.at(first, c.first)
+		out.EffectKey = d.effectKeys.At(first, c.First)
 	}
 	return nil
 }
@@ -173,14 +176,14 @@ func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	if !q.hasForms() {
 		return
 	}
-	r := q.ids.forms.at(q.Generation, p)
-	if r.form == formOpen && q.ids.computed == 0 {
-		r.form = formHashed // chooseForm is about to commit this format.
+	r := q.ids.forms.At(q.Generation, p)
+	if r.Form == rows.FormOpen && q.ids.computed == 0 {
+		r.Form = rows.FormHashed // chooseForm is about to commit this format.
 	}
 	if m.computesIDs {
-		out.Generation = d.effectKeys.number(r, p)
+		out.Generation = d.effectKeys.Number(r, p)
 	} else {
-		out.EffectKey = d.effectKeys.at(r, p)
+		out.EffectKey = d.effectKeys.At(r, p)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/router/internal/note"
 )
 
 // inbox is the dispatcher's queue of incoming messages. They are the state machine's change notifications, and the
@@ -75,7 +76,7 @@ func (b *inbox) begin(index uint64) {
 func (b *inbox) append(notes []any) {
 	b.notes = append(b.notes, notes...)
 	for _, n := range notes {
-		if _, ok := n.(noteSubscription); ok {
+		if _, ok := n.(note.Subscription); ok {
 			b.changes++
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/deliveries"
 )
 
 func (s *stage) expectLags(want ...Lag) {
@@ -100,7 +101,7 @@ func TestOfManySubscriptionsTheMostUrgentAreChosen(t *testing.T) {
 }
 
 func BenchmarkMostUrgent(b *testing.B) {
-	d := crowd(maxSubscriptions)
+	d := crowd(deliveries.MaxSubscriptions)
 	b.ReportAllocs()
 	for b.Loop() {
 		d.mostUrgent(500, nil, 10)

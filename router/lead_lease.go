@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // tickQueue counts a failed attempt for each delivery of a subscription that has timed out. It also ends a new leader's
@@ -45,7 +47,7 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 func (d *dispatcher) lose(q *queue, list []event.Position, reason string) {
 	if len(list) > 0 {
 		slices.Sort(list)
-		d.fail(q, list, failLost, reason)
+		d.fail(q, list, routerop.FailLost, reason)
 	}
 }
 
@@ -63,8 +65,8 @@ func (d *dispatcher) orphan(q *queue, m *Member) {
 }
 
 // holdBriefly keeps an event from being delivered again while a member's result for it is being committed.
-func (d *dispatcher) holdBriefly(q *queue, it *item, t token) {
-	d.hold(q, it, lease{term: t.term, number: t.lease, attempt: t.attempt, until: d.node.Now() + int64(adoptionTime)})
+func (d *dispatcher) holdBriefly(q *queue, it *item, t token.Token) {
+	d.hold(q, it, lease{term: t.Term, number: t.Lease, attempt: t.Attempt, until: d.node.Now() + int64(adoptionTime)})
 }
 
 // release makes the events of a leaving member ready for other members, without counting an attempt. If the member's
@@ -86,14 +88,14 @@ func (d *dispatcher) release(q *queue, m *Member) {
 // adopt lets a member continue a delivery that it received earlier, for example before it reconnected. It restarts the
 // delivery's timeout, and reports whether the member now holds the event.
 func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
-	t, err := tokenOf(h.Token, h.Position)
-	if err != nil || t.generation != q.Generation || !d.ofThisEpoch(h) {
+	t, err := token.ParseFor(h.Token, h.Position)
+	if err != nil || t.Generation != q.Generation || !d.ofThisEpoch(h) {
 		return false
 	}
-	l := lease{member: m, term: t.term, number: t.lease, attempt: t.attempt, until: d.node.Now() + int64(q.Config.AckWait)}
+	l := lease{member: m, term: t.Term, number: t.Lease, attempt: t.Attempt, until: d.node.Now() + int64(q.Config.AckWait)}
 	it := q.open[h.Position]
 	switch {
-	case it == nil && t.term < d.term && h.Position > q.position(d.live) && h.Position <= q.start:
+	case it == nil && t.Term < d.term && h.Position > q.position(d.live) && h.Position <= q.start:
 		// The previous leader delivered the event, and this leader has not scanned that far yet.
 		q.claim(h.Position, l)
 		return true
@@ -104,7 +106,7 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 		if !it.lease.is(t) {
 			return false
 		}
-	case t.term > d.term, it.state == stateWaiting, it.blocked, t.isCounted(it.attempts):
+	case t.Term > d.term, it.state == stateWaiting, it.blocked, t.IsCounted(it.attempts):
 		return false
 	}
 	d.hold(q, it, l)
@@ -128,10 +130,10 @@ func (q *queue) claim(p event.Position, l lease) {
 // leasedBy looks up the event of a delivery. It returns nil unless the member still holds the event under the same
 // delivery token.
 func (q *queue) leasedBy(m *Member, h Held) *item {
-	t, err := tokenOf(h.Token, h.Position)
+	t, err := token.ParseFor(h.Token, h.Position)
 	it := q.open[h.Position]
 	if err != nil || it == nil || it.state != stateLeased || it.lease.member != m ||
-		t.generation != q.Generation || !it.lease.is(t) || !m.dispatcher.ofThisEpoch(h) {
+		t.Generation != q.Generation || !it.lease.is(t) || !m.dispatcher.ofThisEpoch(h) {
 		return nil
 	}
 	return it

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // leasing is a config with leases of 10 s and waits of 1 s, then 5 s.
@@ -429,8 +430,8 @@ func TestANakCountsOnceWhoeverLeads(t *testing.T) {
 	if got := code(s.Do(again)); got != "stale_token" {
 		t.Errorf("applied again: %q", got)
 	}
-	second := token{g, 2, 1, s.Term, 1}
-	again.GetSettle().Token = second.appendTo(nil)
+	second := token.Token{Generation: g, Attempt: 2, Position: 1, Term: s.Term, Lease: 1}
+	again.GetSettle().Token = second.AppendTo(nil)
 	s.Must(again)
 	s.expectState("s", "cursor 2; 1(2);")
 }

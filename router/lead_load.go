@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // load builds a new leader's in-memory state of all subscriptions from the stored state.
@@ -136,7 +137,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		if err := old.loadFindings(v); err != nil {
 			return err
 		}
-		old.order = parseOrderKey(s.Config.OrderingKey)
+		old.order = subconfig.ParseOrderKey(s.Config.OrderingKey)
 		if err := old.loadBarriers(v); err != nil {
 			return err
 		}

@@ -1,6 +1,10 @@
 package router
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/router/internal/note"
+)
 
 // note updates the leader's memory from the state machine's change notifications, and from the results of proposed
 // operations.
@@ -13,63 +17,63 @@ func (d *dispatcher) note(notes []any) error {
 	now := d.node.Now()
 	for _, n := range notes {
 		switch n := n.(type) {
-		case noteDone:
-			d.counts.settled(n.verb, n.dead)
-			d.answering.settled(n.position)
-			d.retryPostponed(n.position)
-			if q := d.byGeneration[n.generation]; q != nil {
-				d.counts.took(q.open[n.position], n.verb, now)
-				q.attempts.finish(n.dead)
-				if n.barrier != 0 {
-					q.addBarrier(n.position, n.barrier)
+		case note.Done:
+			d.counts.settled(n.Verb, n.Dead)
+			d.answering.settled(n.Position)
+			d.retryPostponed(n.Position)
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.counts.took(q.open[n.Position], n.Verb, now)
+				q.attempts.finish(n.Dead)
+				if n.Barrier != 0 {
+					q.addBarrier(n.Position, n.Barrier)
 				}
-				q.done(n.position)
+				q.done(n.Position)
 				d.enqueue(q)
 			}
-		case noteSkipped:
-			if q := d.byGeneration[n.generation]; q != nil {
-				q.revoke(q.open[n.position])
+		case note.Skipped:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				q.revoke(q.open[n.Position])
 			}
-		case noteWaiting:
-			d.counts.settled(n.verb, false)
-			if q := d.byGeneration[n.generation]; q != nil {
-				d.counts.took(q.open[n.position], n.verb, now)
+		case note.Waiting:
+			d.counts.settled(n.Verb, false)
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.counts.took(q.open[n.Position], n.Verb, now)
 				q.attempts.Failed++
 				d.failed(q, n)
 			}
-		case noteReady:
-			if q := d.byGeneration[n.generation]; q != nil {
+		case note.Ready:
+			if q := d.byGeneration[n.Generation]; q != nil {
 				d.waited(q, n)
 			}
-		case noteReturned:
-			if q := d.byGeneration[n.generation]; q != nil && q.open[n.position] == nil {
-				it := &item{position: n.position, attempts: n.attempts}
+		case note.Returned:
+			if q := d.byGeneration[n.Generation]; q != nil && q.open[n.Position] == nil {
+				it := &item{position: n.Position, attempts: n.Attempts}
 				q.add(it)
 				d.ready(q, it)
 			}
-		case noteDismissed:
-			if q := d.byGeneration[n.generation]; q != nil {
-				q.removeBarrier(n.position)
+		case note.Dismissed:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				q.removeBarrier(n.Position)
 				d.enqueue(q)
 			}
-		case noteAdvanced:
-			if q := d.byGeneration[n.generation]; q != nil {
-				d.advanced(q, n.to)
+		case note.Advanced:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.advanced(q, n.To)
 			}
-		case noteLost:
-			if q := d.byGeneration[n.generation]; q != nil {
-				d.lost(q, n.from, n.to)
+		case note.Lost:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.lost(q, n.From, n.To)
 			}
-		case noteDeleted:
-			if q := d.byGeneration[n.generation]; q != nil && !q.live {
+		case note.Deleted:
+			if q := d.byGeneration[n.Generation]; q != nil && !q.live {
 				// Search for the next match again, so that even a subscription without members moves past these events.
 				d.dropAhead(q)
 				d.enqueue(q)
 			}
-		case noteForgotten:
+		case note.Forgotten:
 			d.forgotten(n)
-		case noteSubscription:
-			if err := d.changed(n.name); err != nil {
+		case note.Subscription:
+			if err := d.changed(n.Name); err != nil {
 				return err
 			}
 			d.inbox.changed()
@@ -79,19 +83,19 @@ func (d *dispatcher) note(notes []any) error {
 			} else {
 				n.then()
 			}
-		case noteUnanswered:
-			d.answering.lookAt(n.position)
-		case noteRequest:
+		case note.Unanswered:
+			d.answering.lookAt(n.Position)
+		case note.Request:
 			// The request has ended. Its callers are woken elsewhere, by waiting.wake.
-			delete(d.answering.open, n.position)
-			d.retryPostponed(n.position)
-		case noteSuperseded:
+			delete(d.answering.open, n.Position)
+			d.retryPostponed(n.Position)
+		case note.Superseded:
 			d.supersede(n)
-		case noteRepeated:
+		case note.Repeated:
 			d.alarmRepeated(n)
-		case noteDeclined:
-			d.retryPostponed(n.position)
-		case noteTarget:
+		case note.Declined:
+			d.retryPostponed(n.Position)
+		case note.Target:
 			// There is nothing to do here, because Router.observe handles this notification.
 		default:
 			panic(fmt.Sprintf("router: note %T", n))
@@ -107,15 +111,15 @@ func (d *dispatcher) changed(name string) error {
 }
 
 // failed updates the leader's memory after a failed attempt was committed.
-func (d *dispatcher) failed(q *queue, n noteWaiting) {
-	it := q.open[n.position]
+func (d *dispatcher) failed(q *queue, n note.Waiting) {
+	it := q.open[n.Position]
 	if it == nil {
 		return
 	}
-	it.attempts = n.attempts
-	if n.due != 0 {
+	it.attempts = n.Attempts
+	if n.Due != 0 {
 		q.put(it, stateWaiting)
-		if q.isolated == n.position {
+		if q.isolated == n.Position {
 			q.isolated = 0 // The event now waits for its retry, so the next event that may cause crashes can be tried.
 		}
 		d.enqueue(q) // The failed delivery is no longer in flight, which makes room for another.
@@ -125,13 +129,13 @@ func (d *dispatcher) failed(q *queue, n noteWaiting) {
 }
 
 // waited makes an event ready after its backoff has ended, or after it was redriven.
-func (d *dispatcher) waited(q *queue, n noteReady) {
-	it := q.open[n.position]
+func (d *dispatcher) waited(q *queue, n note.Ready) {
+	it := q.open[n.Position]
 	switch {
 	case it == nil:
-		it = &item{position: n.position, key: n.key}
+		it = &item{position: n.Position, key: n.Key}
 		q.add(it)
-		q.removeBarrier(n.position)
+		q.removeBarrier(n.Position)
 	case it.state != stateWaiting:
 		return
 	}

@@ -7,8 +7,11 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 const (
@@ -49,7 +52,7 @@ type pinScan struct {
 	byID  map[uint64]*queue
 	// These fields hold the result: the subscriptions, dead letters and requests that must stop blocking retention.
 	generations []*queue
-	unpinned    []pinned
+	unpinned    []routerop.Pinned
 }
 
 // releaseHeld finds the subscriptions, dead letters and requests that have blocked retention beyond their age or size
@@ -82,8 +85,8 @@ func (d *dispatcher) releaseHeld(now int64) error {
 			d.propose(body)
 		}
 	}
-	for batch := range slices.Chunk(h.unpinned, maxRelease) {
-		d.propose(encodeUnpin(batch))
+	for batch := range slices.Chunk(h.unpinned, routerop.MaxRelease) {
+		d.propose(routerop.EncodeUnpin(batch))
 	}
 	return nil
 }
@@ -100,7 +103,7 @@ func (d *dispatcher) propose(body []byte) {
 // scan stopped.
 func (h *pinScan) look() error {
 	looked := 0
-	for p, err := range h.v.Pins(machineName, h.d.looked, h.ruled) {
+	for p, err := range h.v.Pins(rows.Table, h.d.looked, h.ruled) {
 		if err != nil {
 			return err
 		}
@@ -121,15 +124,15 @@ func (h *pinScan) look() error {
 // deleting events.
 func (h *pinScan) checkPin(p core.Pin) error {
 	switch {
-	case len(p.Name) == 1 && p.Name[0] == kindRequest:
+	case len(p.Name) == 1 && p.Name[0] == rows.KindRequest:
 		return h.unpin(p.Position, nil, 0)
-	case len(p.Name) == 9 && p.Name[0] == kindDead:
+	case len(p.Name) == 9 && p.Name[0] == rows.KindDead:
 		id := binary.BigEndian.Uint64(p.Name[1:])
 		// If q is nil, the subscription was deleted. The background cleanup of its rows will unblock retention.
 		if q := h.queueOf(id); q != nil {
 			return h.unpin(p.Position, q, id)
 		}
-	case len(p.Name) == 9 && p.Name[0] == kindProgress:
+	case len(p.Name) == 9 && p.Name[0] == rows.KindProgress:
 		if q := h.d.byGeneration[binary.BigEndian.Uint64(p.Name[1:])]; q != nil {
 			return h.release(p.Position, q)
 		}
@@ -145,7 +148,7 @@ func (h *pinScan) checkPin(p core.Pin) error {
 func (h *pinScan) unpin(at event.Position, q *queue, id uint64) error {
 	until, err := h.passed(holdOf(q))
 	if err == nil && at < min(until, h.ruled) {
-		h.unpinned = append(h.unpinned, pinned{id, at})
+		h.unpinned = append(h.unpinned, routerop.Pinned{ID: id, Position: at})
 	}
 	return err
 }
@@ -219,4 +222,52 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 		d.rewind(q)
 	}
 	d.enqueue(q)
+}
+
+// planRelease returns the operation that gives up a subscription's events before q.releaseBefore. Apply cannot read the
+// journal, so the operation says which of these events exist and match. All subscriptions of one scan share the search,
+// and so its limit on the events that it reads.
+func planRelease(s *core.Search, q *queue) ([]byte, error) {
+	if s.View.Feature < feature.RecordedLosses {
+		return routerop.EncodeRelease(q.Generation, q.releaseBefore, routerop.MaxRelease), nil
+	}
+	sub, _, err := SubscriptionOf(s.View, q.Config.Name)
+	if err != nil || sub.Generation != q.Generation {
+		return nil, err // A seek or a deletion has ended the generation.
+	}
+	s.From, s.To = s.View.Mark.First, q.releaseBefore-1
+	gone, err := findGonePending(s, q.Generation)
+	if err != nil {
+		return nil, err
+	}
+	var ahead core.Loss
+	if err := countAhead(s, &sub, &ahead); err != nil {
+		return nil, err
+	}
+	return routerop.AppendReleased(routerop.EncodeRelease(q.Generation, s.To+1, routerop.MaxRelease), ahead.Lost(), gone), nil
+}
+
+// findGonePending returns the pending events in the search's range that a purge or a rule has already deleted. Their
+// loss is recorded. If the range has more than routerop.MaxRelease pending events, findGonePending shortens it.
+func findGonePending(s *core.Search, generation uint64) (gone []event.Position, _ error) {
+	it := rows.ViewEvents(s.View, generation, s.From, s.To+1)
+	defer it.Close()
+	for pending := 0; it.Next(); {
+		if it.Done {
+			continue
+		}
+		if pending == routerop.MaxRelease {
+			s.To = it.Position - 1
+			break
+		}
+		pending++
+		exists, err := s.Deletes(it.Position)
+		if err != nil {
+			return nil, err
+		}
+		if !exists {
+			gone = append(gone, it.Position)
+		}
+	}
+	return gone, it.Err()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/node/machinetest"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // desk is a dispatcher over a hall, driven by hand: its proposals are applied, and it is told,
@@ -109,7 +110,7 @@ func (k *desk) losses() []string {
 	k.Helper()
 	var list []string
 	for p := k.Core.Meta().Mark.First; p <= k.Core.Meta().Mark.Last; p++ {
-		if text, ok := strings.CutPrefix(k.data(p), "dead/s "+lostType+" s "); ok {
+		if text, ok := strings.CutPrefix(k.data(p), "dead/s "+rows.LostType+" s "); ok {
 			list = append(list, text)
 		}
 	}

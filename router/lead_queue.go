@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // queue is a subscription in the leader's memory. Three positions (q.committed, q.proposed and q.matched) divide its
@@ -22,7 +23,7 @@ import (
 // q.open.
 type queue struct {
 	Subscription
-	order    orderKey
+	order    subconfig.OrderKey
 	ids      queueIDs
 	findings findings
 	saved    savedFindings
@@ -97,7 +98,7 @@ type queue struct {
 
 func newQueue(s Subscription) *queue {
 	return &queue{
-		Subscription: s, order: parseOrderKey(s.Config.OrderingKey),
+		Subscription: s, order: subconfig.ParseOrderKey(s.Config.OrderingKey),
 		committed: s.Cursor, proposed: s.Cursor, matched: s.Cursor, pinned: s.Cursor,
 		open: map[event.Position]*item{}, keys: map[uint64]*keyQueue{}, barriers: map[event.Position]uint64{},
 	}

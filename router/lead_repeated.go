@@ -3,6 +3,8 @@ package router
 import (
 	"fmt"
 	"time"
+
+	"github.com/edri-io/edri/router/internal/note"
 )
 
 const (
@@ -10,13 +12,13 @@ const (
 	repeatedFor   = time.Hour              // how long the alarm lasts
 )
 
-func (d *dispatcher) alarmRepeated(n noteRepeated) {
-	q := d.byGeneration[n.generation]
+func (d *dispatcher) alarmRepeated(n note.Repeated) {
+	q := d.byGeneration[n.Generation]
 	if q == nil || q.Linked {
 		return
 	}
 	name := q.Config.Name
-	d.logger.Warn("a subscription may have repeated the effects of a request", "subscription", name, "position", uint64(n.first), "retry", uint64(n.retry))
+	d.logger.Warn("a subscription may have repeated the effects of a request", "subscription", name, "position", uint64(n.First), "retry", uint64(n.Retry))
 	d.node.Alarm(repeatedAlarm+name, fmt.Sprintf("subscription %q may have repeated the effects of a request, because it handled a retry "+
 		"without responding; check for duplicate work. The leader's log names all such requests", name))
 	q.warnings.repeatedUntil = d.node.Now() + int64(repeatedFor)

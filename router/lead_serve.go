@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // Starting a read of the journal costs much more than reading one more event. So even if the members accept only a few
@@ -229,7 +230,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	if q.more && q.free() == 0 && q.claimsTo <= q.matched {
 		return nil
 	}
-	query := queryOf(&q.Config)
+	query := subconfig.Query(&q.Config)
 	// Retention or a purge may have deleted the next events. The read then starts after them.
 	query.From, query.To = max(q.matched+1, v.Journal().Begin(query)), d.live
 	want := min(q.free(), batchEvents)

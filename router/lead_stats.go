@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/note"
 )
 
 // Stats holds the delivery counters of a node and, on the leader, the backlog. The counters start when the node
@@ -80,12 +81,12 @@ func (c *counts) observe(notes []any) {
 	var done, failed, dead uint64
 	for _, n := range notes {
 		switch n := n.(type) {
-		case noteDone:
+		case note.Done:
 			done++
-			if n.dead {
+			if n.Dead {
 				dead++
 			}
-		case noteWaiting:
+		case note.Waiting:
 			failed++
 		}
 	}

@@ -153,7 +153,7 @@ func (q *queue) tellOldest(v *core.View) (string, error) {
 	}
 	if p := q.heldBy(q.open[oldest]); p != 0 {
 		what = fmt.Sprintf("%s, held back behind the dead letter at position %d", what, p)
-	} else if key := q.order.of(&rec, &h); len(key) > 0 {
+	} else if key := q.order.Of(&rec, &h); len(key) > 0 {
 		what = fmt.Sprintf("%s, which blocks its ordering key %q", what, key)
 	}
 	return what, nil

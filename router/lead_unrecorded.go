@@ -7,6 +7,9 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 const (
@@ -40,7 +43,7 @@ type unrecordedRequest struct {
 	lease    uint32
 	until    int64 // when the lease expires, and another member is asked
 	attempts int
-	claims   claims // the linked clusters that declined the request; claims.holder is unused
+	claims   rows.Claims // the linked clusters that declined the request; claims.holder is unused
 }
 
 // Response is the result of a request that is not stored in the journal.
@@ -83,19 +86,19 @@ func (s *unrecordedRequests) close() {
 // Ask delivers a request to a member without storing it in the journal, and waits for the response. It takes the
 // sender's principal and an encoded edri.v1.SendRequest. Errors are *event.Error.
 func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Response, error) {
-	o, err := decodeSend(request)
+	o, err := routerop.DecodeSend(request)
 	if err != nil {
 		return Response{}, event.Errorf(event.CodeInvalid, "request: %v", err)
 	}
 	if err := r.checkSend(o); err != nil {
 		return Response{}, err
 	}
-	if o.gather != 1 {
-		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has one response, and %d are awaited", o.gather)
+	if o.Gather != 1 {
+		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has one response, and %d are awaited", o.Gather)
 	}
 	// A request that is not stored cannot have an idempotency key. Requests from linked clusters are exempt, because
 	// the sending cluster may store requests of this type.
-	if o.once != nil && !o.once.forwarded {
+	if o.Once != nil && !o.Once.Forwarded {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has no idempotency key: nothing says later that it was made")
 	}
 	d, err := r.leader()
@@ -107,7 +110,7 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	if err != nil {
 		return Response{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(o.timeout))
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(o.Timeout))
 	defer cancel()
 	select {
 	case response := <-a.done:
@@ -124,20 +127,20 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 }
 
 // ask delivers an in-memory request to a member. If no member is free, it queues the request.
-func (d *dispatcher) ask(principal string, o *sendOp) (*unrecordedRequest, error) {
-	encoded := bytes.Clone(o.event)
+func (d *dispatcher) ask(principal string, o *routerop.Send) (*unrecordedRequest, error) {
+	encoded := bytes.Clone(o.Event)
 	h, err := event.ScanHeader(encoded)
 	if err != nil {
 		return nil, event.Errorf(event.CodeInvalid, "request: %v", err)
 	}
-	stream := string(o.stream)
+	stream := string(o.Stream)
 	if stream == "" {
 		stream = string(h.DefaultStream())
 	}
 	now := d.node.Now()
 	a := &unrecordedRequest{
-		record: log.Record{Stamp: now, Stream: stream, Event: encoded, Actor: principal, Origin: o.origin},
-		header: h, typ: string(h.Type), deadline: now + o.timeout, done: make(chan Response, 1),
+		record: log.Record{Stamp: now, Stream: stream, Event: encoded, Actor: principal, Origin: o.Origin},
+		header: h, typ: string(h.Type), deadline: now + o.Timeout, done: make(chan Response, 1),
 	}
 	m, there := d.answerer(a)
 	switch {
@@ -198,7 +201,7 @@ func (d *dispatcher) answerer(a *unrecordedRequest) (m *Member, there bool) {
 // hasPassedLinks reports whether the request came over a link or was declined by one. Some links then cannot take it,
 // although they take other requests of its type.
 func (a *unrecordedRequest) hasPassedLinks() bool {
-	return a.record.Origin != "" || len(a.claims.declined) > 0
+	return a.record.Origin != "" || len(a.claims.Declined) > 0
 }
 
 // askMember delivers an in-memory (unrecorded) request to a member. It counts against the number of deliveries that the
@@ -221,7 +224,7 @@ func (d *dispatcher) askMember(a *unrecordedRequest, m *Member) {
 
 // heldOf returns the position and token by which the member refers to a request.
 func (d *dispatcher) heldOf(a *unrecordedRequest) Held {
-	t := token{a.member.queue.Generation, a.attempts, a.record.Position, d.term, a.lease}
+	t := token.Token{Generation: a.member.queue.Generation, Attempt: a.attempts, Position: a.record.Position, Term: d.term, Lease: a.lease}
 	return Held{a.record.Position, d.encodeToken(t)}
 }
 
@@ -232,7 +235,7 @@ func (s *unrecordedRequests) heldBy(m *Member, h Held) *unrecordedRequest {
 	if a == nil || a.member != m {
 		return nil
 	}
-	if t, err := tokenOf(h.Token, h.Position); err != nil || t.lease != a.lease {
+	if t, err := token.ParseFor(h.Token, h.Position); err != nil || t.Lease != a.lease {
 		return nil
 	}
 	return a

@@ -6,28 +6,30 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 // Answer reports the member's result for a request that is not stored in the journal. The result (settle) is an encoded
 // edri.v1.Settle. For an acknowledgement, response is the encoded response event, or nil if the handler gave none.
 func (m *Member) Answer(settle, response []byte) *event.Error {
-	s, err := decodeSettle(settle)
+	s, err := routerop.DecodeSettle(settle)
 	if err != nil {
 		return event.Errorf(event.CodeInvalid, "settle: %v", err)
 	}
 	d := m.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	a := d.unrecorded.heldBy(m, Held{s.position, s.token})
+	a := d.unrecorded.heldBy(m, Held{s.Position, s.Token})
 	switch {
 	case a == nil:
-		return staleToken("the request is over, or another member was asked")
-	case s.verb == verbNak:
-		d.askAgain(a, string(s.reason))
-	case s.verb == verbPark:
-		d.refuse(a, string(s.reason))
-	case s.verb == verbSkip && !m.cluster.IsZero(): // The linked cluster has no handler for the request.
-		a.claims.declined = append(a.claims.declined, m.cluster)
+		return token.Stale("the request is over, or another member was asked")
+	case s.Verb == routerop.VerbNak:
+		d.askAgain(a, string(s.Reason))
+	case s.Verb == routerop.VerbPark:
+		d.refuse(a, string(s.Reason))
+	case s.Verb == routerop.VerbSkip && !m.cluster.IsZero(): // The linked cluster has no handler for the request.
+		a.claims.Declined = append(a.claims.Declined, m.cluster)
 		d.askAgain(a, "")
 	case response == nil:
 		d.refuse(a, "the handler gave no response")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/routerop"
 )
 
 // asks sends a request that is not recorded, of a type.
@@ -21,7 +22,7 @@ func (s *stage) asks(typ string) (*unrecordedRequest, error) {
 	if err != nil {
 		s.Fatalf("encode: %v", err)
 	}
-	o, err := decodeSend(body)
+	o, err := routerop.DecodeSend(body)
 	if err != nil {
 		s.Fatalf("decode: %v", err)
 	}

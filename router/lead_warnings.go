@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // warningCounts counts events that a subscription may treat differently than its owner expects. The counts exist only
@@ -45,13 +46,13 @@ func (d *dispatcher) countSkippedRequest(q *queue, it *item, r *Request) {
 
 // warnOfAttemptID logs, once for each member, that a repeated request has a new effect id. Call it for deliveries whose
 // id depends on the position p. If the event is no request that may be repeated, c is nil.
-func (d *dispatcher) warnOfAttemptID(m *Member, p event.Position, c *call) {
-	if c == nil || p == c.first || m.queue.Linked || m.warnedOfID {
+func (d *dispatcher) warnOfAttemptID(m *Member, p event.Position, c *rows.Call) {
+	if c == nil || p == c.First || m.queue.Linked || m.warnedOfID {
 		return
 	}
 	m.warnedOfID = true
 	d.logger.Warn("a repeated request has a new effect id, so other systems may do its work twice; upgrade the subscription's older clients",
-		"subscription", m.queue.Config.Name, "member", m.name, "position", uint64(p), "first_attempt", uint64(c.first))
+		"subscription", m.queue.Config.Name, "member", m.name, "position", uint64(p), "first_attempt", uint64(c.First))
 }
 
 // warnOfRemovedHeaders logs a warning if an updated subscription still pushes, but has lost its custom headers.

@@ -13,6 +13,9 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/subconfig"
+	"github.com/edri-io/edri/router/internal/token"
 )
 
 func newRecordingHall(t *testing.T) *hall {
@@ -144,7 +147,7 @@ func TestAnEventThatIsHandledAfterASeekIsNotLost(t *testing.T) {
 	g := h.subscribe("s", of("order"))
 	both := core.Lost{Events: 2, Positions: core.Ranges{{From: 1, To: 2}}}
 	for range 2 {
-		h.lead(ops.Release, appendReleased(encodeRelease(g, 3, maxRelease), both, nil))
+		h.lead(ops.Release, routerop.AppendReleased(routerop.EncodeRelease(g, 3, routerop.MaxRelease), both, nil))
 		h.wantRecorded("s retention true 2 [{1 2}]")
 		g = h.Must(seekTo("s", atFirst())).GetSubscriptionChanged().GetGeneration()
 	}
@@ -227,7 +230,7 @@ func TestAnAckRetractsTheLossOfAPurgedEvent(t *testing.T) {
 	h.Apply(h.planPurge(3).Commit(0))
 	h.Reopen()
 	h.Must(ack("s", g, 2))
-	h.lead(ops.Settle, encodeSettle("s", token{generation: g, position: 3}, verbSkip)) // the leader finds it gone
+	h.lead(ops.Settle, encodeSettle("s", token.Token{Generation: g, Position: 3}, routerop.VerbSkip)) // the leader finds it gone
 	h.wantRecorded("s purge false 2 [{1 1} {3 3}]")
 }
 
@@ -278,16 +281,16 @@ func TestOperationsFromBeforeTheLevelRoseRecordWholeRanges(t *testing.T) {
 	h.wantRecorded()
 	h.Apply(core.FeatureCommit(feature.RecordedLosses, 0))
 	h.Apply(plan.Commit(0))
-	h.lead(ops.Release, encodeRelease(g, 6, math.MaxInt32))
+	h.lead(ops.Release, routerop.EncodeRelease(g, 6, math.MaxInt32))
 	h.wantRecorded("s retention true 0 [{1 5}]", "s purge false 1 [{3 3}]")
 }
 
 func TestOnLossNeedsItsFeatureLevel(t *testing.T) {
 	t.Parallel()
-	if got := levelOfConfig([]byte("\x9a\x01\x05allow")); got != feature.RecordedLosses {
+	if got := subconfig.Level([]byte("\x9a\x01\x05allow")); got != feature.RecordedLosses {
 		t.Errorf("the level is %d", got)
 	}
-	if _, _, err := decodeConfig([]byte("\x9a\x01\x00")); err == nil {
+	if _, _, err := subconfig.Decode([]byte("\x9a\x01\x00")); err == nil {
 		t.Error("an empty on_loss is accepted, which older nodes cannot decode")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func newTellingHall(t *testing.T) *hall {
@@ -38,7 +39,7 @@ func (h *hall) wantNotices(patterns ...string) {
 	v := h.Core.View()
 	defer v.Close()
 	var got []string
-	for r := v.Journal().Read(log.Query{Types: []string{lostType}, From: v.Journal().First()}); r.Next(); {
+	for r := v.Journal().Read(log.Query{Types: []string{rows.LostType}, From: v.Journal().First()}); r.Next(); {
 		header, _ := event.ScanHeader(r.Record().Event)
 		got = append(got, string(header.Data))
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/routerop"
 )
 
 // model is the machine in its simplest form: maps, and nothing is ever trimmed, swept or
@@ -83,7 +85,7 @@ func (m *model) settle(name string, generation uint64, p event.Position, verb st
 		return "already_acked"
 	case e.done && p <= s.start: // a redriven dead letter of an earlier generation leaves no row
 		return "already_acked"
-	case e.done && p+keptDone < s.cursor:
+	case e.done && p+deliveries.KeptDone < s.cursor:
 		return "already_acked, long ago"
 	case e.done:
 		return fmt.Sprint("already_acked by ", e.by)
@@ -145,7 +147,7 @@ func (m *model) fail(generation uint64, positions []event.Position, how int) {
 		switch {
 		case e.attempts >= s.maxDeliver:
 			m.bury(s, p)
-		case how == failLost && e.attempts > 1:
+		case how == routerop.FailLost && e.attempts > 1:
 			m.wait(e, s.backoff[min(e.attempts, len(s.backoff))-1])
 		}
 	}

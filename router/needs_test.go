@@ -11,6 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // appendTo appends an event to each stream.
@@ -147,7 +149,7 @@ func TestAnErasureEmptiesTheReasonsOfEventsThatAreGone(t *testing.T) {
 	}
 	h.expectState("s", before)
 	v := h.Core.View()
-	it, rows := v.Scan(machineName, nil, nil, false), ""
+	it, rows := v.Scan(rows.Table, nil, nil, false), ""
 	for it.Next() {
 		rows += string(it.Value())
 	}
@@ -160,7 +162,7 @@ func TestAnErasureEmptiesTheReasonsOfEventsThatAreGone(t *testing.T) {
 	if got := h.leftovers(); len(got) != 1 || got[0].Op != 0 {
 		t.Errorf("with rows of a deleted subscription: got %v, want a wait", got)
 	}
-	h.lead(ops.Sweep, encodeSweep(g, maxSweep))
+	h.lead(ops.Sweep, routerop.EncodeSweep(g, routerop.MaxSweep))
 	if got := h.leftovers(); got != nil {
 		t.Errorf("after the sweep: got %v", got)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func onceOf(key, digest string) *edriv1.Op {
@@ -66,8 +67,8 @@ func TestACommitTakesEffectOncePerKey(t *testing.T) {
 	h.pass(time.Hour - 1)
 	want("within the hour", h.Do(onceOf("k", "d"), add("d")), "exists by 2")
 	h.pass(1)
-	if h.rows(kindUsed)+h.timers() != 0 {
-		t.Errorf("after the hour %d keys and %d timers are left", h.rows(kindUsed), h.timers())
+	if h.rows(rows.KindUsed)+h.timers() != 0 {
+		t.Errorf("after the hour %d keys and %d timers are left", h.rows(rows.KindUsed), h.timers())
 	}
 	want("after the hour", h.Do(onceOf("k", "e"), add("d")), "")
 }
@@ -134,12 +135,12 @@ func TestAKeyKeepsTheOutcome(t *testing.T) {
 		h.Must(response(1, "a"))
 		h.pass(time.Minute)
 		h.pass(lasts - time.Minute - 1)
-		if got := h.outcome(1); got != "answered[2] until 60000001000" || h.rows(kindUsed) != 1 {
-			t.Errorf("kept %v, just before the end: %q, %d keys", keep, got, h.rows(kindUsed))
+		if got := h.outcome(1); got != "answered[2] until 60000001000" || h.rows(rows.KindUsed) != 1 {
+			t.Errorf("kept %v, just before the end: %q, %d keys", keep, got, h.rows(rows.KindUsed))
 		}
 		h.pass(1)
-		if got := h.outcome(1); got != "none" || h.rows(kindUsed) != 0 || h.timers() != 0 {
-			t.Errorf("kept %v, at the end: %q, %d keys, %d timers", keep, got, h.rows(kindUsed), h.timers())
+		if got := h.outcome(1); got != "none" || h.rows(rows.KindUsed) != 0 || h.timers() != 0 {
+			t.Errorf("kept %v, at the end: %q, %d keys, %d timers", keep, got, h.rows(rows.KindUsed), h.timers())
 		}
 	}
 }
@@ -147,7 +148,7 @@ func TestAKeyKeepsTheOutcome(t *testing.T) {
 func TestKeysAreLimited(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.witness.requests.maxUsed = 2
+	h.witness.requests.MaxUsed = 2
 	h.Do(onceOf("a", ""), add("a"))
 	h.Must(ask("b", "b", "", 0))
 	for name, r := range map[string]*edriv1.CommitResult{"commit": h.Do(onceOf("c", ""), add("c")), "request": h.Do(ask("c", "c", "", 0))} {

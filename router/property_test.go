@@ -15,6 +15,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // play draws the actions of clients, leaders (deposed ones too) and time.
@@ -75,7 +77,7 @@ func (p *play) compare() {
 
 // checkStoredOnce checks that no event is both in a block and in a row of its own.
 func (p *play) checkStoredOnce(s *modelSub) {
-	open, done := p.h.scanned(s.generation, 0, noEnd)
+	open, done := p.h.scanned(s.generation, 0, rows.NoEnd)
 	all := slices.Sorted(slices.Values(slices.Concat(open, done)))
 	if n := len(all); len(slices.Compact(all)) != n {
 		p.Fatalf("%s has an event twice: pending %v, done %v", s.name, open, done)
@@ -214,7 +216,7 @@ func (p *play) advance(s *modelSub) {
 		positions = append(positions, to)
 	}
 	if rapid.IntRange(0, 3).Draw(p.T, "ends with a block's first event") == 0 {
-		to = blockOf(to) + blockPositions
+		to = rows.BlockOf(to) + rows.BlockPositions
 		positions = append(positions, to)
 	} else {
 		to += event.Position(rapid.IntRange(0, step).Draw(p.T, "gap"))
@@ -264,7 +266,7 @@ func (p *play) settle(s *modelSub) {
 
 func (p *play) fail(s *modelSub) {
 	generation := p.generation(s)
-	how := rapid.SampledFrom([]int{failLost, failSuspect}).Draw(p.T, "how")
+	how := rapid.SampledFrom([]int{routerop.FailLost, routerop.FailSuspect}).Draw(p.T, "how")
 	set := map[event.Position]bool{}
 	for range rapid.IntRange(1, 4).Draw(p.T, "failures") {
 		set[p.position(s)] = true
@@ -288,53 +290,53 @@ func (p *play) redrive(s *modelSub) {
 }
 
 func (p *play) checkpoint(s *modelSub) {
-	o := move{generation: p.generation(s), from: s.cursor}
-	o.to = o.from + event.Position(rapid.IntRange(0, 3).Draw(p.T, "gap"))
-	p.h.lead(ops.Checkpoint, encodeCheckpoint([]move{o}))
-	p.m.advance(o.generation, o.from, o.to, nil)
+	o := routerop.Move{Generation: p.generation(s), From: s.cursor}
+	o.To = o.From + event.Position(rapid.IntRange(0, 3).Draw(p.T, "gap"))
+	p.h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{o}))
+	p.m.advance(o.Generation, o.From, o.To, nil)
 }
 
 func (p *play) release(s *modelSub) {
 	generation := p.generation(s)
 	before := p.position(s) + event.Position(rapid.IntRange(0, 5).Draw(p.T, "beyond"))
-	p.h.lead(ops.Release, encodeRelease(generation, before, maxRelease))
+	p.h.lead(ops.Release, routerop.EncodeRelease(generation, before, routerop.MaxRelease))
 	p.m.release(generation, before)
 }
 
 func (p *play) unpin(s *modelSub) {
 	at := p.position(s)
-	p.h.lead(ops.Release, encodeUnpin([]pinned{{s.id, at}}))
+	p.h.lead(ops.Release, routerop.EncodeUnpin([]routerop.Pinned{{ID: s.id, Position: at}}))
 	if _, dead := s.dead[at]; dead {
 		s.released[at] = true
 	}
 }
 
 func (p *play) sweep() {
-	p.h.lead(ops.Sweep, encodeSweep(rapid.SampledFrom(p.generations).Draw(p.T, "number"), rapid.IntRange(0, 3).Draw(p.T, "limit")))
+	p.h.lead(ops.Sweep, routerop.EncodeSweep(rapid.SampledFrom(p.generations).Draw(p.T, "number"), rapid.IntRange(0, 3).Draw(p.T, "limit")))
 }
 
 func (p *play) finish() {
 	for _, number := range p.generations {
-		p.h.lead(ops.Sweep, encodeSweep(number, maxSweep))
+		p.h.lead(ops.Sweep, routerop.EncodeSweep(number, routerop.MaxSweep))
 	}
 	p.compare()
-	if n := p.h.rows(kindGarbage); n != 0 {
+	if n := p.h.rows(rows.KindGarbage); n != 0 {
 		p.Fatalf("%d garbage rows are left", n)
 	}
 	for _, number := range p.generations {
-		if open, done := p.h.scanned(number, 0, noEnd); p.m.of(number) == nil && len(open)+len(done) > 0 {
+		if open, done := p.h.scanned(number, 0, rows.NoEnd); p.m.of(number) == nil && len(open)+len(done) > 0 {
 			p.Fatalf("generation %d is swept and still has %v and %v", number, open, done)
 		}
 	}
 	if got, want := p.h.timers(), p.m.waits(); got != want {
 		p.Fatalf("%d timers, %d events wait", got, want)
 	}
-	if got, want := p.h.rows(kindProgress), len(p.m.subs); got != want {
+	if got, want := p.h.rows(rows.KindProgress), len(p.m.subs); got != want {
 		p.Fatalf("%d rows of progress, %d subscriptions", got, want)
 	}
 	p.checkTrimmed()
 	for _, s := range p.m.subs {
-		p.h.lead(ops.Checkpoint, encodeCheckpoint([]move{{s.generation, s.cursor, s.cursor}}))
+		p.h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: s.generation, From: s.cursor, To: s.cursor}}))
 	}
 	want := min(p.m.oldest(), p.m.last+1)
 	if got := p.h.retain(p.m.last + 1); got != want {
@@ -350,16 +352,16 @@ func (p *play) checkTrimmed() {
 	v := p.h.Core.View()
 	defer v.Close()
 	for _, s := range p.m.subs {
-		row, err := v.Get(machineName, numberKey(kindProgress, s.generation))
+		row, err := v.Get(rows.Table, rows.NumberKey(rows.KindProgress, s.generation))
 		if err != nil {
 			p.Fatalf("read: %v", err)
 		}
-		g, err := parseProgress(row)
+		g, err := rows.ParseProgress(row)
 		if err != nil {
 			p.Fatalf("read: %v", err)
 		}
-		if _, done := p.h.scanned(s.generation, 0, g.trimmed); len(done) > 0 {
-			p.Fatalf("%s keeps the done events %v below %d", s.name, done, g.trimmed)
+		if _, done := p.h.scanned(s.generation, 0, g.Trimmed); len(done) > 0 {
+			p.Fatalf("%s keeps the done events %v below %d", s.name, done, g.Trimmed)
 		}
 	}
 }
@@ -391,8 +393,8 @@ func (p *play) finishSubscription(s *modelSub) {
 func (p *play) fate(s *modelSub, at event.Position) string {
 	v := p.h.Core.View()
 	defer v.Close()
-	e, stored, err := viewPending(v, s.generation, at)
-	dead, failed := v.Get(machineName, eventKey(kindDead, s.id, at))
+	e, stored, err := rows.ViewPending(v, s.generation, at)
+	dead, failed := v.Get(rows.Table, rows.EventKey(rows.KindDead, s.id, at))
 	switch {
 	case err != nil || failed != nil:
 		return fmt.Sprint("unreadable: ", err, failed)
@@ -400,7 +402,7 @@ func (p *play) fate(s *modelSub, at event.Position) string {
 		return fmt.Sprintf("dead and %+v", e)
 	case dead != nil:
 		return "dead"
-	case stored && !e.done:
+	case stored && !e.Done:
 		return "pending"
 	}
 	return "done"

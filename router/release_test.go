@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
 )
 
 // A release ends the pins that hold retention back, and an event announces the lost events:
@@ -40,7 +41,7 @@ func TestReleaseLosesWhatStandsInRetentionsWay(t *testing.T) {
 			h.Must(ack("s", g, 3))
 			h.Must(nakFor("s", g, 5, time.Hour))
 			h.told()
-			h.lead(ops.Release, encodeRelease(g, c.before, c.limit))
+			h.lead(ops.Release, routerop.EncodeRelease(g, c.before, c.limit))
 			if got := h.told(); got != c.told {
 				t.Errorf("told %q, want %q", got, c.told)
 			}
@@ -72,15 +73,15 @@ func TestWhatIsLostIsSettled(t *testing.T) {
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 3, 1, 2)
 	h.Must(nakFor("s", g, 1, time.Hour))
-	h.lead(ops.Release, encodeRelease(g, 4, 9))
+	h.lead(ops.Release, routerop.EncodeRelease(g, 4, 9))
 	if n := h.timers(); n != 0 {
 		t.Errorf("%d timers", n)
 	}
 	if got := code(h.Do(ack("s", g, 2))); got != "already_acked by 6" {
 		t.Errorf("ack of what is lost: %q", got)
 	}
-	h.lead(ops.Release, encodeRelease(g, 4, 9))
-	h.lead(ops.Release, encodeRelease(g+90, 4, 9)) // one that is over
+	h.lead(ops.Release, routerop.EncodeRelease(g, 4, 9))
+	h.lead(ops.Release, routerop.EncodeRelease(g+90, 4, 9)) // one that is over
 	if last := h.Core.Meta().Mark.Last; last != 6 {
 		t.Errorf("the last is %d: %s", last, h.data(last))
 	}
@@ -100,7 +101,7 @@ func TestReleaseLosesNothingThatIsNotNeeded(t *testing.T) {
 		h.Must(ack("s", g, p+1))
 	}
 	for range 4 { // a thousand rows at a time
-		h.lead(ops.Release, encodeRelease(g, 2500, maxRelease))
+		h.lead(ops.Release, routerop.EncodeRelease(g, 2500, routerop.MaxRelease))
 	}
 	h.expectState("s", "cursor 2500;;")
 	if last := h.Core.Meta().Mark.Last; last != 3000 {
@@ -122,8 +123,8 @@ func TestReleasedDeadLettersStay(t *testing.T) {
 	h.advance(g, 0, 5, 2, 3)
 	h.Must(park("s", g, 2, "no"))
 	h.Must(park("s", g, 3, "no"))
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 5, 5}}))
-	h.lead(ops.Release, encodeUnpin([]pinned{{0, 1}, {g, 2}, {g + 7, 3}}))
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: 5, To: 5}}))
+	h.lead(ops.Release, routerop.EncodeUnpin([]routerop.Pinned{{ID: 0, Position: 1}, {ID: g, Position: 2}, {ID: g + 7, Position: 3}}))
 	if first := h.retain(5); first != 3 {
 		t.Errorf("the first is %d, want the other dead letter", first)
 	}
@@ -134,7 +135,7 @@ func TestReleasedDeadLettersStay(t *testing.T) {
 	if n := h.Must(redriveOf("s", 2)).GetRedriven().GetCount(); n != 1 {
 		t.Errorf("%d redriven", n)
 	}
-	h.lead(ops.Release, encodeUnpin([]pinned{{g, 3}}))
+	h.lead(ops.Release, routerop.EncodeUnpin([]routerop.Pinned{{ID: g, Position: 3}}))
 	if first := h.retain(5); first != 5 {
 		t.Errorf("the first is %d: what is gone holds back", first)
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/router/internal/requests"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func TestAHandlersLateResponseAnswersARequestWithoutAKey(t *testing.T) {
@@ -40,7 +42,7 @@ func TestTheKeyOfAGatherCrossesALink(t *testing.T) {
 	s.Must(response(1, "b"))
 	s.answered(1, "answered[2 3]")
 	s.pass(2 * time.Hour)
-	if n := s.rows(kindCall); n != 0 {
+	if n := s.rows(rows.KindCall); n != 0 {
 		t.Errorf("%d rows of calls stay", n)
 	}
 }
@@ -76,7 +78,7 @@ func TestALinkLooksForALateResponseWhileTheOutcomeIsKnown(t *testing.T) {
 		link.gets("1")
 	}
 	link.givesBack(p)
-	s.pass(outcomeKept)
+	s.pass(requests.OutcomeKept)
 	s.wait(time.Second)
 	if len(s.d.queues[shared].open) != 0 {
 		t.Errorf("the link keeps a forgotten request: %s", s.dump())

@@ -9,6 +9,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func TestEventIsSettledOnce(t *testing.T) {
@@ -101,21 +104,21 @@ func TestFailedAttemptsCount(t *testing.T) {
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{Backoff: []int64{10, 20}, MaxDeliver: 3})
 	h.advance(g, 0, 4, 1, 2, 3, 4)
 	h.Must(ack("s", g, 4))
-	h.fails(g, failLost, "gone", 1, 2, 4, 5)
+	h.fails(g, routerop.FailLost, "gone", 1, 2, 4, 5)
 	h.expectState("s", "cursor 4; 1(1) 2(1) 3;")
-	h.fails(g, failLost, "gone again", 1)
+	h.fails(g, routerop.FailLost, "gone again", 1)
 	h.expectState("s", "cursor 4; 1(2 until 20) 2(1) 3;")
-	h.fails(g, failLost, "it waits", 1)
-	h.fails(g, failSuspect, "the leader changed", 1, 2)
+	h.fails(g, routerop.FailLost, "it waits", 1)
+	h.fails(g, routerop.FailSuspect, "the leader changed", 1, 2)
 	h.expectState("s", "cursor 4; 1(2 until 20) 2(2) 3;")
 	h.pass(20)
 	h.told()
-	h.fails(g, failSuspect, "the leader changed again", 1, 2, 3)
+	h.fails(g, routerop.FailSuspect, "the leader changed again", 1, 2, 3)
 	h.expectState("s", "cursor 4; 3(1); 1(3) 2(3)")
 	if got := h.told(); got != "Done{1 1 4 true 0} Done{1 2 4 true 0} Waiting{1 3 1 0 4}" {
 		t.Errorf("told %q", got)
 	}
-	h.fails(g+9, failLost, "of no generation", 3)
+	h.fails(g+9, routerop.FailLost, "of no generation", 3)
 	h.expectState("s", "cursor 4; 3(1); 1(3) 2(3)")
 }
 
@@ -158,35 +161,11 @@ func TestDeadLetterSurvivesTakenIDs(t *testing.T) {
 	h.advance(g, 0, 1, 1)
 	for _, id := range []string{"2", "3", "4"} {
 		o := add(id)
-		o.GetAppend().Event.Source = deadSource
+		o.GetAppend().Event.Source = rows.DeadSource
 		h.Must(o)
 	}
 	h.Must(park("s", g, 1, ""))
 	h.expectState("s", "cursor 1;; 1(1)")
-}
-
-func TestReasonsAreBounded(t *testing.T) {
-	t.Parallel()
-	var f failures
-	for i := range 100 {
-		f = f.with(int64(i), []byte(strings.Repeat("x", 5000+i)))
-	}
-	list := f.all()
-	if len(list) != 100 || f.count != 100 || len(f.list) > maxReasonsBytes+1000 {
-		t.Errorf("%d failures in %d bytes", len(list), len(f.list))
-	}
-	for i, one := range list {
-		want := 0
-		if i >= 94 { // the newest that fit
-			want = 5000 + i
-		}
-		if one.stamp != int64(i) || len(one.reason) != want {
-			t.Errorf("failure %d: stamp %d, %d bytes", i, one.stamp, len(one.reason))
-		}
-	}
-	if got := cutReason([]byte("a\xffb")); got != "a\uFFFDb" {
-		t.Errorf("got %q", got)
-	}
 }
 
 func TestRowsOfWhatIsDoneAreTrimmed(t *testing.T) {
@@ -205,7 +184,7 @@ func TestRowsOfWhatIsDoneAreTrimmed(t *testing.T) {
 			h.Must(ack("s", g, uint64(p)))
 		}
 	}
-	if n := h.rows(kindPending); n > 2+(keptDone+trimStep)/100 {
+	if n := h.rows(rows.KindPending); n > 2+(deliveries.KeptDone+deliveries.TrimStep)/100 {
 		t.Errorf("%d rows are left", n)
 	}
 	h.expectState("s", "cursor 40010; 10 40010;")
@@ -215,10 +194,10 @@ func TestRowsOfWhatIsDoneAreTrimmed(t *testing.T) {
 	if got := code(h.Do(ack("s", g, 5))); got != "already_acked" {
 		t.Errorf("one that is trimmed: %q", got)
 	}
-	rows := h.rows(kindPending)
+	count := h.rows(rows.KindPending)
 	h.Must(ack("s", g, 10)) // below trimmed: no row stays
-	if got := h.rows(kindPending); got != rows-1 {
-		t.Errorf("%d rows, then %d", rows, got)
+	if got := h.rows(rows.KindPending); got != count-1 {
+		t.Errorf("%d rows, then %d", count, got)
 	}
 	if got := code(h.Do(ack("s", g, 10))); got != "already_acked" {
 		t.Errorf("again: %q", got)
@@ -232,25 +211,25 @@ func TestTrimmingIsSpreadOverOperations(t *testing.T) {
 	h := newHall(t)
 	h.publish(1)
 	g := h.subscribe("s", nil)
-	const many = 5 * trimStep
+	const many = 5 * deliveries.TrimStep
 	h.advance(g, 0, many, positionsUpTo(0, many)...)
 	for p := range uint64(many) {
 		if p+1 != 10 {
 			h.Must(ack("s", g, p+1))
 		}
 	}
-	cursor, rows := event.Position(many), many
-	for step := 0; rows > 1; step++ {
+	cursor, count := event.Position(many), many
+	for step := 0; count > 1; step++ {
 		if step > 6 {
-			t.Fatalf("%d rows are left", rows)
+			t.Fatalf("%d rows are left", count)
 		}
-		h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, cursor, cursor + 2*keptDone}}))
-		cursor += 2 * keptDone
-		left := h.rows(kindPending)
-		if rows-left > trimStep {
-			t.Errorf("one checkpoint trimmed %d rows", rows-left)
+		h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: cursor, To: cursor + 2*deliveries.KeptDone}}))
+		cursor += 2 * deliveries.KeptDone
+		left := h.rows(rows.KindPending)
+		if count-left > deliveries.TrimStep {
+			t.Errorf("one checkpoint trimmed %d rows", count-left)
 		}
-		rows = left
+		count = left
 	}
 	if got := h.state("s"); !strings.HasSuffix(got, "; 10;") {
 		t.Errorf("left is %q", got)

@@ -11,6 +11,10 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
+	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/subconfig"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -165,7 +169,7 @@ func (f full) StateMachine() core.StateMachine {
 	s := f.Machine.StateMachine()
 	decode := func(b []byte) ([]byte, error) { return b, nil }
 	s.Ops = append(s.Ops, core.Op(opFull, "full", decode, nil, func(tx *core.Tx, _ []byte) ([]byte, error) {
-		return nil, count(tx, maxSubscriptions-1)
+		return nil, deliveries.AddToCount(tx, deliveries.MaxSubscriptions-1)
 	}))
 	return s
 }
@@ -192,7 +196,7 @@ func TestSeekBeginsANewGeneration(t *testing.T) {
 		t.Errorf("ack of the old generation: %q", got)
 	}
 	h.advance(g, 4, 5, 5) // of the old one
-	h.fails(g, failLost, "", 1)
+	h.fails(g, routerop.FailLost, "", 1)
 	h.Must(redriveOf("s", 2)) // beyond the cursor: it stays
 	h.expectState("s", "cursor 1;; 2(1)")
 	h.pass(100) // the wait of 3 ends in nothing
@@ -208,16 +212,16 @@ func TestSeekBeginsANewGeneration(t *testing.T) {
 		v.Close()
 	}
 	for i := range 3 {
-		h.lead(ops.Sweep, encodeSweep(g, 1))
-		if rows := h.rows(kindPending); rows != 2+max(3-1-i, 0) {
+		h.lead(ops.Sweep, routerop.EncodeSweep(g, 1))
+		if rows := h.rows(rows.KindPending); rows != 2+max(3-1-i, 0) {
 			t.Errorf("after sweep %d there are %d rows", i+1, rows)
 		}
 	}
-	h.lead(ops.Sweep, encodeSweep(g, 1000))
-	if n := h.rows(kindGarbage); n != 0 {
+	h.lead(ops.Sweep, routerop.EncodeSweep(g, 1000))
+	if n := h.rows(rows.KindGarbage); n != 0 {
 		t.Errorf("%d garbage rows are left", n)
 	}
-	h.lead(ops.Sweep, encodeSweep(g, 1000)) // of another leader
+	h.lead(ops.Sweep, routerop.EncodeSweep(g, 1000)) // of another leader
 	h.expectState("s", "cursor 4; 2;")
 	if got := code(h.Do(seekTo("s", atPosition(99)))); got != "" {
 		t.Errorf("beyond the end: %q", got)
@@ -243,7 +247,7 @@ func TestDeadLetterBehindASeekIsRedrivenOncePassed(t *testing.T) {
 		t.Errorf("%d redriven", c)
 	}
 	h.expectState("s", "cursor 3; 1 3; 4(1)")
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{n, 3, 5}}))
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: n, From: 3, To: 5}}))
 	h.Must(redriveOf("s", 4, 4, 5))
 	h.expectState("s", "cursor 5; 1 3 4;")
 	h.Must(ack("s", n, 1))
@@ -284,9 +288,9 @@ func TestDeletedSubscriptionIsSweptAndHoldsNothing(t *testing.T) {
 	if first := h.retain(7); first != 1 {
 		t.Errorf("first is %d: the dead letter is not swept yet", first)
 	}
-	h.lead(ops.Sweep, encodeSweep(g, 1000))
-	if h.rows(kindPending)+h.rows(kindDead)+h.rows(kindGarbage)+h.timers() != 0 {
-		t.Errorf("%d pending, %d dead, %d garbage, %d timers", h.rows(kindPending), h.rows(kindDead), h.rows(kindGarbage), h.timers())
+	h.lead(ops.Sweep, routerop.EncodeSweep(g, 1000))
+	if h.rows(rows.KindPending)+h.rows(rows.KindDead)+h.rows(rows.KindGarbage)+h.timers() != 0 {
+		t.Errorf("%d pending, %d dead, %d garbage, %d timers", h.rows(rows.KindPending), h.rows(rows.KindDead), h.rows(rows.KindGarbage), h.timers())
 	}
 	if first := h.retain(7); first != 7 {
 		t.Errorf("first is %d", first)
@@ -305,7 +309,7 @@ func TestRetentionKeepsWhatIsNeeded(t *testing.T) {
 		}
 	}
 	checkpoint := func(cursor event.Position) {
-		h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, cursor, cursor}}))
+		h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: g, From: cursor, To: cursor}}))
 	}
 	expect(1)
 	h.advance(g, 0, 8, 2, 3, 5, 7)
@@ -342,7 +346,7 @@ func TestCheckpointMovesManyCursors(t *testing.T) {
 	a, b, c := h.subscribe("a", nil), h.subscribe("b", nil), h.subscribe("c", nil)
 	h.advance(b, 0, 5, 4)
 	h.told()
-	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{a, 0, 10}, {b, 4, 10}, {b + 90, 0, 10}, {c, 0, 0}}))
+	h.lead(ops.Checkpoint, routerop.EncodeCheckpoint([]routerop.Move{{Generation: a, From: 0, To: 10}, {Generation: b, From: 4, To: 10}, {Generation: b + 90, From: 0, To: 10}, {Generation: c, From: 0, To: 0}}))
 	if got := h.told(); got != "Advanced{1 10}" {
 		t.Errorf("told %q", got)
 	}
@@ -358,7 +362,7 @@ func TestStoredFilterOfNoAttributeGoesOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := readConfig("s", config)
+	s, err := subconfig.Read("s", config)
 	if err != nil || s.Filter.Exact["edristream"] != "a" {
 		t.Errorf("got %v, %v", s.Filter, err)
 	}

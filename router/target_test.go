@@ -11,6 +11,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/note"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 func pushingTo(url string) *edriv1.SubscriptionConfig {
@@ -47,7 +50,7 @@ func TestAClientThatDoesNotKnowHeadersCanRemoveAPush(t *testing.T) {
 		}
 		next.Target.Headers = push.Target.Headers
 		h.Must(update("s", next))
-		if got := h.rows(kindTarget); got != listed {
+		if got := h.rows(rows.KindTarget); got != listed {
 			t.Errorf("with the workflow %q: got %d targets, want %d", workflow, got, listed)
 		}
 	}
@@ -75,13 +78,13 @@ func TestEachChangeOfATargetIsNotedAndTheirNumberIsBounded(t *testing.T) {
 	} {
 		h.witness.notes = nil
 		h.Must(step.op)
-		noted := slices.ContainsFunc(h.witness.notes, func(n any) bool { _, ok := n.(noteTarget); return ok })
-		if listed := h.rows(kindTarget); noted != step.noted || listed != step.listed {
+		noted := slices.ContainsFunc(h.witness.notes, func(n any) bool { _, ok := n.(note.Target); return ok })
+		if listed := h.rows(rows.KindTarget); noted != step.noted || listed != step.listed {
 			t.Errorf("step %d: noted %v with %d listed, want %v and %d", i, noted, listed, step.noted, step.listed)
 		}
 	}
 	var all []*edriv1.Op
-	for i := range maxTargets {
+	for i := range deliveries.MaxTargets {
 		all = append(all, create(fmt.Sprint(i), pushingTo("https://a.example"), atNow()))
 	}
 	if got := code(h.Do(all...)); got != "" {

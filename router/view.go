@@ -2,7 +2,6 @@ package router
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"iter"
 	"strings"
@@ -10,6 +9,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // Subscription is the stored state of a subscription.
@@ -33,12 +35,12 @@ type Subscription struct {
 	PausedBy string
 
 	where   *filter.Where // the parsed Config.Where
-	meaning whereMeaning
+	meaning rows.WhereMeaning
 }
 
 // SubscriptionOf returns the subscription with the given name, or false if there is none.
 func SubscriptionOf(v *core.View, name string) (Subscription, bool, error) {
-	row, err := v.Get(machineName, subscriptionKey(name))
+	row, err := v.Get(rows.Table, rows.SubscriptionKey(name))
 	if row == nil || err != nil {
 		return Subscription{}, false, err
 	}
@@ -49,12 +51,12 @@ func SubscriptionOf(v *core.View, name string) (Subscription, bool, error) {
 // Subscriptions yields the subscriptions whose names have the given prefix, in the byte order of their names. It starts
 // after the given name. The sequence stops after the first error.
 func Subscriptions(v *core.View, prefix, after string) iter.Seq2[Subscription, error] {
-	lo := subscriptionKey(prefix)
+	lo := rows.SubscriptionKey(prefix)
 	if after >= prefix && after != "" {
-		lo = append(subscriptionKey(after), 0)
+		lo = append(rows.SubscriptionKey(after), 0)
 	}
 	return func(yield func(Subscription, error) bool) {
-		it := v.Scan(machineName, lo, []byte{kindSubscription + 1}, false)
+		it := v.Scan(rows.Table, lo, []byte{rows.KindSubscription + 1}, false)
 		defer it.Close()
 		for it.Next() {
 			name := string(it.Key()[1:])
@@ -73,37 +75,37 @@ func Subscriptions(v *core.View, prefix, after string) iter.Seq2[Subscription, e
 }
 
 func readSubscription(v *core.View, name string, row []byte) (Subscription, error) {
-	s, err := parseSubscription(row)
+	s, err := rows.ParseSubscription(row)
 	if err != nil {
 		return Subscription{}, err
 	}
-	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
-	if err := out.configure(name, s.config, s.meaning); err != nil {
+	out := Subscription{Actor: string(s.Actor), Generation: s.Generation, ID: s.ID, Paused: s.Paused, PausedBy: s.PausedBy, Note: string(s.Note), Wire: bytes.Clone(s.Config), Linked: s.Linked}
+	if err := out.configure(name, s.Config, s.Meaning); err != nil {
 		return Subscription{}, err
 	}
-	row, err = v.Get(machineName, numberKey(kindProgress, s.generation))
+	row, err = v.Get(rows.Table, rows.NumberKey(rows.KindProgress, s.Generation))
 	if err != nil {
 		return Subscription{}, err
 	}
-	g, err := parseProgress(row)
+	g, err := rows.ParseProgress(row)
 	if err != nil {
 		return Subscription{}, err
 	}
-	out.Cursor = g.cursor
+	out.Cursor = g.Cursor
 	return out, nil
 }
 
 // configure decodes a stored config into s, and parses its `where` condition.
-func (s *Subscription) configure(name string, config []byte, meaning whereMeaning) (err error) {
-	s.Config, err = readConfig(name, config)
+func (s *Subscription) configure(name string, config []byte, meaning rows.WhereMeaning) (err error) {
+	s.Config, err = subconfig.Read(name, config)
 	if err == nil {
-		s.where, err = parseWhere(&s.Config)
+		s.where, err = subconfig.ParseWhere(&s.Config)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: config of %q: %v", errRow, name, err)
+		return fmt.Errorf("%w: config of %q: %v", rows.ErrCorrupt, name, err)
 	}
 	s.meaning = meaning
-	if meaning.isStrict(s.Config.Where) {
+	if meaning.IsStrict(s.Config.Where) {
 		s.where = s.where.Strict()
 	}
 	return nil
@@ -121,13 +123,13 @@ type Pending struct {
 // stops after the first error.
 func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 	return func(yield func(Pending, error) bool) {
-		it := viewEvents(v, generation, 0, noEnd)
+		it := rows.ViewEvents(v, generation, 0, rows.NoEnd)
 		defer it.Close()
 		for it.Next() {
-			if it.done {
+			if it.Done {
 				continue
 			}
-			if !yield(Pending{Position: it.position, Attempts: it.failures.count, Due: it.due, Key: it.key}, nil) {
+			if !yield(Pending{Position: it.Position, Attempts: it.Failures.Count, Due: it.Due, Key: it.Key}, nil) {
 				return
 			}
 		}
@@ -139,14 +141,32 @@ func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 
 // GarbageOf finds rows that a seek or a deleted subscription has left behind. It returns the Subscription.Generation or
 // Subscription.ID under which they are stored, or false if there are none.
-func GarbageOf(v *core.View) (number uint64, ok bool, err error) { return firstGarbage(v) }
+func GarbageOf(v *core.View) (number uint64, ok bool, err error) { return rows.FirstGarbage(v) }
 
-// firstGarbage returns the first generation or id that has obsolete rows, or false if there is none.
-func firstGarbage(v *core.View) (number uint64, ok bool, err error) {
-	it := v.Scan(machineName, []byte{kindGarbage}, []byte{kindGarbage + 1}, false)
-	defer it.Close()
-	if !it.Next() {
-		return 0, false, it.Err()
+// PausedByRestore reports whether a restore has paused the subscription, and no operator has resumed or paused it
+// since.
+func (s *Subscription) PausedByRestore() bool { return s.Paused && s.Note == rows.RestoredNote }
+
+// Selection returns a journal query that finds all events of the subscription. It may find other events too.
+func (s *Subscription) Selection() log.Query { return subconfig.Query(&s.Config) }
+
+// Targets yields the subscriptions that send their events to a URL or a workflow. The sequence stops after the first
+// error.
+func Targets(v *core.View) iter.Seq2[Subscription, error] {
+	return func(yield func(Subscription, error) bool) {
+		it := v.Scan(rows.Table, []byte{rows.KindTarget}, []byte{rows.KindTarget + 1}, false)
+		defer it.Close()
+		for it.Next() {
+			s, ok, err := SubscriptionOf(v, string(it.Key()[1:]))
+			if err == nil && (!ok || s.Config.Target == nil) {
+				err = fmt.Errorf("%w: subscription %q is listed with a target, and has none", rows.ErrCorrupt, it.Key()[1:])
+			}
+			if !yield(s, err) || err != nil {
+				return
+			}
+		}
+		if err := it.Err(); err != nil {
+			yield(Subscription{}, err)
+		}
 	}
-	return binary.BigEndian.Uint64(it.Key()[1:]), true, nil
 }

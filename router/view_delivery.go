@@ -1,10 +1,15 @@
 package router
 
 import (
+	"strings"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // Standing is the delivery status of one event in one subscription.
@@ -41,22 +46,61 @@ func Standings(v *core.View, subscriptions []Subscription, r *log.Record) (list 
 
 func standingOf(v *core.View, s *Subscription, p event.Position) (Standing, error) {
 	standing := Standing{Subscription: s, Owed: p > s.Cursor}
-	var failed failures
-	if pending, ok, err := viewPending(v, s.Generation, p); err != nil {
+	var failed rows.Failures
+	if pending, ok, err := rows.ViewPending(v, s.Generation, p); err != nil {
 		return standing, err
 	} else if ok {
-		standing.Owed, standing.Settled, failed = !pending.done, pending.settled, pending.failures
-	} else if row, err := v.Get(machineName, eventKey(kindDead, s.ID, p)); err != nil {
+		standing.Owed, standing.Settled, failed = !pending.Done, pending.Settled, pending.Failures
+	} else if row, err := v.Get(rows.Table, rows.EventKey(rows.KindDead, s.ID, p)); err != nil {
 		return standing, err
 	} else if row != nil && !standing.Owed {
 		// A dead letter beyond the cursor does not count, because the event is delivered again after a seek.
-		d, err := parseDead(row)
+		d, err := rows.ParseDead(row)
 		if err != nil {
 			return standing, err
 		}
-		standing.Dead, failed = true, d.failures
+		standing.Dead, failed = true, d.Failures
 	}
-	stamp, reason := failed.last()
-	standing.Attempts, standing.Last = failed.count, Attempt{stamp, string(reason)}
+	stamp, reason := failed.Last()
+	standing.Attempts, standing.Last = failed.Count, Attempt{stamp, string(reason)}
 	return standing, nil
+}
+
+// Maker finds the subscription whose handler appended the event with the given id. It needs the position of the event
+// that the handler was processing (cause). Maker recognizes only default ids, and returns nil if no subscription in the
+// list fits.
+func Maker(v *core.View, list []Subscription, cause event.Position, id string) (*Subscription, error) {
+	for i := range list {
+		if strings.HasPrefix(id, effectid.CountedKey(list[i].Generation, cause)+"/") {
+			return &list[i], nil
+		}
+	}
+	if v.Feature < feature.DeliveryIDs {
+		return nil, nil
+	}
+	rec, err := v.Journal().Get(cause)
+	if event.CodeOf(err) == event.CodeCompacted {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	h, err := event.ScanHeader(rec.Event)
+	if err != nil {
+		return nil, err
+	}
+	var cache filter.Cache
+	for i := range list {
+		if !matches(&list[i], &h, rec.Stream, rec.Stamp, &cache) {
+			continue
+		}
+		key, err := effectid.In(v, list[i].Generation, &rec, &h)
+		if err != nil {
+			return nil, err
+		}
+		if strings.HasPrefix(id, key+"/") || strings.HasPrefix(id, key+effectid.WorkMark) {
+			return &list[i], nil
+		}
+	}
+	return nil, nil
 }

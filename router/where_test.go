@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // wantWarning checks that the warnings of the subscription s have a text; empty: that there are none.
@@ -75,7 +76,7 @@ func TestFindingsOutlastALeaderAndCountEachEventOnce(t *testing.T) {
 	}
 	s.Must(seekTo("s", atNow()))
 	s.wantWarning("")
-	if n := s.rows(kindFindings); n != 0 {
+	if n := s.rows(rows.KindFindings); n != 0 {
 		t.Errorf("%d rows of findings are left", n)
 	}
 }

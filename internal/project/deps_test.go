@@ -31,6 +31,8 @@ var groups = map[string]string{
 	"TOOLS": "cmd/edri/internal/certs cmd/edri/internal/conform cmd/edri/internal/export cmd/edri/internal/importer " +
 		"cmd/edri/internal/sqldb cmd/edri/internal/table cmd/edri/internal/testnode",
 
+	"ROUTER_FORMATS": "STATE router/internal/rows router/internal/note router/internal/token router/internal/subconfig router/internal/routerop",
+
 	"ENGINE_FORMATS":  "STATE workflows " + inEngine("limits jsonread check attr rows queuerows note history runop"),
 	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
 }
@@ -83,12 +85,23 @@ var layers = map[string]string{
 	"access":           "FORMATS store core",
 	"timers":           "FORMATS store core",
 	"registry":         "STATE schema/check",
-	"router":           "STATE timers",
+	"router":           "STATE timers router/internal/...",
 	"router/links":     "STATE",
 	"router/tunnels":   "STATE schema timers router",
 	"managers/kv":      "STATE timers",
 	"cron":             "STATE timers router managers/kv",
 	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign workflows/engine/internal/...",
+
+	// The router's inner packages. Only the first two set timers, and none sees the leader's memory.
+	"router/internal/deliveries": "ROUTER_FORMATS timers router/internal/effectid router/internal/requests",
+	"router/internal/requests":   "ROUTER_FORMATS timers",
+	"router/internal/purge":      "ROUTER_FORMATS",
+	"router/internal/effectid":   "ROUTER_FORMATS",
+	"router/internal/routerop":   "STATE router/internal/rows router/internal/subconfig router/internal/token",
+	"router/internal/subconfig":  "STATE router/internal/rows",
+	"router/internal/rows":       "STATE",
+	"router/internal/note":       "event",
+	"router/internal/token":      "event",
 
 	// Only workflows/engine itself may import apply, listing and repair.
 	"workflows/engine/internal/...":       "ENGINE_FEATURES",
@@ -200,7 +213,7 @@ var external = map[string][]string{
 	"github.com/anishathalye/porcupine":      {},
 	"github.com/rogpeppe/go-internal":        {},
 	"pgregory.net/rapid":                     {},
-	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
+	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router/internal/routerop", "router/internal/subconfig", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},

@@ -110,15 +110,16 @@ func TestImpureCodeIsFound(t *testing.T) {
 		"log/bad_interface.go":             clock + "type xClock struct{}; func (xClock) XTick() { time.Sleep(1) }",
 		"log/x_unreached.go":               clock + "func XUnreached() { time.Sleep(1) }",
 	}
-	// The rules reach every package of the workflow engine but the planner of repairs, whatever a file's name.
-	const engine = "workflows/engine/internal"
-	parts, err := os.ReadDir(engine)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, part := range parts {
-		if part.Name() != "repair" {
-			added[path.Join(engine, part.Name(), "lead_bad.go")] = clock + "var _ = time.Now()"
+	// The rules reach every inner package of the engine and the router but the planner of repairs, whatever a file's name.
+	for _, folder := range []string{"workflows/engine/internal", "router/internal"} {
+		parts, err := os.ReadDir(folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, part := range parts {
+			if part.Name() != "repair" {
+				added[path.Join(folder, part.Name(), "lead_bad.go")] = clock + "var _ = time.Now()"
+			}
 		}
 	}
 	found := strings.Join(impurities(t, added), "\n")

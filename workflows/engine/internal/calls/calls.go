@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A call is a request of a run together with its retries, which share one answer (router/call.go). All requests of a
+// A call is a request of a run together with its retries, which share one answer (router/internal/requests/call.go). All requests of a
 // run with the same hash belong to one call. If the worker sends no hashes, the request's sequence number takes the
 // place of the hash. A run's calls are stored until the run is deleted, or until a retry passes them to a new run.
 

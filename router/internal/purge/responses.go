@@ -1,0 +1,224 @@
+package purge
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/rows"
+)
+
+// Purging a request also purges its responses, and the events that report it as a dead letter. These events are in
+// other streams, which many requests share. The state machine cannot read the journal, so the node that receives the
+// purge searches for them.
+
+// maxPurged is how many positions one operation purges.
+const maxPurged = 1000
+
+// Dependents implements core.StateMachine.Dependents. It returns the operations that purge the responses and
+// dead-letter reports of a stream's requests.
+func Dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
+	if v.Feature < feature.PurgeResponses {
+		return nil, nil
+	}
+	s, err := searchAnswers(v, log.Query{Stream: stream, To: through})
+	if err != nil || len(s.requests) == 0 {
+		return nil, err
+	}
+	if err := s.each(log.Query{Types: []string{rows.DeadType}, From: s.first}, s.addDeadLetter); err != nil {
+		return nil, err
+	}
+	// Purge the requests last. If the node stops halfway, the next purge uses them to find the remaining events.
+	slices.Sort(s.found)
+	positions := slices.Compact(s.found)
+	for _, p := range slices.Sorted(maps.Keys(s.requests)) {
+		if s.requests[p] {
+			positions = append(positions, p)
+		}
+	}
+	for some := range slices.Chunk(positions, maxPurged) {
+		var body []byte
+		for _, p := range some {
+			body = wire.AppendUint(body, 1, uint64(p))
+		}
+		if body, err = v.AppendLosses(body, core.SingleEvents(some)); err != nil {
+			return nil, err
+		}
+		list = append(list, core.Leftover{Op: ops.PurgeAnswers, Body: body, Purges: some})
+	}
+	return list, nil
+}
+
+// answerSearch finds the responses and dead-letter reports that belong to the requests that are being purged.
+type answerSearch struct {
+	view    *core.View
+	journal *log.View // journal includes requests that a retention rule or an earlier purge has hidden.
+	first   event.Position
+	// The keys are the positions of the requests found so far. The value is true if the request may still get a
+	// response.
+	requests      map[event.Position]bool
+	byCorrelation map[string]map[string]event.Position // the requests, by correlation and id
+	// This map has the event type of each request whose response is not found yet, and whose state is no longer stored.
+	unfound map[event.Position]string
+	found   []event.Position
+}
+
+// searchAnswers finds the responses to the requests that q selects.
+func searchAnswers(v *core.View, q log.Query) (*answerSearch, error) {
+	s := &answerSearch{
+		view: v, journal: v.Journal().WithPurged(), requests: map[event.Position]bool{},
+		byCorrelation: map[string]map[string]event.Position{}, unfound: map[event.Position]string{},
+	}
+	if err := s.each(q, s.addRequest); err != nil {
+		return nil, err
+	}
+	for correlation := range s.byCorrelation {
+		if err := s.each(log.Query{Correlation: correlation, From: s.first}, s.addResponse); err != nil {
+			return nil, err
+		}
+	}
+	// Also search by event type, because a handler may have given its response another correlation id.
+	for _, typ := range slices.Compact(slices.Sorted(maps.Values(s.unfound))) {
+		if err := s.each(log.Query{Types: []string{typ + ".response"}, From: s.first}, s.addResponse); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// add puts an event on the list to purge, unless the event is already deleted.
+func (s *answerSearch) add(rec *log.Record) {
+	if s.view.Journal().CheckShown(rec) == nil {
+		s.found = append(s.found, rec.Position)
+	}
+}
+
+func (s *answerSearch) each(q log.Query, f func(*log.Record, *event.Header) error) error {
+	q.From = max(q.From, s.journal.Begin(q))
+	if q.To != 0 && q.From > q.To {
+		return nil
+	}
+	r := s.journal.Read(q)
+	defer r.Close()
+	for r.Next() {
+		rec := r.Record()
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil && s.view.Journal().CheckShown(&rec) != nil {
+			continue // The event has been erased.
+		}
+		if err == nil {
+			err = f(&rec, &h)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return r.Err()
+}
+
+func (s *answerSearch) addRequest(rec *log.Record, h *event.Header) error {
+	if string(h.Kind) != event.KindRequest {
+		return nil
+	}
+	if s.first == 0 {
+		s.first = rec.Position
+	}
+	correlation := string(h.Correlation)
+	if correlation == "" {
+		correlation = string(h.ID)
+	}
+	if s.byCorrelation[correlation] == nil {
+		s.byCorrelation[correlation] = map[string]event.Position{}
+	}
+	s.byCorrelation[correlation][string(h.ID)] = rec.Position
+	c, err := rows.ViewCall(s.view, rec.Position)
+	if err != nil {
+		return err
+	}
+	r, known, err := rows.ViewRequest(s.view, rec.Position)
+	s.requests[rec.Position] = known && r.State != rows.RequestAnswered || c != nil && c.Response == 0
+	s.found = append(s.found, r.Responses...)
+	if !known {
+		s.unfound[rec.Position] = string(h.Type)
+	}
+	return err
+}
+
+func (s *answerSearch) addResponse(rec *log.Record, h *event.Header) error {
+	if string(h.Kind) != event.KindResponse {
+		return nil
+	}
+	request := rec.Cause
+	if request == 0 {
+		// rec.Cause is set only if the response was committed with an acknowledgement. Find the request by its id
+		// instead.
+		e, err := event.DecodeEvent(rec.Event)
+		if err != nil {
+			return err
+		}
+		request = s.byCorrelation[string(h.Correlation)][e.Extensions[event.AttrCausation].String()]
+	}
+	if _, ok := s.requests[request]; ok && request < rec.Position {
+		delete(s.unfound, request)
+		s.add(rec)
+	}
+	return nil
+}
+
+func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
+	var letter struct {
+		Position uint64 `json:",string"`
+	}
+	// If decoding fails, this is an old event from a client, and it refers to no request.
+	_ = json.Unmarshal(h.Data, &letter)
+	if _, ok := s.requests[event.Position(letter.Position)]; ok {
+		s.add(rec)
+	}
+	return nil
+}
+
+// AnswersOp is the operation purge_answers, which lists the events to purge.
+type AnswersOp struct {
+	positions []event.Position
+	losses    []byte
+}
+
+// DecodeAnswers decodes the operation purge_answers.
+func DecodeAnswers(b []byte) (o AnswersOp, _ error) {
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number == 4:
+			f.SetBytes(&o.losses)
+		case f.Number != 1:
+			f.Unknown()
+		case f.WantVarint():
+			o.positions = append(o.positions, event.Position(f.Value))
+		}
+	}
+	return o, f.Err()
+}
+
+// Answers purges the events at the given positions.
+//
+// A listed request may have been answered after the list was made, so its responses are purged too. Responses that
+// arrive after this operation are left to PurgeWith.
+func Answers(tx *core.Tx, o AnswersOp) ([]byte, error) {
+	for _, p := range o.positions {
+		r, _, err := rows.GetRequest(tx, p)
+		if err != nil {
+			return nil, fmt.Errorf("purge the responses of request %d: %w", p, err)
+		}
+		for _, p := range append(r.Responses, p) {
+			tx.PurgeEvent(p)
+		}
+	}
+	return nil, tx.TellLosses(core.SingleEvents(o.positions), o.losses)
+}

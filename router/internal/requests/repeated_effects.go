@@ -1,0 +1,31 @@
+package requests
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/note"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+)
+
+// Only a response stops the retries of a request. So a subscription that acknowledges without responding gets every
+// attempt, and commits its effects each time. A handler may rely on getting the next attempt, so the leader still
+// delivers it, and raises an alarm.
+
+// effectOps are the operations that do their work twice if a handler commits them for two attempts.
+var effectOps = []uint32{ops.Append, ops.AppendLater, ops.SendRequest, ops.PutKey, ops.KeyTransaction, ops.StartRun, ops.SignalRun}
+
+// NoteRepeatedEffects emits note.Repeated if it applies to the settlement. It changes no state.
+func NoteRepeatedEffects(tx *core.Tx, o *routerop.Settle, generation uint64) error {
+	inCommit := func(op uint32) bool { return tx.Beside(op) != nil }
+	if o.Verb != routerop.VerbAck || inCommit(ops.Respond) || !slices.ContainsFunc(effectOps, inCommit) {
+		return nil
+	}
+	c, err := rows.GetCall(tx, o.Position)
+	if c != nil && c.First != o.Position {
+		tx.Note(note.Repeated{Generation: generation, First: c.First, Retry: o.Position})
+	}
+	return err
+}

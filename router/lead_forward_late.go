@@ -1,0 +1,42 @@
+package router
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/router/internal/rows"
+)
+
+// A linked cluster that has claimed a request may answer it after the deadline. So the request stays pending in the
+// link's subscription for as long as the router stores the request's state. From time to time the leader delivers the
+// request to the link again. The link looks for a response, and gives the request back if there is none.
+
+// The interval between two checks for a late response grows with the time since the deadline, within these bounds.
+const (
+	minLateCheck = 500 * time.Millisecond
+	maxLateCheck = 5 * time.Minute
+)
+
+// awaitsLate reports whether a link's subscription keeps an expired request, to wait for a late response from the other
+// cluster.
+func (q *queue) awaitsLate(v *core.View, r *Request) bool {
+	switch {
+	case !q.Linked || v.Feature < feature.Calls || r.State == RequestAnswered || r.claims.Holder.IsZero():
+		return false
+	case r.call != nil && r.call.Owner == rows.OwnerRun:
+		// There is no need to wait: the run retries the request, and that retry gets the response.
+		return false
+	}
+	return q.in[stateAside] < q.Config.MaxPending/2 // Leave half of max_pending for new requests.
+}
+
+// delayLateCheck postpones an expired request until the next check for a late response, and returns true. It returns
+// false if the request has just finished such a delay.
+func (d *dispatcher) delayLateCheck(q *queue, it *item, r *Request) bool {
+	it.lateCheckDelayed = !it.lateCheckDelayed
+	if it.lateCheckDelayed {
+		d.setAside(q, it, min(max(time.Duration(d.node.Now()-r.Deadline)/4, minLateCheck), maxLateCheck))
+	}
+	return it.lateCheckDelayed
+}
