@@ -68,11 +68,11 @@ type ArchiveProgress struct {
 // archiving is the part of a node that uploads to the archive. Package archiver does the uploads, and this type gives
 // it access to the rest of the node.
 type archiving struct {
-	shared
+	env           shared
 	archiveConfig ArchiveConfig
 	uploads       *archiver.Archiver // nil without an archive
 	source        *entrySource
-	files         *files
+	storage       *files
 	writes        *writes
 	repair        *repair
 	room          func(self raft.ServerID) diskSpace
@@ -82,16 +82,16 @@ type archiving struct {
 	agreed time.Time
 }
 
-func newArchiving(s shared, cfg Config, peers requester, files *files, writes *writes, health *health, repair *repair) *archiving {
+func newArchiving(s shared, cfg Config, peers requester, storage *files, writes *writes, h *health, repair *repair) *archiving {
 	a := &archiving{
-		shared: s, archiveConfig: cfg.Archive, files: files, writes: writes, repair: repair, room: health.disk.measure,
-		source: &entrySource{role: s.role, files: files, peers: peers}, agreed: time.Now(),
+		env: s, archiveConfig: cfg.Archive, storage: storage, writes: writes, repair: repair, room: h.disk.measure,
+		source: &entrySource{role: s.role, files: storage, peers: peers}, agreed: time.Now(),
 	}
-	health.archive = a
+	h.archive = healthArchive{tellArchive: a.tellArchive, followArchive: a.followArchive}
 	if cfg.Archive.Store == nil {
 		return a
 	}
-	files.entries.released = a.released
+	storage.entries.released = a.released
 	a.uploads = archiver.New(archiver.Config{
 		Store: cfg.Archive.Store, Keys: cfg.Archive.Keys, Lag: cfg.Archive.Lag, CheckBudget: cfg.Archive.CheckBudget, Logger: s.logger,
 		SegmentBytes: cmp.Or(cfg.SegmentBytes, core.DefaultSegmentBytes),
@@ -99,8 +99,8 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,
 			HasLeader: a.knowsLeader, Committed: a.committedIndex,
 			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.alarms.set,
-			// This is a closure because files.log is still nil here.
-			BytesAfter: func(index uint64) int64 { return files.log.BytesSince(index) },
+			// This is a closure because storage.log is still nil here.
+			BytesAfter: func(index uint64) int64 { return storage.log.BytesSince(index) },
 		},
 	})
 	return a
@@ -114,20 +114,20 @@ func (a *archiving) ArchiveProgress() ArchiveProgress {
 	s := a.uploads.Status()
 	return ArchiveProgress{
 		Phase: string(s.Phase), Place: a.archiveConfig.Place, Index: s.Index, Until: s.Until, Lag: s.Lag, Problem: s.Problem,
-		HeldBytes: a.files.log.BytesSince(a.uploads.Released()), UploadedBytes: s.UploadedBytes, Failures: s.Failures, Gaps: s.Gaps,
+		HeldBytes: a.storage.log.BytesSince(a.uploads.Released()), UploadedBytes: s.UploadedBytes, Failures: s.Failures, Gaps: s.Gaps,
 	}
 }
 
 func (a *archiving) run() {
-	defer a.tasks.Done()
+	defer a.env.tasks.Done()
 	if a.uploads != nil {
-		a.uploads.Run(a.lifetime)
+		a.uploads.Run(a.env.lifetime)
 	}
 }
 
 // drain uploads the remaining writes to the archive before a leader stops.
 func (a *archiving) drain(ctx context.Context) {
-	if a.uploads == nil || a.hasFailed() {
+	if a.uploads == nil || a.env.hasFailed() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, drainPatience)
@@ -136,7 +136,7 @@ func (a *archiving) drain(ctx context.Context) {
 }
 
 func (a *archiving) knowsLeader() bool {
-	r := a.raft.Load()
+	r := a.env.raft.Load()
 	if r == nil {
 		return false
 	}
@@ -145,7 +145,7 @@ func (a *archiving) knowsLeader() bool {
 }
 
 func (a *archiving) committedIndex() uint64 {
-	if r := a.raft.Load(); r != nil {
+	if r := a.env.raft.Load(); r != nil {
 		return r.CommitIndex()
 	}
 	return 0
@@ -166,14 +166,14 @@ func (a *archiving) followArchive(leader pulse) {
 	switch {
 	case archives == leader.archives:
 		a.agreed = time.Now()
-		a.alarms.clear(archiveSettingAlarm)
+		a.env.alarms.clear(archiveSettingAlarm)
 	case time.Since(a.agreed) < time.Minute:
 	case archives:
-		a.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no new writes, since the leader %s lacks the setting 'archive'", leader.serverID))
+		a.env.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no new writes, since the leader %s lacks the setting 'archive'", leader.serverID))
 	default:
-		a.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no writes if %s becomes the leader, since it lacks the setting 'archive'", a.serverID))
+		a.env.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no writes if %s becomes the leader, since it lacks the setting 'archive'", a.env.serverID))
 	}
-	if archives && leader.serverID != string(a.serverID) {
+	if archives && leader.serverID != string(a.env.serverID) {
 		a.uploads.Follow(leader.archive)
 	}
 }
@@ -214,7 +214,7 @@ func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ance
 
 // spool returns a temporary file that is already unlinked, so it disappears when it is closed.
 func (a *archiving) spool() (*os.File, error) {
-	file, err := os.CreateTemp(a.gens.staging(), "upload-")
+	file, err := os.CreateTemp(a.env.gens.staging(), "upload-")
 	if err != nil {
 		return nil, err
 	}

@@ -31,10 +31,10 @@ const (
 func (a *archiving) released() uint64 {
 	index := a.uploads.Released()
 	limit := a.archiveConfig.HoldBytes
-	if d := a.room(a.serverID); d.total > 0 && d.free < 2*d.reserve {
-		limit = min(limit, a.files.cfg.trailingLogBytes) // the log keeps this much even without an archive
+	if d := a.room(a.env.serverID); d.total > 0 && d.free < 2*d.reserve {
+		limit = min(limit, a.storage.cfg.trailingLogBytes) // the log keeps this much even without an archive
 	}
-	if a.files.log.BytesSince(index) > limit {
+	if a.storage.log.BytesSince(index) > limit {
 		return math.MaxUint64
 	}
 	return index

@@ -31,24 +31,24 @@ func (n *Node) Abandon() error {
 // VerifyLeaderRead is a read that trusts raft.VerifyLeader alone, for the control
 // that shows that the checker catches it.
 func (n *Node) VerifyLeaderRead(ctx context.Context) error {
-	r := n.raft.Load()
+	r := n.env.raft.Load()
 	index := r.CommitIndex()
 	if err := r.VerifyLeader().Error(); err != nil {
 		return err
 	}
-	return n.progress.wait(ctx, index)
+	return n.env.progress.wait(ctx, index)
 }
 
 // IsLeader reports whether a node leads and may propose.
-func (n *Node) IsLeader() bool { return n.leads() }
+func (n *Node) IsLeader() bool { return n.env.leads() }
 
 // Compact takes a snapshot and truncates the raft log to a few entries.
 func (n *Node) Compact() error {
-	r := n.raft.Load()
+	r := n.env.raft.Load()
 	if r == nil {
 		return errNotStarted
 	}
-	if err := n.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = 16 }); err != nil {
+	if err := n.env.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = 16 }); err != nil {
 		return err
 	}
 	return r.Snapshot().Error()
@@ -79,32 +79,32 @@ func (n *Node) ForwardedRefusals(from raft.ServerID, commits ...[]byte) ([]*even
 
 // TransferTo hands leadership to a node.
 func (n *Node) TransferTo(peer *Node) error {
-	return n.raft.Load().LeadershipTransferToServer(peer.serverID, raft.ServerAddress(peer.serverID)).Error()
+	return n.env.raft.Load().LeadershipTransferToServer(peer.env.serverID, raft.ServerAddress(peer.env.serverID)).Error()
 }
 
 // HangTransfer makes Raft take a transfer of leadership for one that never ends.
 func (n *Node) HangTransfer() {
-	state := reflect.ValueOf(n.raft.Load()).Elem().FieldByName("leaderState")
+	state := reflect.ValueOf(n.env.raft.Load()).Elem().FieldByName("leaderState")
 	atomic.StoreInt32((*int32)(state.FieldByName("leadershipTransferInProgress").Addr().UnsafePointer()), 1)
 }
 
 // ProposeIn proposes a commit in a term, whichever this node leads in, and returns the refusal.
 func (n *Node) ProposeIn(term uint64, commit []byte) *event.Error {
 	entry := core.EncodeEntry(n.stamp(), [][]byte{commit})
-	return refusalOf(await(n.raft.Load().ApplyLog(inTerm(entry, term), enqueueTimeout), n.raftStopped))
+	return refusalOf(await(n.env.raft.Load().ApplyLog(inTerm(entry, term), enqueueTimeout), n.env.raftStopped))
 }
 
 // LogRange returns the first and the last index of the raft log.
 func (n *Node) LogRange() (first, last uint64) {
-	first, _ = n.log.FirstIndex()
-	last, _ = n.log.LastIndex()
+	first, _ = n.files.log.FirstIndex()
+	last, _ = n.files.log.LastIndex()
 	return first, last
 }
 
 // LastEntry returns index and term of the last entry in the raft log.
 func (n *Node) LastEntry() (index, term uint64) {
 	var last raft.Log
-	if _, index = n.LogRange(); index > 0 && n.log.GetLog(index, &last) != nil {
+	if _, index = n.LogRange(); index > 0 && n.files.log.GetLog(index, &last) != nil {
 		return index, 0
 	}
 	return index, last.Term
@@ -114,8 +114,8 @@ func (n *Node) LastEntry() (index, term uint64) {
 // vain.
 func (n *Node) Explain() string {
 	first, last := n.LogRange()
-	text := fmt.Sprintf("log %d to %d, base %+v, export %v, held %v", first, last, n.entries.base.Load(), n.exporting.Load(), n.logHeld())
-	if r := n.raft.Load(); r != nil {
+	text := fmt.Sprintf("log %d to %d, base %+v, held %v", first, last, n.files.entries.base.Load(), n.files.logHeld())
+	if r := n.env.raft.Load(); r != nil {
 		stats := r.Stats()
 		for _, key := range slices.Sorted(maps.Keys(stats)) {
 			text += fmt.Sprintf(", %s %s", key, stats[key])
@@ -125,21 +125,21 @@ func (n *Node) Explain() string {
 }
 
 // PackedSegments returns the packed segments of the journal.
-func (n *Node) PackedSegments() []log.SegmentInfo { return n.core.Load().Journal().Packed() }
+func (n *Node) PackedSegments() []log.SegmentInfo { return n.env.core.Load().Journal().Packed() }
 
 // Segments returns all segments of the journal.
-func (n *Node) Segments() []log.SegmentInfo { return n.core.Load().Journal().Segments() }
+func (n *Node) Segments() []log.SegmentInfo { return n.env.core.Load().Journal().Segments() }
 
 // ScrubNow reads everything once.
-func (n *Node) ScrubNow() error { return n.scrubRound(n.lifetime) }
+func (n *Node) ScrubNow() error { return n.scrubRound(n.env.lifetime) }
 
 // ElectionTimeout is Raft's present one.
 func (n *Node) ElectionTimeout() time.Duration {
-	return n.raft.Load().ReloadableConfig().ElectionTimeout
+	return n.env.raft.Load().ReloadableConfig().ElectionTimeout
 }
 
 // Term is Raft's current term.
-func (n *Node) Term() uint64 { return n.raft.Load().CurrentTerm() }
+func (n *Node) Term() uint64 { return n.env.raft.Load().CurrentTerm() }
 
 // SetSetting commits a replicated setting.
 func (n *Node) SetSetting(ctx context.Context, name string, value uint64) error {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/edri-io/edri/internal/base/encryption"
+	"github.com/edri-io/edri/internal/base/objects"
 	"io"
 	"sync"
 	"sync/atomic"
@@ -45,27 +47,19 @@ type files struct {
 	resync  atomic.Pointer[resyncState] // nil unless the state is damaged and must be fetched
 }
 
-func newFiles(s shared, cfg Config, peers filesNetwork, results results, succession *succession) *files {
+func newFiles(s shared, cfg filesConfig, peers filesNetwork, results results, replaceable func() bool) *files {
 	return &files{
 		shared: s, peers: peers,
-		cfg: filesConfig{
-			core:             cfg.coreConfig(),
-			raft:             cfg.raftConfig,
-			flushInterval:    cfg.FlushInterval,
-			memoryBytes:      cfg.MemoryBytes,
-			logSegmentBytes:  cfg.LogSegmentBytes,
-			snapshotLogBytes: cfg.SnapshotLogBytes,
-			trailingLogBytes: cfg.TrailingLogBytes,
-		},
+		cfg:         cfg,
 		results:     results,
-		replaceable: succession.replaceable,
-		archive:     segmentArchive{Store: cfg.Archive.Store, keys: cfg.Archive.Keys},
+		replaceable: replaceable,
+		archive:     segmentArchive{Store: cfg.archive, keys: cfg.archiveKeys},
 		flushBegan:  make(chan struct{}, 1),
 		flushNow:    make(chan struct{}, 1),
 	}
 }
 
-// filesConfig has the settings that the type files needs. Config describes them.
+// filesConfig has the settings that this package needs. consensus.Config describes them.
 type filesConfig struct {
 	core             core.Config
 	raft             func(raft.ServerID) *raft.Config
@@ -74,6 +68,8 @@ type filesConfig struct {
 	logSegmentBytes  int
 	snapshotLogBytes int64
 	trailingLogBytes int64
+	archive          objects.Store
+	archiveKeys      *encryption.Keys
 }
 
 // truncation has the fields that decide when the Raft log may be truncated.

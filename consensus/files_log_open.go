@@ -32,7 +32,7 @@ func (n logNeed) check(first, last uint64) error {
 	const advice = "if you have replaced a file of the data directory, put the right one back"
 	switch {
 	case n.applied > max(last, n.origin.Index):
-		return fmt.Errorf("%w: the state has applied entry %d, the raft log ends at %d: %w", store.ErrCorrupt, n.applied, last, ErrReplace)
+		return fmt.Errorf("%w: the state has applied entry %d, the raft log ends at %d: %w", store.ErrCorrupt, n.applied, last, errReplace)
 	case last > 0 && first > n.applied+1:
 		return fmt.Errorf("%w: the state has applied entry %d, the raft log begins at %d; %s", store.ErrCorrupt, n.applied, first, advice)
 	case n.replays && last <= n.applied:

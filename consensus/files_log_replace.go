@@ -52,7 +52,7 @@ func (f *files) finishLogSwap() error {
 }
 
 func bothDamaged(logDamage error) error {
-	return fmt.Errorf("%w, and so is the state: %w", logDamage, ErrReplace)
+	return fmt.Errorf("%w, and so is the state: %w", logDamage, errReplace)
 }
 
 // checkSalvage returns why this node must not start with a damaged Raft log, or nil if salvageLog can repair it.
@@ -65,7 +65,7 @@ func (f *files) checkSalvage(need logNeed, damage error) error {
 	}
 	first, last, err := raftlog.Salvageable(f.logDir(), need.applied)
 	if err != nil {
-		return fmt.Errorf("%w; the state holds the entries up to %d: %w: %w", damage, need.applied, err, ErrReplace)
+		return fmt.Errorf("%w; the state holds the entries up to %d: %w: %w", damage, need.applied, err, errReplace)
 	}
 	return need.check(first, last)
 }

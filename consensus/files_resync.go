@@ -28,9 +28,9 @@ type resyncState struct {
 	floor  uint64 // minimum applied index of the fetched state
 }
 
-// ErrReplace means that a node has lost data that Raft relies on. It must rejoin the cluster as a new node, with a new
+// errReplace means that a node has lost data that Raft relies on. It must rejoin the cluster as a new node, with a new
 // id.
-var ErrReplace = errors.New("this node must not vote again under its id: " +
+var errReplace = errors.New("this node must not vote again under its id: " +
 	"empty the data directory and run 'edri cluster replace' on another node to add it as a new node")
 
 var errNoImage = errors.New("this node has no state to give")
@@ -58,7 +58,7 @@ func (f *files) resyncFloor(first uint64, damage error) (uint64, error) {
 	// The log is empty only right after a snapshot was installed. So the damaged state ended exactly at that snapshot.
 	origin, err := f.gens.newestOrigin()
 	if err == nil && origin.Index == 0 {
-		err = fmt.Errorf("%w: %w, and neither raft log nor state tell what it has acknowledged", damage, ErrReplace)
+		err = fmt.Errorf("%w: %w, and neither raft log nor state tell what it has acknowledged", damage, errReplace)
 	}
 	return origin.Index, err
 }

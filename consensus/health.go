@@ -28,7 +28,7 @@ type health struct {
 	setEager func(followers []raft.ServerID) // sets the followers that are told of each commit at once
 	writes   healthWrites
 	handover handover
-	archive  healthArchive // set by newArchiving
+	archive  healthArchive // set before the node opens
 
 	pulseNow  chan struct{}
 	diverged  atomic.Bool
@@ -51,18 +51,17 @@ type healthNetwork interface {
 	Match(id raft.ServerID) uint64
 }
 
-// healthWrites lets the health checks submit commits, and block writes while disks are full. The type writes implements
-// it.
-type healthWrites interface {
-	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
-	refuseStoring(why *event.Error)
+// healthWrites lets the health checks submit commits, and block writes while disks are full.
+type healthWrites struct {
+	submitInternal func(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
+	refuseStoring  func(why *event.Error)
 }
 
 // healthArchive adds the archive's upload progress to this node's health report (pulse), and reads it from the leader's
-// report. The type archiving implements it.
-type healthArchive interface {
-	tellArchive(own *pulse)
-	followArchive(leader pulse)
+// report.
+type healthArchive struct {
+	tellArchive   func(own *pulse)
+	followArchive func(leader pulse)
 }
 
 // handover lets a leader with a full disk offer the leadership to other nodes. The type succession implements it.
@@ -71,14 +70,14 @@ type handover interface {
 	offerSoon(to []raft.Server)
 }
 
-func newHealth(s shared, cfg Config, peers healthNetwork, files *files, reads *reads, writes healthWrites, handover handover) *health {
+func newHealth(s shared, peers healthNetwork, level uint32, space *disk, f *files, tailed func() bool, writes healthWrites, handover handover) *health {
 	return &health{
-		shared: s, peers: peers, level: cfg.FeatureLevel, reports: newReports(),
-		disk:     newDisk(cfg.DiskSpace, cfg.DiskReserve, s.alarms),
-		stalled:  func() time.Duration { return files.log.Stalled() }, // a closure, since files.log is nil here
-		logHeld:  files.logHeld,
-		tailed:   reads.tailed,
-		setEager: func(followers []raft.ServerID) { files.news.SetEager(followers) },
+		shared: s, peers: peers, level: level, reports: newReports(),
+		disk:     space,
+		stalled:  func() time.Duration { return f.log.Stalled() }, // a closure, since the log is not open yet
+		logHeld:  f.logHeld,
+		tailed:   tailed,
+		setEager: func(followers []raft.ServerID) { f.news.SetEager(followers) },
 		writes:   writes,
 		handover: handover,
 		pulseNow: make(chan struct{}, 1),
@@ -258,12 +257,12 @@ func parsePulseReply(b []byte) (pulse, error) {
 	return decodePulse(b[1:])
 }
 
-func (h *health) pulseOf(member raft.ServerID, reports map[raft.ServerID]report, now time.Time) Pulse {
+func (h *health) pulseOf(member raft.ServerID, reports map[raft.ServerID]report, now time.Time) memberHealth {
 	last, age := reports[member].pulse, now.Sub(reports[member].at)
 	if member == h.serverID {
 		last, age = h.pulse(), 0
 	}
-	p := Pulse{Known: last.serverID != "", Stalled: last.stalled,
+	p := memberHealth{Known: last.serverID != "", Stalled: last.stalled,
 		DiskFree: last.disk.free, DiskTotal: last.disk.total, DiskReserve: last.disk.reserve,
 		FeatureLevel: last.feature, Checkpoint: last.checkpoint, Erased: last.erased}
 	if p.Known {
@@ -281,3 +280,18 @@ func (h *health) pulseSoon() {
 
 // Now returns the cluster's time in nanoseconds since 1970. Timers fire by this time. It may move backwards.
 func (h *health) Now() int64 { return h.clocks.now() }
+
+// memberHealth has the fields of consensus.Pulse, which explains them.
+type memberHealth struct {
+	Known        bool
+	Age          time.Duration
+	ClockKnown   bool
+	ClockSkew    time.Duration
+	Stalled      bool
+	DiskFree     uint64
+	DiskTotal    uint64
+	DiskReserve  uint64
+	FeatureLevel uint32
+	Checkpoint   core.Checkpoint
+	Erased       event.Position
+}

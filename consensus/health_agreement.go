@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// ErrDiverged means that this node's state differs from the majority's state. The node must not serve its data.
-var ErrDiverged = errors.New("the state differs from that of a majority")
+// errDiverged means that this node's state differs from the majority's state. The node must not serve its data.
+var errDiverged = errors.New("the state differs from that of a majority")
 
 const agreementAlarm = "state hash"
 
@@ -86,7 +86,7 @@ func (h *health) stopDiverged(own core.Checkpoint, v vote, servers []raft.Server
 			waits = 0
 		}
 	}
-	h.fail(fmt.Errorf("%w: %w: %s; this is %s", ErrDiverged, store.ErrCorrupt, v, h.serverID))
+	h.fail(fmt.Errorf("%w: %w: %s; this is %s", errDiverged, store.ErrCorrupt, v, h.serverID))
 }
 
 // countVotes groups the nodes by the hash of their state at the Raft index own.Index. It leaves out nodes that have

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// MaxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
-	MaxClockSkew = 500 * time.Millisecond
+	// maxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
+	maxClockSkew = 500 * time.Millisecond
 	// The alarm about a wrong clock ends when that clock is within clockSkewOver of the cluster's time again.
 	clockSkewOver = 400 * time.Millisecond
 	// A clock reading is ignored if its measurement error exceeds maxClockError.
@@ -82,7 +82,7 @@ func (h *health) checkClocks(servers []raft.Server, reports map[raft.ServerID]re
 		subject := clockAlarm + string(s.ID)
 		subjects = append(subjects, subject)
 		switch {
-		case known && skew.Abs() > MaxClockSkew:
+		case known && skew.Abs() > maxClockSkew:
 			h.alarms.raise(subject, fmt.Sprintf("the clock of %s is off by %v", s.ID, skew.Round(time.Millisecond)))
 		case known && skew.Abs() < clockSkewOver:
 			h.alarms.clear(subject)

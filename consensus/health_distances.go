@@ -56,15 +56,15 @@ func (h *health) checkDistances(servers []raft.Server, reports map[raft.ServerID
 
 // roundTrips returns the network round-trip times that this node has measured, and the times that the other members
 // have reported.
-func (h *health) roundTrips(servers []raft.Server, reports map[raft.ServerID]report) (list []RoundTrip) {
+func (h *health) roundTrips(servers []raft.Server, reports map[raft.ServerID]report) (list []trip) {
 	for _, from := range servers {
 		measured := reports[from.ID].roundTrips
 		if from.ID == h.serverID {
 			measured = h.distances.all()
 		}
 		for _, to := range servers {
-			if trip, known := measured[to.ID]; known {
-				list = append(list, RoundTrip{string(from.ID), string(to.ID), trip})
+			if took, known := measured[to.ID]; known {
+				list = append(list, trip{string(from.ID), string(to.ID), took})
 			}
 		}
 	}
@@ -85,4 +85,10 @@ func (c *Config) timeoutWarnings(trips []RoundTrip) []string {
 	return []string{fmt.Sprintf("a timeout of %v is too short for round trips of %v, so brief delays can cause elections; "+
 		"set heartbeat-timeout and election-timeout to %v and lease-timeout to auto on every node",
 		shortest, longest.Round(time.Millisecond), needed.Truncate(step)+step)}
+}
+
+// trip has the fields of consensus.RoundTrip, which explains them.
+type trip struct {
+	From, To string
+	Time     time.Duration
 }

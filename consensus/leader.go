@@ -31,8 +31,8 @@ type leader struct {
 	looks ruleCheckTimes
 }
 
-func newLeader(s shared, cfg Config, writes leaderWrites, health leaderHealth) *leader {
-	return &leader{shared: s, sessionTTL: cfg.SessionTTL, settings: cfg.firstSettings(), health: health, writes: writes}
+func newLeader(s shared, sessionTTL time.Duration, settings [][]byte, writes leaderWrites, health leaderHealth) *leader {
+	return &leader{shared: s, sessionTTL: sessionTTL, settings: settings, health: health, writes: writes}
 }
 
 // leaderHealth gives the leader the cluster's time and feature level. The type health implements it.
@@ -42,11 +42,11 @@ type leaderHealth interface {
 	firstLevel(r *raft.Raft) []byte
 }
 
-// leaderWrites lets the leader propose its own commits. The type writes implements it.
-type leaderWrites interface {
-	proposeIn(term uint64)
-	stamp() core.EntryHeader
-	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
+// leaderWrites lets the leader propose its own commits.
+type leaderWrites struct {
+	proposeIn      func(term uint64)
+	stamp          func() core.EntryHeader
+	submitInternal func(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 }
 
 // watchLeadership enables proposals and starts the leader's loops when this node becomes the leader. It stops both when
@@ -123,7 +123,7 @@ func (l *leader) establish(r *raft.Raft) bool {
 			return false // leadership was lost, or the node stops
 		}
 		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && time.Since(began) > transferLimit {
-			l.failWith(ExitError, errTransferStuck)
+			l.failWith(exitError, errTransferStuck)
 			return false
 		}
 		if !l.pause(establishPause) {

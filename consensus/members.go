@@ -18,7 +18,7 @@ import (
 // members is the part of a node that finds the cluster and the other members. It also adds, replaces and removes
 // members.
 type members struct {
-	shared
+	env    shared
 	peers  membersNetwork
 	self   self
 	writes executor
@@ -40,22 +40,22 @@ type members struct {
 	driver   driver        // guarded by changing
 }
 
-func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes executor, succession *succession) *members {
+func newMembers(s shared, cfg Config, peers membersNetwork, storage *files, writes executor, sc *succession) *members {
 	principal := ""
 	if cfg.Security != nil {
 		principal = "node/" + cfg.Name
 	}
 	ms := &members{
-		shared: s, peers: peers, writes: writes,
+		env: s, peers: peers, writes: writes,
 		self: self{
 			name: cfg.Name, principal: principal, address: cfg.RaftAdvertise, peers: cfg.Peers, seeds: cfg.Seeds, replace: cfg.Replace,
 			process: rand.Text(), level: cfg.FeatureLevel, election: cfg.ElectionTimeout, bootstrapDelay: cfg.BootstrapDelay,
 		},
-		isEmpty:     files.isEmpty,
-		resyncing:   files.resyncing,
-		bootstrap:   files.bootstrap,
-		handOver:    succession.HandOver,
-		canHandOver: succession.canHandOver,
+		isEmpty:     storage.isEmpty,
+		resyncing:   storage.resyncing,
+		bootstrap:   storage.bootstrap,
+		handOver:    sc.HandOver,
+		canHandOver: sc.canHandOver,
 		changing:    make(chan struct{}, 1),
 	}
 	ms.driver.members = ms
@@ -68,7 +68,7 @@ func (ms *members) open() error {
 	if err := ms.refuseStray(); err != nil {
 		return err
 	}
-	if _, err := ms.loadNote(rosterFile, &ms.roster); err != nil {
+	if _, err := ms.env.loadNote(rosterFile, &ms.roster); err != nil {
 		return err
 	}
 	ms.addresses = newAddresses(ms.self.address, ms.self.peers, ms.roster)
@@ -105,7 +105,7 @@ type executor interface {
 
 // rows returns the member records in the replicated state, keyed by server id.
 func (ms *members) rows() (map[string]core.Member, error) {
-	v := ms.core.View()
+	v := ms.env.core.View()
 	defer v.Close()
 	list, err := v.Members()
 	if err != nil {
@@ -121,17 +121,17 @@ func (ms *members) rows() (map[string]core.Member, error) {
 // hasVote reports whether this node is a voter in both the applied and the latest Raft configuration. The applied
 // configuration is known to be committed, but the latest may already remove the node.
 func (ms *members) hasVote() (bool, error) {
-	if !ms.votes() {
+	if !ms.env.votes() {
 		return false, nil
 	}
-	v := ms.core.View()
+	v := ms.env.core.View()
 	defer v.Close()
 	_, configuration, err := v.Configuration()
 	if err != nil || configuration == nil {
 		return false, err
 	}
 	members, err := decodeServers(configuration)
-	return slices.Contains(members, InspectedMember{ServerID: string(ms.serverID), Voter: true}), err
+	return slices.Contains(members, InspectedMember{ServerID: string(ms.env.serverID), Voter: true}), err
 }
 
 // refuseRemoved refuses the calls of a node that was removed from the cluster. The Introduction message is exempt,
@@ -139,7 +139,7 @@ func (ms *members) hasVote() (bool, error) {
 //
 // Calls from an unknown node are accepted: this node may lag behind, and the caller may be the new leader.
 func (ms *members) refuseRemoved(from raft.ServerID) error {
-	view := ms.core.View()
+	view := ms.env.core.View()
 	defer view.Close()
 	row, err := view.Member(string(from))
 	if err == nil && row.Removed {
@@ -151,7 +151,7 @@ func (ms *members) refuseRemoved(from raft.ServerID) error {
 // has reports whether a server is in the latest Raft configuration that this node knows. On the leader, that
 // configuration is up to date.
 func (ms *members) has(id raft.ServerID) bool {
-	for _, s := range ms.raft.Load().GetConfiguration().Configuration().Servers {
+	for _, s := range ms.env.raft.Load().GetConfiguration().Configuration().Servers {
 		if s.ID == id {
 			return true
 		}

@@ -122,7 +122,7 @@ func (a *addresses) all(ids []raft.ServerID) []string {
 
 // PeerAddress returns the Raft address of a server, or "" if it is unknown.
 func (ms *members) PeerAddress(id raft.ServerID) string {
-	if id == ms.serverID {
+	if id == ms.env.serverID {
 		return ms.self.address
 	}
 	return ms.addresses.of(id)

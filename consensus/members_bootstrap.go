@@ -43,12 +43,12 @@ func (ms *members) findCluster() error {
 			return ms.createCluster()
 		}
 		if why != told {
-			ms.logger.Info("waiting for the cluster", "reason", why)
+			ms.env.logger.Info("waiting for the cluster", "reason", why)
 			told = why
 		}
-		ms.setWaiting(why)
-		if !ms.pause(discoverInterval) {
-			return ms.lifetime.Err()
+		ms.env.setWaiting(why)
+		if !ms.env.pause(discoverInterval) {
+			return ms.env.lifetime.Err()
 		}
 	}
 }
@@ -58,12 +58,12 @@ func (ms *members) findCluster() error {
 func (ms *members) createCluster() error {
 	if len(ms.self.peers) == 1 && ms.self.bootstrapDelay > 0 {
 		ms.startsAlone.Store(true)
-		ms.setWaiting("checking that no existing cluster has this node as a member")
-		if !ms.pause(ms.self.bootstrapDelay) {
-			return ms.lifetime.Err()
+		ms.env.setWaiting("checking that no existing cluster has this node as a member")
+		if !ms.env.pause(ms.self.bootstrapDelay) {
+			return ms.env.lifetime.Err()
 		}
 		ms.startsAlone.Store(false)
-		if ms.hasFailed() {
+		if ms.env.hasFailed() {
 			return ErrForeignDisk
 		}
 	}
@@ -85,7 +85,7 @@ func (ms *members) decide() (d decision, why string, err error) {
 	if ms.self.seeds != nil {
 		return joinAsNew, "", nil
 	}
-	ms.introductions = map[string]Introduction{ms.self.name: {ServerID: string(ms.serverID), Empty: true}}
+	ms.introductions = map[string]Introduction{ms.self.name: {ServerID: string(ms.env.serverID), Empty: true}}
 	for _, p := range ms.self.peers {
 		if p.Name == ms.self.name {
 			continue
@@ -125,12 +125,12 @@ func (ms *members) decide() (d decision, why string, err error) {
 // The node gives up only if the leader confirms that neither case applies. A follower's answer is not enough, because
 // the follower may not have applied all acknowledged entries yet.
 func (ms *members) decideAmong(in Introduction) (d decision, why string, err error) {
-	if in.Leader != in.ServerID && !in.knows(ms.serverID) && !in.Expected {
+	if in.Leader != in.ServerID && !in.knows(ms.env.serverID) && !in.Expected {
 		if in, why = ms.introduceToLeader(in); why != "" {
 			return keepWaiting, why, nil
 		}
 	}
-	if in.knows(ms.serverID) {
+	if in.knows(ms.env.serverID) {
 		return joinExisting, "", nil
 	}
 	if in.Expected {
@@ -139,7 +139,7 @@ func (ms *members) decideAmong(in Introduction) (d decision, why string, err err
 	for _, m := range in.Members {
 		if nodeName(raft.ServerID(m.ServerID)) == ms.self.name {
 			return keepWaiting, "", fmt.Errorf("%w: %s knows %s, this is %s. An emptied disk cannot come back under its old name; "+
-				"if it is gone for good, run 'edri cluster replace %s' and start this node again", ErrForeignDisk, in.ServerID, m.ServerID, ms.serverID, ms.self.name)
+				"if it is gone for good, run 'edri cluster replace %s' and start this node again", ErrForeignDisk, in.ServerID, m.ServerID, ms.env.serverID, ms.self.name)
 		}
 	}
 	return keepWaiting, "", fmt.Errorf("%w: %s has no member %q; start it with --join and the API URL of a member", ErrNotMember, in.ServerID, ms.self.name)

@@ -38,25 +38,25 @@ type driver struct {
 // driveChanges carries out changes of the cluster's membership while this node leads. While no change is pending, it
 // sleeps until an entry is applied. It misses nothing, because each change and each leader's term begins with an entry.
 func (ms *members) driveChanges() {
-	defer ms.tasks.Done()
+	defer ms.env.tasks.Done()
 	ticker := time.NewTicker(changeInterval)
 	defer ticker.Stop()
 	for {
-		applied := ms.progress.watch()
+		applied := ms.env.progress.watch()
 		busy, err := ms.driveChange()
-		if err != nil && ms.lifetime.Err() == nil {
-			ms.logger.Info("change of the members is tried again", "error", err)
+		if err != nil && ms.env.lifetime.Err() == nil {
+			ms.env.logger.Info("change of the members is tried again", "error", err)
 		}
 		if !busy && err == nil {
 			select {
 			case <-applied:
-			case <-ms.closing:
+			case <-ms.env.closing:
 				return
 			}
 		}
 		select {
 		case <-ticker.C:
-		case <-ms.closing:
+		case <-ms.env.closing:
 			return
 		}
 	}
@@ -64,7 +64,7 @@ func (ms *members) driveChanges() {
 
 // driveChange is driver.tick under the lock.
 func (ms *members) driveChange() (busy bool, err error) {
-	unlock, err := ms.lockChanges(ms.lifetime)
+	unlock, err := ms.lockChanges(ms.env.lifetime)
 	if err != nil {
 		return false, err
 	}
@@ -85,14 +85,14 @@ func (ms *members) lockChanges(ctx context.Context) (unlock func(), err error) {
 // tick takes the next step of the pending membership change, and reports whether a change is pending.
 func (d *driver) tick() (busy bool, err error) {
 	ms := d.members
-	if !ms.leads() {
+	if !ms.env.leads() {
 		d.term = 0
 		return false, nil
 	}
-	if term := ms.raft.Load().CurrentTerm(); term != d.term {
+	if term := ms.env.raft.Load().CurrentTerm(); term != d.term {
 		*d = driver{members: ms, term: term, since: time.Now()}
 	}
-	v := ms.core.View()
+	v := ms.env.core.View()
 	pending, err := v.PendingChange()
 	v.Close()
 	if err != nil || pending == nil {
@@ -114,7 +114,7 @@ func (d *driver) tick() (busy bool, err error) {
 // silent reports whether a server has stopped answering, and whether it has answered recently. Both results are false
 // while a new leader has had too little time to find out.
 func (d *driver) silent(id raft.ServerID) (silent, answers bool) {
-	if id == d.members.serverID {
+	if id == d.members.env.serverID {
 		return false, true
 	}
 	answers = time.Since(d.members.peers.LastAck(id)) < deadAfter
@@ -126,13 +126,13 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 	ms := d.members
 	newID, oldID := raft.ServerID(c.New), raft.ServerID(c.Old)
 	f := changeFacts{
-		new: known.suffrage(newID), old: known.suffrage(oldID), oldLeads: oldID == ms.serverID && ms.canHandOver(ms.raft.Load()),
+		new: known.suffrage(newID), old: known.suffrage(oldID), oldLeads: oldID == ms.env.serverID && ms.canHandOver(ms.env.raft.Load()),
 		voters: voters(known.servers), force: c.Force,
 	}
 	f.oldSilent, f.oldAnswers = d.silent(oldID)
 	if f.new == raft.Nonvoter {
 		f.newSilent, _ = d.silent(newID)
-		f.caughtUp = d.catchUp.reached(ms.peers.Match(newID), ms.raft.Load().LastIndex(), time.Now(), ms.self.election)
+		f.caughtUp = d.catchUp.reached(ms.peers.Match(newID), ms.env.raft.Load().LastIndex(), time.Now(), ms.self.election)
 		f.addLoses = cmp.Or(ms.losesQuorum(known.with(newID)), ms.losesSpace(known.servers, newID))
 	}
 	if f.old != absent {
@@ -144,10 +144,10 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 // take executes one step of a membership change. If the step's outcome is unknown, the next tick learns it from Raft's
 // configuration.
 func (d *driver) take(c core.Change, known knownMembers, s step) error {
-	ms, r := d.members, d.members.raft.Load()
+	ms, r := d.members, d.members.env.raft.Load()
 	if s.do != stepWait {
 		d.stuck = time.Time{}
-		ms.logger.Info("change of the members", "change", c.String(), "step", s.do.String())
+		ms.env.logger.Info("change of the members", "change", c.String(), "step", s.do.String())
 	}
 	newID, oldID := raft.ServerID(c.New), raft.ServerID(c.Old)
 	switch s.do {
@@ -158,7 +158,7 @@ func (d *driver) take(c core.Change, known knownMembers, s step) error {
 	case stepRemoveOld:
 		return d.configure(r.RemoveServer(oldID, anyConfiguration, enqueueTimeout))
 	case stepHandOver:
-		ctx, cancel := context.WithTimeout(ms.lifetime, 2*time.Second)
+		ctx, cancel := context.WithTimeout(ms.env.lifetime, 2*time.Second)
 		defer cancel()
 		ms.handOver(ctx)
 		return nil
@@ -172,7 +172,7 @@ func (d *driver) take(c core.Change, known knownMembers, s step) error {
 func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 	if s.why != d.told {
 		d.told = s.why
-		d.members.logger.Info("change of the members waits", "change", c.String(), "for", s.why)
+		d.members.env.logger.Info("change of the members waits", "change", c.String(), "for", s.why)
 	}
 	if !s.stuck {
 		d.stuck = time.Time{}
@@ -190,7 +190,7 @@ func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 // abandon ends a membership change that is not complete. A new node that has no vote yet leaves Raft's configuration.
 func (d *driver) abandon(c core.Change, known knownMembers, reason string) error {
 	if id := raft.ServerID(c.New); known.suffrage(id) == raft.Nonvoter {
-		if err := d.configure(d.members.raft.Load().RemoveServer(id, anyConfiguration, enqueueTimeout)); err != nil {
+		if err := d.configure(d.members.env.raft.Load().RemoveServer(id, anyConfiguration, enqueueTimeout)); err != nil {
 			return err
 		}
 	}
@@ -198,7 +198,7 @@ func (d *driver) abandon(c core.Change, known knownMembers, reason string) error
 }
 
 func (d *driver) configure(future raft.IndexFuture) error {
-	if err := await(future, d.members.raftStopped); err != nil && !errors.Is(err, raft.ErrNotLeader) {
+	if err := await(future, d.members.env.raftStopped); err != nil && !errors.Is(err, raft.ErrNotLeader) {
 		return fmt.Errorf("change configuration: %w", err)
 	}
 	return nil
@@ -213,9 +213,9 @@ func (d *driver) end(c core.Change, known knownMembers, reason string) error {
 		removed = c.Old
 	}
 	if reason != "" {
-		ms.logger.Warn("change of the members is given up", "change", c.String(), "reason", reason)
+		ms.env.logger.Warn("change of the members is given up", "change", c.String(), "reason", reason)
 	}
-	ctx, cancel := context.WithTimeout(ms.lifetime, answerPatience)
+	ctx, cancel := context.WithTimeout(ms.env.lifetime, answerPatience)
 	defer cancel()
 	return ms.writes.execute(ctx, func(waiter uint64) []byte { return core.EndChangeCommit(c.Number, removed, reason, waiter) })
 }

@@ -27,10 +27,10 @@ var ErrRemoved = errors.New("this node was removed from the cluster")
 // address to all other nodes. A leader sends them to the nodes that do not answer. The node stops if an answer says
 // that it was removed.
 func (ms *members) discoverPeers() {
-	defer ms.tasks.Done()
+	defer ms.env.tasks.Done()
 	var alone time.Time  // since when no leader has been known; zero if a leader is known
 	sought := time.Now() // when Config.Seeds or the nodes that do not answer were last asked
-	for pause := time.Duration(0); ms.pause(pause); {
+	for pause := time.Duration(0); ms.env.pause(pause); {
 		pause = introduceInterval
 		if ids, leaderless := ms.unreached(); leaderless {
 			if alone.IsZero() {
@@ -45,7 +45,7 @@ func (ms *members) discoverPeers() {
 			alone = time.Time{}
 			// A replacement with wrong settings must hear of this cluster before it elects itself; see detectEmptiedDisk.
 			urgent := slices.ContainsFunc(ids, ms.awaitsReplacement)
-			if ms.raft.Load() != nil && !urgent {
+			if ms.env.raft.Load() != nil && !urgent {
 				pause = seekInterval
 			}
 			if urgent || len(ids) > 0 && time.Since(sought) > seekInterval {
@@ -58,7 +58,7 @@ func (ms *members) discoverPeers() {
 
 // awaitsReplacement reports whether the cluster expects a new node with the name of the given member.
 func (ms *members) awaitsReplacement(id raft.ServerID) bool {
-	view := ms.core.View()
+	view := ms.env.core.View()
 	defer view.Close()
 	old, err := view.Expected(nodeName(id))
 	return err == nil && old != ""
@@ -67,14 +67,14 @@ func (ms *members) awaitsReplacement(id raft.ServerID) bool {
 // unreached returns the servers that this node must look for: all others if it knows no leader, or the silent members
 // if it leads.
 func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
-	r := ms.raft.Load()
+	r := ms.env.raft.Load()
 	if r == nil {
 		return nil, false // Raft has not started, because the node is still looking for its cluster
 	}
 	_, leader := r.LeaderWithID()
 	leading := r.State() == raft.Leader
 	for _, s := range r.GetConfiguration().Configuration().Servers {
-		if s.ID == ms.serverID || leading && time.Since(ms.peers.LastAck(s.ID)) < seekInterval {
+		if s.ID == ms.env.serverID || leading && time.Since(ms.peers.LastAck(s.ID)) < seekInterval {
 			continue
 		}
 		ids = append(ids, s.ID)
@@ -93,15 +93,15 @@ func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	targets := ms.addresses.all(ids)
 	if seek && ms.self.seeds != nil {
-		targets = append(targets, ms.self.seeds(ms.lifetime)...)
+		targets = append(targets, ms.self.seeds(ms.env.lifetime)...)
 	}
 	var calls sync.WaitGroup
 	for _, address := range targets {
 		calls.Go(func() {
 			in, err := ms.introduceAt(address)
 			if err == nil && in.Removed {
-				ms.failWith(ExitRemoved, fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory and start it with --join",
-					ErrRemoved, in.ServerID, ms.serverID))
+				ms.env.failWith(ExitRemoved, fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory and start it with --join",
+					ErrRemoved, in.ServerID, ms.env.serverID))
 			}
 		})
 	}
@@ -116,7 +116,7 @@ func (ms *members) introduceAt(address string) (Introduction, error) {
 	if err != nil {
 		return Introduction{}, err
 	}
-	ctx, cancel := context.WithTimeout(ms.lifetime, introduceFor)
+	ctx, cancel := context.WithTimeout(ms.env.lifetime, introduceFor)
 	defer cancel()
 	in, err := ms.peers.Introduce(ctx, address, own)
 	if err != nil {
@@ -124,10 +124,10 @@ func (ms *members) introduceAt(address string) (Introduction, error) {
 	}
 	if in.Holder != "" {
 		err := ms.cloneError(in.Holder)
-		ms.failWith(ExitClone, err)
+		ms.env.failWith(ExitClone, err)
 		return Introduction{}, err
 	}
-	if in.ServerID != string(ms.serverID) {
+	if in.ServerID != string(ms.env.serverID) {
 		ms.addresses.heard(raft.ServerID(in.ServerID), address)
 		ms.addresses.toldOf(in.Members)
 	}

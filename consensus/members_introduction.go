@@ -53,10 +53,10 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 		return Introduction{}, err
 	case holder == "":
 		ms.addresses.heard(id, caller.Address)
-	case ms.inTouch() == nil: // otherwise this node may not know the latest committed address
+	case ms.env.inTouch() == nil: // otherwise this node may not know the latest committed address
 		in.Holder = holder
 	}
-	view := ms.core.View()
+	view := ms.env.core.View()
 	defer view.Close()
 	row, err := view.Member(caller.ServerID)
 	if err != nil {
@@ -79,13 +79,13 @@ func (ms *members) introduction() (Introduction, error) {
 	if err != nil {
 		return Introduction{}, err
 	}
-	in := Introduction{ServerID: string(ms.serverID), Address: ms.self.address, Process: ms.self.process, Empty: empty,
-		Peers: peerList(ms.self.peers), Feature: ms.core.Load().FeatureLevel()}
-	r := ms.raft.Load()
+	in := Introduction{ServerID: string(ms.env.serverID), Address: ms.self.address, Process: ms.self.process, Empty: empty,
+		Peers: peerList(ms.self.peers), Feature: ms.env.core.Load().FeatureLevel()}
+	r := ms.env.raft.Load()
 	if r == nil {
 		return in, nil
 	}
-	if _, leader := r.LeaderWithID(); leader != ms.serverID || ms.leads() {
+	if _, leader := r.LeaderWithID(); leader != ms.env.serverID || ms.env.leads() {
 		in.Leader = string(leader)
 	}
 	for _, s := range r.GetConfiguration().Configuration().Servers {

@@ -23,12 +23,12 @@ type knownMembers struct {
 }
 
 func (ms *members) knownMembers() (knownMembers, error) {
-	future := ms.raft.Load().GetConfiguration()
+	future := ms.env.raft.Load().GetConfiguration()
 	if err := future.Error(); err != nil {
 		return knownMembers{}, fmt.Errorf("read configuration: %w", err)
 	}
 	k := knownMembers{servers: future.Configuration().Servers, removed: map[string]bool{}}
-	v := ms.core.View()
+	v := ms.env.core.View()
 	defer v.Close()
 	members, err := v.Members()
 	if err != nil {
@@ -137,7 +137,7 @@ func (ms *members) losesQuorum(servers []raft.Server) string {
 		if s.Suffrage != raft.Voter {
 			continue
 		}
-		if s.ID == ms.serverID || time.Since(ms.peers.LastAck(s.ID)) < deadAfter {
+		if s.ID == ms.env.serverID || time.Since(ms.peers.LastAck(s.ID)) < deadAfter {
 			answering++
 		} else {
 			silent = append(silent, string(s.ID))

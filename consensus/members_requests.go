@@ -41,7 +41,7 @@ type memberReply struct {
 
 // askMember sends a request for a membership change to the leader, which may be this node.
 func (ms *members) askMember(ctx context.Context, leader raft.ServerID, q memberRequest) (memberReply, error) {
-	if leader == ms.serverID {
+	if leader == ms.env.serverID {
 		return ms.changeMembers(ctx, q)
 	}
 	q.By = askerOf(ctx)
@@ -85,7 +85,7 @@ func parseMemberReply(b []byte) (memberReply, error) {
 }
 
 func (ms *members) serveMembers(payload []byte, reply func([]byte)) {
-	ctx, cancel := context.WithTimeout(ms.lifetime, answerPatience)
+	ctx, cancel := context.WithTimeout(ms.env.lifetime, answerPatience)
 	defer cancel()
 	var q memberRequest
 	if err := json.Unmarshal(payload, &q); err != nil {
@@ -116,7 +116,7 @@ func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberRe
 		return memberReply{}, err
 	}
 	defer unlock()
-	if !ms.leads() {
+	if !ms.env.leads() {
 		return memberReply{}, event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
 	known, err := ms.knownMembers()
@@ -136,11 +136,11 @@ func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberRe
 
 func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRequest) (memberReply, error) {
 	id := raft.ServerID(q.Server)
-	if level := ms.core.Load().FeatureLevel(); q.Feature < level {
+	if level := ms.env.core.Load().FeatureLevel(); q.Feature < level {
 		// The joining node learns the cluster's feature level when it next contacts a node, and then stops.
 		return memberReply{}, event.Errorf(event.CodeUnavailable, "the cluster has feature level %d, but the binary of %s supports only up to %d; upgrade that node", level, id, q.Feature)
 	}
-	if epoch := ms.core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {
+	if epoch := ms.env.core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {
 		return memberReply{}, event.Errorf(event.CodeInvalid, "%s has the history of epoch %s, but this cluster has epoch %s; to join, empty its data directory", id, q.Epoch, epoch)
 	}
 	if known.removed[q.Server] {
@@ -231,6 +231,6 @@ func (ms *members) begin(ctx context.Context, known knownMembers, c core.Change,
 	if known.pending == nil || !known.pending.Same(c) {
 		return memberReply{Server: server}, nil // the change has already ended
 	}
-	ms.logger.Info("change of the members begins", "change", known.pending.String())
+	ms.env.logger.Info("change of the members begins", "change", known.pending.String())
 	return memberReply{Server: server, Number: known.pending.Number}, nil
 }

@@ -20,7 +20,7 @@ const rosterFile = "members.json"
 func (ms *members) saveRoster(members map[string]core.Member) error {
 	roster := []string{}
 	for _, m := range members {
-		if !m.Removed && m.RaftAddress != "" && m.ServerID != string(ms.serverID) {
+		if !m.Removed && m.RaftAddress != "" && m.ServerID != string(ms.env.serverID) {
 			roster = append(roster, m.RaftAddress)
 		}
 	}
@@ -32,7 +32,7 @@ func (ms *members) saveRoster(members map[string]core.Member) error {
 	if err != nil {
 		return fmt.Errorf("encode members' addresses: %w", err)
 	}
-	if err := store.WriteChecked(ms.gens.seam, filepath.Join(ms.gens.dir, rosterFile), data); err != nil {
+	if err := store.WriteChecked(ms.env.gens.seam, filepath.Join(ms.env.gens.dir, rosterFile), data); err != nil {
 		return fmt.Errorf("write members' addresses: %w", err)
 	}
 	ms.roster = roster
@@ -47,22 +47,22 @@ func (ms *members) advertise() {
 	}
 	members, err := ms.rows()
 	if err != nil {
-		ms.logger.Error("members cannot be read", "error", err)
+		ms.env.logger.Error("members cannot be read", "error", err)
 		return
 	}
 	ms.addresses.committed(slices.Collect(maps.Values(members)))
 	if err := ms.saveRoster(members); err != nil {
-		ms.fail(err)
+		ms.env.fail(err)
 		return
 	}
-	if leader, _ := ms.Leader(); leader == "" {
+	if leader, _ := ms.env.Leader(); leader == "" {
 		return
 	}
-	m := members[string(ms.serverID)]
-	if m.Removed || m.APIURL == ms.apiURL && m.RaftAddress == ms.self.address || ms.yieldAddress(m.RaftAddress) {
+	m := members[string(ms.env.serverID)]
+	if m.Removed || m.APIURL == ms.env.apiURL && m.RaftAddress == ms.self.address || ms.yieldAddress(m.RaftAddress) {
 		return
 	}
 	ms.writes.submitInternal(func(waiter uint64) []byte {
-		return core.AdvertiseCommit(string(ms.serverID), ms.apiURL, ms.self.address, waiter)
-	}, logRefusal(ms.logger, "advertise the addresses"))
+		return core.AdvertiseCommit(string(ms.env.serverID), ms.env.apiURL, ms.self.address, waiter)
+	}, logRefusal(ms.env.logger, "advertise the addresses"))
 }

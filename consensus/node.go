@@ -20,24 +20,20 @@ import (
 // Node is one member of the cluster. It holds the deterministic core.State and the Raft instance that feeds it, and
 // serves reads and writes.
 type Node struct {
-	shared
+	env      shared
 	cfg      Config
 	lock     *store.DirLock
 	peers    *links
 	listener net.Listener // the Raft port, which peers takes over
 
-	// These are the components (parts) of a node, in the order of their creation. Each part uses only the parts above
-	// it.
-	*succession
+	// These are the components (parts) of a node. The package doc says which part may use which.
+	inner
 	*writes
-	*files
-	*reads
 	*members
-	*health
 	*repair
-	*packing
 	*archiving
-	*leader
+	packing *packing
+	leader  *leader
 
 	started chan struct{} // closed when Raft has started, or startup has been abandoned
 	closed  sync.Once
@@ -50,12 +46,12 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := newNode(cfg)
-	n.setWaiting("the data directory is being opened")
+	n.env.setWaiting("the data directory is being opened")
 	if err := n.open(); err != nil {
-		n.end()
+		n.env.end()
 		return nil, errors.Join(err, n.release())
 	}
-	n.tasks.Add(8)
+	n.env.tasks.Add(8)
 	go n.health.run()
 	go n.files.flushLoop()
 	go n.files.compactLoop()
@@ -70,30 +66,32 @@ func Open(cfg Config) (*Node, error) {
 // newNode creates the components (parts) of a node in dependency order. Each constructor takes the other parts that it
 // uses.
 func newNode(cfg Config) *Node {
-	s, peers := newShared(cfg), &links{}
-	succession := newSuccession(s, cfg, peers)
-	writes := newWrites(s, cfg, peers)
-	files := newFiles(s, cfg, peers, writes.waiters, succession)
-	reads := newReads(s, cfg, peers, files, succession)
-	writes.catchUp = func(ctx context.Context) error { return reads.Await(ctx, true, 0) }
-	writes.whenApplied = reads.WhenApplied
-	members := newMembers(s, cfg, peers, files, writes, succession)
-	health := newHealth(s, cfg, peers, files, reads, writes, succession)
-	succession.stoppedAt = health.reports.stoppedAt
-	members.losesSpace = health.losesSpace
-	writes.comingLevel = health.comingLevel
-	repair := newRepair(s, cfg, files, reads, members, health.disk)
-	packing := &packing{s, health.disk.measure, files, writes, cfg.Archive.Store != nil}
-	archiving := newArchiving(s, cfg, peers, files, writes, health, repair)
-	leader := newLeader(s, cfg, writes, health)
-	n := &Node{
-		shared: s, cfg: cfg, peers: peers, started: make(chan struct{}),
-		succession: succession, writes: writes, files: files, reads: reads,
-		members: members, health: health, repair: repair, packing: packing, archiving: archiving, leader: leader,
-	}
-	s.markDamaged = repair.markDamaged
+	env, peers := cfg.env(), &links{}
+	n := &Node{env: env, cfg: cfg, peers: peers, started: make(chan struct{})}
+	n.succession = newSuccession(env, peers, cfg.HeartbeatTimeout, cfg.ElectionTimeout)
+	n.writes = newWrites(env, cfg, peers)
+	n.files = newFiles(env, cfg.filesConfig(), peers, n.writes.waiters, n.succession.replaceable)
+	n.reads = newReads(env, peers, cfg.Seeds != nil, n.files.resyncing, n.succession.untilLost)
+	n.writes.catchUp = func(ctx context.Context) error { return n.reads.Await(ctx, true, 0) }
+	n.writes.whenApplied = n.reads.WhenApplied
+	n.members = newMembers(env, cfg, peers, n.files, n.writes, n.succession)
+
+	space := newDisk(cfg.DiskSpace, cfg.DiskReserve, env.alarms)
+	n.health = newHealth(env, peers, cfg.FeatureLevel, space, n.files, n.reads.tailed,
+		healthWrites{submitInternal: n.writes.submitInternal, refuseStoring: n.writes.refuseStoring}, n.succession)
+	n.succession.stoppedAt = n.health.reports.stoppedAt
+	n.members.losesSpace = n.health.losesSpace
+	n.writes.comingLevel = n.health.comingLevel
+
+	n.repair = newRepair(env, cfg, n.files, n.reads, n.members, space)
+	env.markDamaged = n.repair.markDamaged
+	n.packing = newPacking(env, space.measure, n.files,
+		packingWrites{Propose: n.writes.Propose, submitInternal: n.writes.submitInternal}, cfg.Archive.Store != nil)
+	n.archiving = newArchiving(env, cfg, peers, n.files, n.writes, n.health, n.repair)
+	n.leader = newLeader(env, cfg.SessionTTL, cfg.firstSettings(),
+		leaderWrites{proposeIn: n.writes.proposeIn, stamp: n.writes.stamp, submitInternal: n.writes.submitInternal}, n.health)
 	for _, run := range cfg.Leading {
-		n.loops = append(n.loops, func(ctx context.Context) error { return run(ctx, n) })
+		n.leader.loops = append(n.leader.loops, func(ctx context.Context) error { return run(ctx, n) })
 	}
 	return n
 }
@@ -115,7 +113,7 @@ func (n *Node) open() error {
 	if err != nil {
 		return err
 	}
-	n.serverID = id.ServerID()
+	n.env.serverID = id.ServerID()
 	if err := errors.Join(n.members.open(), n.health.open()); err != nil {
 		return err
 	}
@@ -149,11 +147,11 @@ func (n *Node) Close(ctx context.Context) error {
 func (n *Node) close(ctx context.Context) error {
 	n.HandOver(ctx)
 	unarchived := n.archiving.finish(ctx)
-	n.stop()
+	n.env.stop()
 	awaitAnnouncement := n.health.announceStop()
 	n.halt()
 	var err error
-	if !n.hasFailed() {
+	if !n.env.hasFailed() {
 		err = n.files.flush()
 	}
 	awaitAnnouncement()
@@ -173,18 +171,18 @@ const shutdownPatience = 500 * time.Millisecond
 // halt stops Raft and all of the node's goroutines, without flushing the state to the disk. Entries that were applied
 // and not flushed are applied again from the log at the next start.
 func (n *Node) halt() {
-	n.stop()
+	n.env.stop()
 	<-n.started
 	n.files.news.End()
-	if r := n.raft.Load(); r != nil {
+	if r := n.env.raft.Load(); r != nil {
 		n.shutDown(r)
 	}
-	close(n.raftStopped)
+	close(n.env.raftStopped)
 	if n.writes.proposer != nil {
 		n.writes.proposer.close()
 	}
 	n.writes.waiters.close()
-	n.tasks.Wait()
+	n.env.tasks.Wait()
 }
 
 // shutDown stops Raft, which waits for its pending calls. Two nodes that stop together would wait for each other's
@@ -199,7 +197,7 @@ func (n *Node) shutDown(r *raft.Raft) {
 		err = errors.Join(n.peers.Close(), <-done)
 	}
 	if err != nil {
-		n.logger.Warn("raft did not shut down", "error", err)
+		n.env.logger.Warn("raft did not shut down", "error", err)
 	}
 }
 
@@ -219,7 +217,7 @@ func (n *Node) release() error {
 }
 
 // ServerID returns the node's id in Raft's configuration.
-func (n *Node) ServerID() string { return string(n.serverID) }
+func (n *Node) ServerID() string { return string(n.env.serverID) }
 
 // Epoch returns the id of the cluster's history. It is zero until the cluster has had a leader.
-func (n *Node) Epoch() event.Epoch { return n.core.Load().Epoch() }
+func (n *Node) Epoch() event.Epoch { return n.env.core.Load().Epoch() }

@@ -234,3 +234,21 @@ func (c Config) coreConfig() core.Config {
 // beat returns the time between two heartbeats, by default 100 ms. The leader's lease and the followers' timeouts keep
 // running between heartbeats, so this time must be well below both.
 func (c *Config) beat() time.Duration { return min(c.LeaseTimeout/2, c.HeartbeatTimeout*2/7) }
+
+func (c Config) filesConfig() filesConfig {
+	return filesConfig{
+		core:             c.coreConfig(),
+		raft:             c.raftConfig,
+		flushInterval:    c.FlushInterval,
+		memoryBytes:      c.MemoryBytes,
+		logSegmentBytes:  c.LogSegmentBytes,
+		snapshotLogBytes: c.SnapshotLogBytes,
+		trailingLogBytes: c.TrailingLogBytes,
+		archive:          c.Archive.Store,
+		archiveKeys:      c.Archive.Keys,
+	}
+}
+
+func (c Config) env() shared {
+	return newShared(generations{dir: c.Dir, seam: c.Seam}, c.APIURL, c.Clock, c.Logger, c.Fatal)
+}

@@ -160,12 +160,12 @@ func serversIn(v *core.View) ([]raft.ServerID, error) {
 	}
 	var ids []raft.ServerID
 	if configuration != nil {
-		servers, err := decodeServers(configuration)
+		servers, err := decodeConfiguration(configuration)
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range servers {
-			ids = append(ids, raft.ServerID(s.ServerID))
+			ids = append(ids, s.ID)
 		}
 	}
 	members, err := v.Members()

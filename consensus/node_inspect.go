@@ -202,14 +202,23 @@ func (i *inspector) row(table string, key, value []byte) error {
 	return err
 }
 
-// decodeServers decodes a Raft configuration. It turns the library's panic on bad input into an error.
-func decodeServers(b []byte) (members []InspectedMember, err error) {
+// decodeConfiguration decodes a Raft configuration. It turns the library's panic on bad input into an error.
+func decodeConfiguration(b []byte) (servers []raft.Server, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%w: configuration: %v", store.ErrCorrupt, r)
 		}
 	}()
-	for _, s := range raft.DecodeConfiguration(b).Servers {
+	return raft.DecodeConfiguration(b).Servers, nil
+}
+
+// decodeServers returns the members of an encoded Raft configuration.
+func decodeServers(b []byte) (members []InspectedMember, _ error) {
+	servers, err := decodeConfiguration(b)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range servers {
 		members = append(members, InspectedMember{ServerID: string(s.ID), Voter: s.Suffrage == raft.Voter})
 	}
 	return members, nil

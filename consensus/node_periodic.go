@@ -1,8 +1,6 @@
 package consensus
 
-import (
-	"time"
-)
+import "time"
 
 const (
 	// advertiseInterval is how often a node checks that the replicated state has its current addresses. sessionInterval
@@ -16,7 +14,7 @@ const (
 // maintain does the node's periodic work. It times out commits that have waited too long for their result, and tells
 // the cluster this node's addresses. On the leader it also ends idle client sessions and applies retention.
 func (n *Node) maintain() {
-	defer n.tasks.Done()
+	defer n.env.tasks.Done()
 	addresses := time.NewTicker(advertiseInterval)
 	defer addresses.Stop()
 	sessions := time.NewTicker(sessionInterval)
@@ -31,13 +29,13 @@ func (n *Node) maintain() {
 		case <-sessions.C:
 			n.leader.expireSessions()
 			if err := n.files.staged.expire(time.Now(), stagedTTL); err != nil {
-				n.logger.Warn("staged segments were not removed", "error", err)
+				n.env.logger.Warn("staged segments were not removed", "error", err)
 			}
 		case <-retention.C:
 			n.leader.retain()
 			n.leader.applyRetentionRules()
 			n.leader.dropStreams()
-		case <-n.closing:
+		case <-n.env.closing:
 			return
 		}
 	}

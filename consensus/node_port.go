@@ -28,7 +28,7 @@ func (n *Node) connect() (Network, error) {
 	}
 	p, err := transport.Open(transport.Config{
 		Listener: n.listener,
-		ID:       n.serverID,
+		ID:       n.env.serverID,
 		Resolve:  n.members.PeerAddress,
 		Hello:    n.answerHello,
 		Serve:    n.Serve,
@@ -43,7 +43,7 @@ func (n *Node) connect() (Network, error) {
 		SegmentRate: n.cfg.CatchupRate,
 
 		RaftLogger: n.cfg.RaftLogger,
-		Logger:     n.logger,
+		Logger:     n.env.logger,
 	})
 	if err != nil {
 		return nil, err
@@ -79,13 +79,13 @@ func encodeIntroduction(in Introduction) ([]byte, error) {
 // RaftLocal returns the parts of this node that Raft's transport uses.
 func (n *Node) RaftLocal() transport.Local {
 	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Member: n.raftMember, Disk: n.files.log,
-		News: &n.files.news, Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.backlog, Tailed: n.reads.tailed,
-		RoundTrip: n.distances.to}
+		News: &n.files.news, Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.env.backlog, Tailed: n.reads.tailed,
+		RoundTrip: n.env.distances.to}
 }
 
 // RaftState returns this node's current Raft state and term.
 func (n *Node) RaftState() (raft.RaftState, uint64) {
-	r := n.raft.Load()
+	r := n.env.raft.Load()
 	if r == nil {
 		return raft.Shutdown, 0
 	}
@@ -104,7 +104,7 @@ func (n *Node) raftBase() (index, term uint64) {
 // raftVoter returns the given id if that server is a voter in this node's Raft configuration. Otherwise it returns the
 // id of any voter. See transport.Voter.
 func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
-	r := n.raft.Load()
+	r := n.env.raft.Load()
 	if r == nil {
 		return id
 	}
@@ -123,7 +123,7 @@ func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
 
 // raftMember reports whether a server is in this node's latest Raft configuration. Raft must be running.
 func (n *Node) raftMember(id raft.ServerID) bool {
-	servers := n.raft.Load().GetConfiguration().Configuration().Servers
+	servers := n.env.raft.Load().GetConfiguration().Configuration().Servers
 	return slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == id })
 }
 
@@ -171,10 +171,12 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 
 // ReachesAPIs reports whether all nodes accept API calls on their Raft ports (see DialAPI). Nodes of earlier versions
 // do not, so they must be called at their API URLs.
-func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= feature.APIOverRaftPort }
+func (n *Node) ReachesAPIs() bool {
+	return n.env.core.Load().FeatureLevel() >= feature.APIOverRaftPort
+}
 
 // DialAPI opens a connection to the API of another node, over its raft port. The connection is closed when this node
 // finds that the other node has stopped answering.
 func (n *Node) DialAPI(ctx context.Context, serverID string) (net.Conn, error) {
-	return n.losses.dialUntilLost(ctx, raft.ServerID(serverID), n.peers.DialAPI)
+	return n.succession.dialUntilLost(ctx, raft.ServerID(serverID), n.peers.DialAPI)
 }

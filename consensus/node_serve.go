@@ -13,7 +13,7 @@ import (
 // id if the sender's certificate proves that id, and "" otherwise.
 func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([]byte)) {
 	// A peer may still treat this node as the leader while this node is starting or stopping.
-	if n.raft.Load() == nil || !n.beginTask() {
+	if n.env.raft.Load() == nil || !n.env.beginTask() {
 		reply(errorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
 		return
 	}
@@ -23,25 +23,25 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	switch kind { // requests that may block get their own goroutine
 	case kindReadIndex:
 		go func() {
-			defer n.tasks.Done()
+			defer n.env.tasks.Done()
 			n.reads.serveReadIndex(reply)
 		}()
 		return
 	case kindEntries:
 		request := bytes.Clone(payload)
 		go func() {
-			defer n.tasks.Done()
+			defer n.env.tasks.Done()
 			reply(n.archiving.source.serve(request))
 		}()
 		return
 	case kindMembers:
 		go func() {
-			defer n.tasks.Done()
+			defer n.env.tasks.Done()
 			n.serveMembers(payload, reply)
 		}()
 		return
 	}
-	defer n.tasks.Done()
+	defer n.env.tasks.Done()
 	if (kind == kindCommits || kind == kindBoundCommits) && from != "" && !n.members.has(from) {
 		// The sender may not know yet that it was removed. Its clients must try another node.
 		reply(errorReply(event.Errorf(event.CodeUnavailable, "%s is not a member of the cluster, so it cannot forward commits", from)))
@@ -60,7 +60,7 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	case kindPulse:
 		n.health.servePulse(payload, reply)
 	case kindTerm:
-		reply(binary.AppendUvarint([]byte{replyOK}, n.raft.Load().CurrentTerm()))
+		reply(binary.AppendUvarint([]byte{replyOK}, n.env.raft.Load().CurrentTerm()))
 	case kindPreVote:
 		reply(n.succession.servePreVote(payload))
 	default:

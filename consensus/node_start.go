@@ -8,22 +8,22 @@ package consensus
 // If a peer has data, the cluster already exists, and its configuration must contain this node's server id. Otherwise
 // this node's disk was emptied, and it must not act as the old member.
 func (n *Node) start() {
-	defer n.tasks.Done()
+	defer n.env.tasks.Done()
 	defer close(n.started)
 	if err := n.prepare(); err != nil {
-		if n.lifetime.Err() == nil {
-			n.failWith(StartExitCode(err), err)
+		if n.env.lifetime.Err() == nil {
+			n.env.failWith(StartExitCode(err), err)
 		}
 		return
 	}
 	if err := n.startRaft(); err != nil {
-		if n.lifetime.Err() == nil {
-			n.failWith(StartExitCode(err), err)
+		if n.env.lifetime.Err() == nil {
+			n.env.failWith(StartExitCode(err), err)
 		}
 		return
 	}
-	if err := n.members.keepJoining(); err != nil && n.lifetime.Err() == nil {
-		n.failWith(StartExitCode(err), err)
+	if err := n.members.keepJoining(); err != nil && n.env.lifetime.Err() == nil {
+		n.env.failWith(StartExitCode(err), err)
 	}
 }
 
@@ -43,15 +43,15 @@ func (n *Node) prepare() error {
 
 // startRaft starts Raft and the loops that need it.
 func (n *Node) startRaft() error {
-	n.setWaiting("raft is starting")
+	n.env.setWaiting("raft is starting")
 	r, err := n.files.startRaft()
 	if err != nil {
 		return err
 	}
 	n.writes.begin(r)
 	n.reads.begin(r)
-	n.tasks.Add(8)
-	n.raft.Store(r)
+	n.env.tasks.Add(8)
+	n.env.raft.Store(r)
 	go n.leader.watchLeadership(r)
 	go n.succession.watchLeader(r)
 	go n.succession.paceElections(r)

@@ -75,10 +75,10 @@ type Pulse struct {
 
 // Status returns the node's status.
 func (n *Node) Status() (Status, error) {
-	state := n.core.Load()
+	state := n.env.core.Load()
 	meta := state.Meta()
 	s := Status{
-		ServerID:      string(n.serverID),
+		ServerID:      string(n.env.serverID),
 		Role:          "starting",
 		Epoch:         meta.Epoch,
 		DurableIndex:  state.DurableIndex(),
@@ -86,8 +86,8 @@ func (n *Node) Status() (Status, error) {
 		LastPosition:  meta.Mark.Last,
 		LastStamp:     meta.Stamp,
 	}
-	s.AppliedIndex, _ = n.progress.get()
-	s.Alarms, s.PrivateAlarms = n.alarms.list()
+	s.AppliedIndex, _ = n.env.progress.get()
+	s.Alarms, s.PrivateAlarms = n.env.alarms.list()
 	s.FeatureLevel, s.Diverged, s.Paused = meta.Feature, n.health.diverged.Load(), n.Paused() != nil
 	if s.Paused {
 		s.Alarms = append(s.Alarms, errPaused.Message)
@@ -97,7 +97,7 @@ func (n *Node) Status() (Status, error) {
 	if err := n.Ready(); err != nil {
 		s.NotReady = err.Error()
 	}
-	r := n.raft.Load()
+	r := n.env.raft.Load()
 	if r == nil {
 		return s, nil
 	}
@@ -114,7 +114,7 @@ func (n *Node) windowAge() time.Duration {
 	if !oldest.Next() {
 		return 0 // the window is empty, or retention has just deleted the event
 	}
-	return max(0, time.Duration(n.health.clocks.now()-oldest.Record().Stamp))
+	return max(0, time.Duration(n.env.clocks.now()-oldest.Record().Stamp))
 }
 
 // addMembers adds the cluster members and any pending membership change to s.
@@ -126,18 +126,20 @@ func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	reports, now := n.health.reports.all(), time.Now()
 	leading := s.Role == "leader"
 	servers := r.GetConfiguration().Configuration().Servers
-	s.RoundTrips = n.health.roundTrips(servers, reports)
+	for _, trip := range n.health.roundTrips(servers, reports) {
+		s.RoundTrips = append(s.RoundTrips, RoundTrip(trip))
+	}
 	s.Warnings = append(n.cfg.timeoutWarnings(s.RoundTrips), n.members.peersWarnings(servers)...)
 	for _, server := range servers {
 		m := MemberStatus{
 			ServerID:    string(server.ID),
 			RaftAddress: n.members.PeerAddress(server.ID),
-			APIURL:      n.urlOf(server.ID, members[string(server.ID)]),
+			APIURL:      n.env.urlOf(server.ID, members[string(server.ID)]),
 			Voter:       server.Suffrage == raft.Voter,
 			Leader:      string(server.ID) == s.LeaderID,
-			Pulse:       n.health.pulseOf(server.ID, reports, now),
+			Pulse:       Pulse(n.health.pulseOf(server.ID, reports, now)),
 		}
-		if leading && server.ID != n.serverID {
+		if leading && server.ID != n.env.serverID {
 			m.Match, m.LastContact = n.peers.Match(server.ID), n.peers.LastAck(server.ID)
 		}
 		if m.Leader {
@@ -179,14 +181,14 @@ var ErrNoVote = event.Errorf(event.CodeUnavailable, "this node has no vote: it i
 // If you replace nodes one by one, wait until each new node is ready. Until then, the cluster cannot afford to lose
 // another node.
 func (n *Node) Ready() error {
-	if err := n.inTouch(); err != nil {
+	if err := n.env.inTouch(); err != nil {
 		return err
 	}
-	term := n.leadsIn()
+	term := n.env.leadsIn()
 	if term != 0 && !n.writes.proposer.openIn(term) {
 		return errNotReadyToLead()
 	}
-	if term == 0 && n.reads.absences.lags() {
+	if term == 0 && n.reads.lagsAfterAbsence() {
 		return errLagsAfterAbsence
 	}
 	votes, err := n.members.hasVote()
@@ -198,25 +200,35 @@ func (n *Node) Ready() error {
 
 // View returns a consistent, read-only view of the state and the journal. Close the view soon, and do no network I/O
 // while it is open.
-func (n *Node) View() *core.View { return n.core.View() }
+func (n *Node) View() *core.View { return n.env.core.View() }
 
 // Alarm raises an alarm or updates its description. The first string is the key that identifies the alarm, and the
 // second string is the description. The alarm appears in the log and the status.
-func (n *Node) Alarm(subject, what string) { n.alarms.raise(subject, what) }
+func (n *Node) Alarm(subject, what string) { n.env.alarms.raise(subject, what) }
 
 // PrivateAlarm is like Alarm, but callers need a permission to read the description.
 func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {
-	n.alarms.raisePrivate(subject, alarm)
+	n.env.alarms.raisePrivate(subject, alarm)
 }
 
 // ClearAlarm ends the alarm that was raised with the given key.
-func (n *Node) ClearAlarm(subject string) { n.alarms.clear(subject) }
+func (n *Node) ClearAlarm(subject string) { n.env.alarms.clear(subject) }
 
 // ClearAlarms ends all alarms whose keys begin with the given prefix (kind). Alarms whose keys are in the given list
 // stay active.
-func (n *Node) ClearAlarms(kind string, keep []string) { n.alarms.clearOthers(kind, keep) }
+func (n *Node) ClearAlarms(kind string, keep []string) { n.env.alarms.clearOthers(kind, keep) }
 
 // Quarantined returns the number of damaged files and directories in the node's quarantine folder. These items stay
 // until an operator deletes them. So, unlike the node's counters, the number survives the restart that corruption
 // causes.
-func (n *Node) Quarantined() (int, error) { return n.gens.quarantined() }
+func (n *Node) Quarantined() (int, error) { return n.env.gens.quarantined() }
+
+// MaxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
+const MaxClockSkew = maxClockSkew
+
+// ErrDiverged means that this node's state differs from the majority's state. The node must not serve its data.
+var ErrDiverged = errDiverged
+
+// ErrReplace means that a node has lost data that Raft relies on. It must rejoin the cluster as a new node, with a new
+// id.
+var ErrReplace = errReplace

@@ -31,9 +31,19 @@ type packing struct {
 	shared
 	room   func(self raft.ServerID) diskSpace
 	files  *files
-	writes *writes
+	writes packingWrites
 
 	archived bool // the node has an archive
+}
+
+// packingWrites lets an erasure submit its commits.
+type packingWrites struct {
+	Propose        func(ctx context.Context, op uint32, body []byte) error
+	submitInternal func(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
+}
+
+func newPacking(s shared, room func(self raft.ServerID) diskSpace, f *files, writes packingWrites, archived bool) *packing {
+	return &packing{shared: s, room: room, files: f, writes: writes, archived: archived}
 }
 
 func (p *packing) run() {

@@ -33,8 +33,8 @@ type readsNetwork interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 }
 
-func newReads(s shared, cfg Config, peers readsNetwork, files *files, succession *succession) *reads {
-	return &reads{shared: s, peers: peers, resyncing: files.resyncing, joins: cfg.Seeds != nil, untilLost: succession.losses.untilLost}
+func newReads(s shared, peers readsNetwork, joins bool, resyncing func() bool, untilLost func(raft.ServerID) context.Context) *reads {
+	return &reads{shared: s, peers: peers, resyncing: resyncing, joins: joins, untilLost: untilLost}
 }
 
 // begin sets up r.indexes, which finds the Raft index that a linearizable read must wait for. The node calls begin

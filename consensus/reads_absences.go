@@ -70,3 +70,6 @@ func (r *reads) catchUpWithLeader() error {
 	}
 	return r.progress.wait(r.lifetime, index)
 }
+
+// lagsAfterAbsence reports whether the node may lack entries that were committed while it knew no leader.
+func (r *reads) lagsAfterAbsence() bool { return r.absences.lags() }

@@ -18,7 +18,7 @@ import (
 // repair is the part of a node that looks for corruption, replaces a damaged state with another node's copy, and writes
 // backups.
 type repair struct {
-	shared
+	env           shared
 	level         uint32 // highest feature level that this binary supports
 	scrubRate     int64
 	scrubInterval time.Duration
@@ -35,16 +35,16 @@ type repair struct {
 	backingUp atomic.Bool // a backup is being made
 }
 
-func newRepair(s shared, cfg Config, files *files, reads *reads, members peerFinder, disk *disk) *repair {
+func newRepair(s shared, cfg Config, storage *files, reader *reads, members peerFinder, space *disk) *repair {
 	return &repair{
-		shared: s, members: members,
+		env: s, members: members,
 		level: cfg.FeatureLevel, scrubRate: cfg.ScrubRate, scrubInterval: cfg.ScrubInterval,
-		resyncing:      files.resyncing,
-		flush:          files.flush,
-		await:          reads.Await,
-		room:           disk.measure,
-		receiveState:   files.receiveState,
-		replaceDamaged: files.replaceDamaged,
+		resyncing:      storage.resyncing,
+		flush:          storage.flush,
+		await:          reader.Await,
+		room:           space.measure,
+		receiveState:   storage.receiveState,
+		replaceDamaged: storage.replaceDamaged,
 	}
 }
 
@@ -69,8 +69,8 @@ func (rp *repair) markDamaged(err error) error {
 		return err // the disk is intact, but the state differs from other nodes; an operator must investigate
 	}
 	if !inLog {
-		generation := filepath.Dir(rp.core.Load().Store().Path())
-		if marked := rp.gens.mark(generation, err); marked != nil {
+		generation := filepath.Dir(rp.env.core.Load().Store().Path())
+		if marked := rp.env.gens.mark(generation, err); marked != nil {
 			return errors.Join(err, fmt.Errorf("mark damage: %w", marked))
 		}
 	}
@@ -78,7 +78,7 @@ func (rp *repair) markDamaged(err error) error {
 }
 
 // Damaged stops the node because a reader found corrupt data.
-func (rp *repair) Damaged(err error) { rp.fail(err) }
+func (rp *repair) Damaged(err error) { rp.env.fail(err) }
 
 const resyncInterval = time.Second
 
@@ -92,7 +92,7 @@ func (rp *repair) fetchState() error {
 			if err == nil {
 				return nil
 			}
-			if rp.hasFailed() || rp.lifetime.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, core.ErrUndecodable) {
+			if rp.env.hasFailed() || rp.env.lifetime.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, core.ErrUndecodable) {
 				return err
 			}
 			failures = append(failures, fmt.Errorf("%s: %w", address, err))
@@ -101,13 +101,13 @@ func (rp *repair) fetchState() error {
 			failures = append(failures, errors.New("no other node is known"))
 		}
 		why := fmt.Sprintf("state or journal was damaged, and no other node gives its own: %v", errors.Join(failures...))
-		rp.setWaiting(why)
+		rp.env.setWaiting(why)
 		if why != told {
-			rp.logger.Warn("waiting for a state", "reason", why)
+			rp.env.logger.Warn("waiting for a state", "reason", why)
 			told = why
 		}
-		if !rp.pause(resyncInterval) {
-			return rp.lifetime.Err()
+		if !rp.env.pause(resyncInterval) {
+			return rp.env.lifetime.Err()
 		}
 	}
 }
@@ -117,20 +117,20 @@ func (rp *repair) fetchStateFrom(address string) error {
 	switch {
 	case err != nil:
 		return err
-	case in.ServerID == string(rp.serverID):
+	case in.ServerID == string(rp.env.serverID):
 		return errNoImage // the list of addresses may include this node's own address
 	case in.Removed:
-		return fmt.Errorf("%w: %s reports the removal of %s", ErrRemoved, in.ServerID, rp.serverID)
+		return fmt.Errorf("%w: %s reports the removal of %s", ErrRemoved, in.ServerID, rp.env.serverID)
 	case in.Feature > rp.level:
 		return core.TooOld(in.Feature, rp.level)
-	case !in.knows(rp.serverID):
+	case !in.knows(rp.env.serverID):
 		return fmt.Errorf("%s does not know this node as a member", in.ServerID)
 	}
-	rp.setWaiting("state or journal was damaged; they are fetched from " + in.ServerID)
+	rp.env.setWaiting("state or journal was damaged; they are fetched from " + in.ServerID)
 	received, err := rp.receiveState(raft.ServerID(in.ServerID), address, rp.sourcesAmong(in))
 	if err != nil {
 		if isLocalDiskFailure(err) {
-			rp.fail(err)
+			rp.env.fail(err)
 		}
 		return err
 	}
@@ -145,7 +145,7 @@ func (rp *repair) sourcesAmong(from Introduction) []raft.Server {
 	}
 	servers := []raft.Server{source(raft.ServerID(from.ServerID))}
 	for _, m := range from.Members {
-		if id := raft.ServerID(m.ServerID); id != rp.serverID && id != servers[0].ID {
+		if id := raft.ServerID(m.ServerID); id != rp.env.serverID && id != servers[0].ID {
 			servers = append(servers, source(id))
 		}
 	}

@@ -42,17 +42,17 @@ const maxBackupTries = 5
 // transaction open. The earlier segments never change. They are hard-linked into that directory, so that retention
 // cannot delete them during the backup.
 func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) error {
-	if !rp.beginTask() {
+	if !rp.env.beginTask() {
 		return event.Errorf(event.CodeUnavailable, "the node is stopping")
 	}
-	defer rp.tasks.Done()
+	defer rp.env.tasks.Done()
 	if !rp.backingUp.CompareAndSwap(false, true) {
 		return event.Errorf(event.CodeOverloaded, "another backup is being made by this node; wait for it, or use another node")
 	}
 	defer rp.backingUp.Store(false)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer context.AfterFunc(rp.lifetime, func() {
+	defer context.AfterFunc(rp.env.lifetime, func() {
 		cancel(event.Errorf(event.CodeUnavailable, "the node is stopping"))
 	})()
 	err := rp.takeBackup(ctx, r, w)
@@ -78,7 +78,7 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 	if err := s.write(ctx, r, counted); err != nil {
 		return err
 	}
-	rp.logger.Info("wrote a backup", "id", s.head.ID, "position", s.head.Last, "index", s.head.Index,
+	rp.env.logger.Info("wrote a backup", "id", s.head.ID, "position", s.head.Last, "index", s.head.Index,
 		"bytes", counted.n, "took", time.Since(began))
 	return nil
 }
@@ -88,7 +88,7 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 func (rp *repair) flushAndStage(ctx context.Context, r BackupRequest) (*stagedBackup, error) {
 	for try := 1; ; try++ {
 		if err := rp.flush(); err != nil {
-			rp.fail(err)
+			rp.env.fail(err)
 			return nil, err
 		}
 		s, err := rp.stageBackup(ctx, r)
@@ -114,8 +114,8 @@ type stagedBackup struct {
 }
 
 func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBackup, err error) {
-	state := rp.core.Load()
-	dir, err := os.MkdirTemp(rp.gens.staging(), "backup-")
+	state := rp.env.core.Load()
+	dir, err := os.MkdirTemp(rp.env.gens.staging(), "backup-")
 	if err != nil {
 		return nil, rp.moved(state, fmt.Errorf("create staging directory: %w", err))
 	}
@@ -138,14 +138,14 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 		return nil, err
 	}
 	s.head = backup.Head{
-		ID: backup.NewID(), Created: time.Now().UTC(), Node: string(rp.serverID), Epoch: pin.Meta.Epoch.String(),
+		ID: backup.NewID(), Created: time.Now().UTC(), Node: string(rp.env.serverID), Epoch: pin.Meta.Epoch.String(),
 		Index: pin.Meta.Index, Term: pin.Meta.Term, First: pin.Meta.Mark.First, Last: pin.Meta.Mark.Last,
 	}
 	s.stamp = pin.Meta.Stamp
 	// Abort the copy if a snapshot replaces the state. The copy holds a transaction, which keeps the old state from
 	// closing.
 	p := pace.New(ctx, r.Rate, func() error {
-		if rp.core.Load() != state {
+		if rp.env.core.Load() != state {
 			return errMoved
 		}
 		return nil
@@ -168,7 +168,7 @@ func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 		}
 		need += uint64(info.Size())
 	}
-	if d := rp.room(rp.serverID); d.total > 0 && d.free < d.reserve+need {
+	if d := rp.room(rp.env.serverID); d.total > 0 && d.free < d.reserve+need {
 		e := event.Errorf(event.CodeQuotaExceeded, "a backup needs %d bytes of temporary space, but the node's disk has %d free, %d of them in reserve; free some space, or use another node", need, d.free, d.reserve)
 		e.Size, e.Max = int64(need), int64(d.free)
 		return e
@@ -258,7 +258,7 @@ func (s *stagedBackup) stage(name string, write func(io.Writer) (int64, error)) 
 
 // moved returns errMoved if err was caused by a replaced state or a deleted segment. Otherwise it returns err.
 func (rp *repair) moved(state *core.State, err error) error {
-	if rp.core.Load() != state || errors.Is(err, fs.ErrNotExist) || event.CodeOf(err) == event.CodeNotFound {
+	if rp.env.core.Load() != state || errors.Is(err, fs.ErrNotExist) || event.CodeOf(err) == event.CodeNotFound {
 		return errMoved
 	}
 	return err

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"log/slog"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -24,16 +25,16 @@ type shared struct {
 	distances *distances
 }
 
-func newShared(cfg Config) shared {
+func newShared(data generations, apiURL string, clock func() time.Time, logger *slog.Logger, fatal func(code int, err error)) shared {
 	return shared{
 		lifecycle: newLifecycle(),
-		failstop:  &failstop{fatal: cfg.Fatal},
-		role:      &role{apiURL: cfg.APIURL, raftStopped: make(chan struct{})},
+		failstop:  &failstop{fatal: fatal},
+		role:      &role{apiURL: apiURL, raftStopped: make(chan struct{})},
 		core:      &current{},
-		gens:      generations{cfg.Dir, cfg.Seam},
-		clocks:    newClocks(cfg.Clock),
-		alarms:    newAlarms(cfg.Logger),
-		logger:    cfg.Logger,
+		gens:      data,
+		clocks:    newClocks(clock),
+		alarms:    newAlarms(logger),
+		logger:    logger,
 		distances: &distances{},
 	}
 }

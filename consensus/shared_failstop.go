@@ -20,14 +20,14 @@ type failstop struct {
 }
 
 // fail exits the process because of a fatal error. The kind of error decides the exit code.
-func (f *failstop) fail(err error) { f.failWith(ExitCode(err), err) }
+func (f *failstop) fail(err error) { f.failWith(exitCode(err), err) }
 
 func (f *failstop) failWith(code int, err error) {
 	f.mu.Lock()
 	first := !f.failed
 	f.failed = true
 	f.mu.Unlock()
-	if first && code == ExitCorruption {
+	if first && code == exitCorruption {
 		err = f.markDamaged(err)
 	}
 	if first {
@@ -41,20 +41,31 @@ func (f *failstop) hasFailed() bool {
 	return f.failed
 }
 
-// ExitCode returns the exit code for an error that stops a running node. Unknown errors count as storage failures.
-func ExitCode(err error) int {
+// These are the exit codes of a running node. Package consensus publishes them.
+const (
+	exitError       = 1
+	exitStorage     = 10
+	exitCorruption  = 11
+	exitUndecodable = 12
+)
+
+// exitCode returns the exit code for an error that stops a running node. Unknown errors count as storage failures.
+func exitCode(err error) int {
 	switch {
 	case errors.Is(err, core.ErrPanic):
-		return ExitError
+		return exitError
 	case errors.Is(err, core.ErrUndecodable):
-		return ExitUndecodable
+		return exitUndecodable
 	case errors.Is(err, store.ErrCorrupt):
-		return ExitCorruption
+		return exitCorruption
 	case store.IsLimit(err):
-		return ExitError
+		return exitError
 	}
-	return ExitStorage
+	return exitStorage
 }
+
+// ExitCode returns the exit code for an error that stops a running node. Unknown errors count as storage failures.
+func ExitCode(err error) int { return exitCode(err) }
 
 // StartExitCode returns the exit code for an error that keeps a node from starting.
 func StartExitCode(err error) int {

@@ -23,7 +23,7 @@ type succession struct {
 	hungUp     chan struct{}              // signals that a connection from another node has closed
 	lostLeader atomic.Pointer[lostLeader] // nil unless this node has detected that its leader has exited
 
-	stoppedAt func(raft.ServerID) time.Time // reports.stoppedAt; set by newNode
+	stoppedAt func(raft.ServerID) time.Time // when a member announced its stop; set before the node opens
 }
 
 // successionNetwork has the methods of Network that the type succession uses.
@@ -35,9 +35,9 @@ type successionNetwork interface {
 	Gone(peer raft.ServerID) bool
 }
 
-func newSuccession(s shared, cfg Config, peers successionNetwork) *succession {
+func newSuccession(s shared, peers successionNetwork, heartbeat, election time.Duration) *succession {
 	return &succession{
-		shared: s, peers: peers, patience: 2 * cfg.HeartbeatTimeout, election: cfg.ElectionTimeout,
-		heartbeat: cfg.HeartbeatTimeout, hungUp: make(chan struct{}, 1), losses: losses{contacts: map[raft.ServerID]contact{}},
+		shared: s, peers: peers, patience: 2 * heartbeat, election: election,
+		heartbeat: heartbeat, hungUp: make(chan struct{}, 1), losses: losses{contacts: map[raft.ServerID]contact{}},
 	}
 }

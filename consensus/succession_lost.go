@@ -59,7 +59,8 @@ func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{
 
 // untilLost returns a context that is cancelled the next time this node finds that the given node has stopped
 // answering.
-func (l *losses) untilLost(id raft.ServerID) context.Context {
+func (sc *succession) untilLost(id raft.ServerID) context.Context {
+	l := &sc.losses
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c, ok := l.contacts[id]
@@ -172,8 +173,8 @@ func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, v
 }
 
 // dialUntilLost opens a connection to another node. The connection is closed if that node stops answering.
-func (l *losses) dialUntilLost(ctx context.Context, id raft.ServerID, dial func(context.Context, raft.ServerID) (net.Conn, error)) (net.Conn, error) {
-	contact := l.untilLost(id)
+func (sc *succession) dialUntilLost(ctx context.Context, id raft.ServerID, dial func(context.Context, raft.ServerID) (net.Conn, error)) (net.Conn, error) {
+	contact := sc.untilLost(id)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(contact, cancel)()

@@ -14,7 +14,7 @@ import (
 // writes is the part of a node that accepts commits. It checks them, and adds data such as the caller's identity (the
 // seal). It then passes them to the leader to be proposed, and waits for their results.
 type writes struct {
-	shared
+	env      shared
 	machines *core.Mux
 	limits   event.Limits
 	level    uint32 // highest feature level that this binary supports
@@ -33,7 +33,7 @@ type writes struct {
 }
 
 func newWrites(s shared, cfg Config, peers requester) *writes {
-	w := &writes{shared: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
+	w := &writes{env: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
 	w.waiters.sendAgain = w.sendAgain
 	return w
@@ -47,7 +47,7 @@ type requester interface {
 // begin creates the proposer, which batches commits into Raft entries. Call begin before other goroutines can see the
 // Raft instance.
 func (w *writes) begin(own applier) {
-	w.proposer = newProposer(own, w.raftStopped, w.distances, w.stamp)
+	w.proposer = newProposer(own, w.env.raftStopped, w.env.distances, w.stamp)
 }
 
 // refuseStoring makes commits that store data fail with the given error. Pass nil to allow these commits again.
@@ -71,7 +71,7 @@ func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(resu
 func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) error {
 	answer := make(chan error, 1)
 	asked := func(waiter uint64) []byte {
-		return core.AskedBy(askerOf(ctx), build(waiter), w.core.Load().FeatureLevel())
+		return core.AskedBy(askerOf(ctx), build(waiter), w.env.core.Load().FeatureLevel())
 	}
 	w.submitInternal(asked, func(result []byte, refused *event.Error) {
 		if refused != nil {
@@ -96,8 +96,8 @@ func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) 
 // stamp returns the header of the next entry. All nodes take the entry's time from this header. The leader uses the
 // cluster's time, not its own clock. The stamp never decreases, even if the clocks go back.
 func (w *writes) stamp() core.EntryHeader {
-	meta := w.core.Load().Meta()
-	now := w.clocks.now()
+	meta := w.env.core.Load().Meta()
+	now := w.env.clocks.now()
 	for {
 		last := w.lastStamp.Load()
 		stamp := max(last, meta.Stamp, now)

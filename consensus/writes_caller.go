@@ -49,7 +49,7 @@ type permit struct {
 // permitOf returns a permit, which checks a caller's commits for missing permissions and invalid events. Close the
 // permit after use.
 func (w *writes) permitOf(caller Caller) permit {
-	meta := w.core.Load().Meta()
+	meta := w.env.core.Load().Meta()
 	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
 	if rules, ok := w.machines.EventRules(); ok {
 		p.seal.Editions[core.Types], p.fits = rules.Edition, rules.Check
@@ -62,7 +62,7 @@ func (w *writes) permitOf(caller Caller) permit {
 		}
 	}
 	if p.grants != nil || p.fits != nil {
-		p.view = w.core.View()
+		p.view = w.env.core.View()
 	}
 	return p
 }
@@ -166,7 +166,7 @@ func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	if code := event.CodeOf(err); p.caughtUp || code != event.CodeNotFound && code != event.CodeDenied && !p.behind {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(w.lifetime, answerPatience)
+	ctx, cancel := context.WithTimeout(w.env.lifetime, answerPatience)
 	defer cancel()
 	if err := w.catchUp(ctx); err != nil {
 		return err
@@ -197,14 +197,14 @@ type outdated struct {
 // sendAgain retries commits that were not executed because their permission checks had become outdated. It checks them
 // again, and submits them in their original order.
 func (w *writes) sendAgain(list []outdated) {
-	if !w.beginTask() {
+	if !w.env.beginTask() {
 		for _, o := range list {
 			o.done(o.index, nil, event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		}
 		return
 	}
 	go func() {
-		defer w.tasks.Done()
+		defer w.env.tasks.Done()
 		for _, o := range list {
 			w.SubmitAs(o.caller, [][]byte{o.commit}, func(_ int, result []byte, err *event.Error) { o.done(o.index, result, err) })
 		}

@@ -14,7 +14,7 @@ func (w *writes) withAdmission(items []queued) []queued {
 		return items
 	}
 	var refusal *event.Error
-	if w.core.Load().Paused() {
+	if w.env.core.Load().Paused() {
 		refusal = errPaused
 	}
 	admitted := make([]queued, 0, len(items))
@@ -77,7 +77,7 @@ func (w *writes) withSpace(items []queued) []queued {
 // that received the commits does this check, because the leader's binary may be too old to know them. Usually the
 // cluster has this binary's level, and the check costs one comparison.
 func (w *writes) withinLevel(items []queued) []queued {
-	level := w.core.Load().FeatureLevel()
+	level := w.env.core.Load().FeatureLevel()
 	if level >= w.level {
 		return items
 	}

@@ -19,7 +19,7 @@ import (
 // outcome_unknown at once. The other commits wait until the next leader's first entry decides their outcome (see
 // waiters).
 func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items []queued) *event.Error {
-	bound := w.core.Load().FeatureLevel() >= feature.BoundCommits
+	bound := w.env.core.Load().FeatureLevel() >= feature.BoundCommits
 	if !s.handTo(term, bound, items) {
 		return errNotReadyToLead()
 	}
@@ -45,11 +45,11 @@ func (w *writes) forwarded(items []queued, reply []byte, err error) {
 	}
 	refusals, err := parseRefusals(reply, len(items))
 	if err != nil {
-		w.logger.Error("leader's answer to forwarded commits cannot be read", "error", err)
+		w.env.logger.Error("leader's answer to forwarded commits cannot be read", "error", err)
 		return
 	}
 	for _, r := range refusals {
-		items[r.index].from.refused(items[r.index].index, w.nameLeader(r.err))
+		items[r.index].from.refused(items[r.index].index, w.env.nameLeader(r.err))
 	}
 }
 
@@ -71,7 +71,7 @@ func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 		reply(errorReply(event.Errorf(event.CodeInvalid, "%v", err)))
 		return
 	}
-	frame := &forwarded{left: len(commits), reply: reply}
+	frame := newForwarded(len(commits), reply)
 	items := make([]queued, len(commits))
 	for i, c := range commits {
 		// The sender has checked the commit, but may run another version. Check again, because a commit that the nodes
@@ -90,12 +90,12 @@ func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 	refusal := w.admit()
 	switch {
 	case refusal != nil:
-	case w.leads():
+	case w.env.leads():
 		items, refusal = w.enqueue(items, term)
 	default:
 		refusal = event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
 	if refusal != nil {
-		refuseAll(items, w.nameLeader(refusal))
+		refuseAll(items, w.env.nameLeader(refusal))
 	}
 }

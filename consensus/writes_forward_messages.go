@@ -31,6 +31,11 @@ type refusal struct {
 
 var _ origin = (*forwarded)(nil)
 
+// newForwarded returns the origin of some forwarded commits. It calls reply once all are settled or refused.
+func newForwarded(commits int, reply func([]byte)) *forwarded {
+	return &forwarded{left: commits, reply: reply}
+}
+
 func (f *forwarded) settled(int) { f.count(nil) }
 
 func (f *forwarded) refused(i int, err *event.Error) { f.count(&refusal{i, err}) }

@@ -18,12 +18,10 @@ func (w *writes) Propose(ctx context.Context, op uint32, body []byte) error {
 
 // Waiting returns how many commits the leader has queued or in flight. It returns 0 on a node that does not lead.
 func (w *writes) Waiting() int {
-	if w.raft.Load() == nil {
+	if w.env.raft.Load() == nil {
 		return 0
 	}
-	w.proposer.mu.Lock()
-	defer w.proposer.mu.Unlock()
-	return len(w.proposer.queue) + w.proposer.flying
+	return w.proposer.waiting()
 }
 
 // maxProposedBytes limits the size of an operation passed to Enqueue, so that state machines cannot make larger Raft
@@ -41,7 +39,7 @@ func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 		done(event.TooLarge("proposed operation in bytes", int64(len(body)), maxProposedBytes))
 		return
 	}
-	w.enqueueIn(w.leadsIn(), func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) }, done)
+	w.enqueueIn(w.env.leadsIn(), func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) }, done)
 }
 
 // enqueueIn is like Enqueue, for any internal commit. The node proposes the commit only in the given term.
@@ -56,7 +54,7 @@ func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done f
 		done(event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		return
 	}
-	if term == 0 || term != w.leadsIn() {
+	if term == 0 || term != w.env.leadsIn() {
 		sub.refused(0, event.Errorf(event.CodeNotLeader, "this node does not lead"))
 		return
 	}

@@ -287,3 +287,10 @@ func refusalOf(err error) *event.Error {
 	}
 	return nil
 }
+
+// waiting returns the number of commits that are queued or in flight.
+func (p *proposer) waiting() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.queue) + p.flying
+}

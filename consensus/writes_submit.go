@@ -28,7 +28,7 @@ func (w *writes) Submit(commits [][]byte, done Done) { w.SubmitAs(Caller{}, comm
 // retry it with the same sequence number.
 func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	if spans.On() {
-		done = inSpans(w.lifetime, commits, done)
+		done = inSpans(w.env.lifetime, commits, done)
 	}
 	sub := w.waiters.enter(&submission{
 		deadline: time.Now().Add(answerPatience), done: done, caller: caller, commits: commits,
@@ -84,24 +84,24 @@ func (w *writes) route(s *submission, items []queued) {
 		items, err = w.passToLeader(s, items)
 	}
 	if err != nil {
-		refuseAll(items, w.nameLeader(err))
+		refuseAll(items, w.env.nameLeader(err))
 	}
 }
 
 // passToLeader passes commits to the leader. On an error, it also returns the commits that the caller must refuse.
 func (w *writes) passToLeader(s *submission, items []queued) ([]queued, *event.Error) {
-	r := w.raft.Load()
+	r := w.env.raft.Load()
 	if r == nil {
 		return items, event.Errorf(event.CodeUnavailable, "the node is starting")
 	}
-	if term := w.leadsIn(); term != 0 {
+	if term := w.env.leadsIn(); term != 0 {
 		return w.propose(s, items, term)
 	}
 	term := r.CurrentTerm() // a leader of a different term refuses the commits
 	switch _, leader := r.LeaderWithID(); leader {
 	case "":
 		return items, event.Errorf(event.CodeUnavailable, "no leader is known")
-	case w.serverID:
+	case w.env.serverID:
 		return items, errNotReadyToLead()
 	default:
 		return items, w.forward(leader, term, s, items)
@@ -135,7 +135,7 @@ func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 const maxUnflushedBytes = 128 << 20
 
 func (w *writes) admit() *event.Error {
-	if dirty := w.core.Load().DirtyBytes(); dirty > maxUnflushedBytes {
+	if dirty := w.env.core.Load().DirtyBytes(); dirty > maxUnflushedBytes {
 		return event.Errorf(event.CodeOverloaded, "%d bytes wait to be written to the disk, and the limit is %d; try again later", dirty, maxUnflushedBytes)
 	}
 	return nil
