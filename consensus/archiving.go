@@ -13,6 +13,11 @@ import (
 
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/consensus/internal/archiver"
+	"github.com/edri-io/edri/consensus/internal/disk"
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/health"
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
@@ -68,39 +73,39 @@ type ArchiveProgress struct {
 // archiving is the part of a node that uploads to the archive. Package archiver does the uploads, and this type gives
 // it access to the rest of the node.
 type archiving struct {
-	env           shared
+	env           shared.Env
 	archiveConfig ArchiveConfig
 	uploads       *archiver.Archiver // nil without an archive
 	source        *entrySource
-	storage       *files
+	storage       *files.Files
 	writes        *writes
 	repair        *repair
-	room          func(self raft.ServerID) diskSpace
+	room          func(self raft.ServerID) disk.Space
 
 	// agreed is the last time at which this node and the leader agreed on whether an archive is configured. Only the
-	// goroutine of health.run uses this field.
+	// goroutine of Health.Run uses this field.
 	agreed time.Time
 }
 
-func newArchiving(s shared, cfg Config, peers requester, storage *files, writes *writes, h *health, repair *repair) *archiving {
+func newArchiving(s shared.Env, cfg Config, peers peercall.Requester, storage *files.Files, writes *writes, h *health.Health, repair *repair) *archiving {
 	a := &archiving{
-		env: s, archiveConfig: cfg.Archive, storage: storage, writes: writes, repair: repair, room: h.disk.measure,
-		source: &entrySource{role: s.role, files: storage, peers: peers}, agreed: time.Now(),
+		env: s, archiveConfig: cfg.Archive, storage: storage, writes: writes, repair: repair, room: h.Disk.Measure,
+		source: &entrySource{Role: s.Role, files: storage, peers: peers}, agreed: time.Now(),
 	}
-	h.archive = healthArchive{tellArchive: a.tellArchive, followArchive: a.followArchive}
+	h.Archive = health.Archive{TellArchive: a.tellArchive, FollowArchive: a.followArchive}
 	if cfg.Archive.Store == nil {
 		return a
 	}
-	storage.entries.released = a.released
+	storage.Entries.Released = a.released
 	a.uploads = archiver.New(archiver.Config{
-		Store: cfg.Archive.Store, Keys: cfg.Archive.Keys, Lag: cfg.Archive.Lag, CheckBudget: cfg.Archive.CheckBudget, Logger: s.logger,
+		Store: cfg.Archive.Store, Keys: cfg.Archive.Keys, Lag: cfg.Archive.Lag, CheckBudget: cfg.Archive.CheckBudget, Logger: s.Logger,
 		SegmentBytes: cmp.Or(cfg.SegmentBytes, core.DefaultSegmentBytes),
 		Node: archiver.Node{
-			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,
+			ID: cfg.Name, State: s.Core.Load, View: s.Core.View, Now: s.Clocks.Now, LeadsIn: s.LeadsIn,
 			HasLeader: a.knowsLeader, Committed: a.committedIndex,
-			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.alarms.set,
+			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.Alarms.Set,
 			// This is a closure because storage.log is still nil here.
-			BytesAfter: func(index uint64) int64 { return storage.log.BytesSince(index) },
+			BytesAfter: func(index uint64) int64 { return storage.Log.BytesSince(index) },
 		},
 	})
 	return a
@@ -114,20 +119,20 @@ func (a *archiving) ArchiveProgress() ArchiveProgress {
 	s := a.uploads.Status()
 	return ArchiveProgress{
 		Phase: string(s.Phase), Place: a.archiveConfig.Place, Index: s.Index, Until: s.Until, Lag: s.Lag, Problem: s.Problem,
-		HeldBytes: a.storage.log.BytesSince(a.uploads.Released()), UploadedBytes: s.UploadedBytes, Failures: s.Failures, Gaps: s.Gaps,
+		HeldBytes: a.storage.Log.BytesSince(a.uploads.Released()), UploadedBytes: s.UploadedBytes, Failures: s.Failures, Gaps: s.Gaps,
 	}
 }
 
 func (a *archiving) run() {
-	defer a.env.tasks.Done()
+	defer a.env.Tasks.Done()
 	if a.uploads != nil {
-		a.uploads.Run(a.env.lifetime)
+		a.uploads.Run(a.env.Lifetime)
 	}
 }
 
 // drain uploads the remaining writes to the archive before a leader stops.
 func (a *archiving) drain(ctx context.Context) {
-	if a.uploads == nil || a.env.hasFailed() {
+	if a.uploads == nil || a.env.HasFailed() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, drainPatience)
@@ -136,7 +141,7 @@ func (a *archiving) drain(ctx context.Context) {
 }
 
 func (a *archiving) knowsLeader() bool {
-	r := a.env.raft.Load()
+	r := a.env.Raft.Load()
 	if r == nil {
 		return false
 	}
@@ -145,36 +150,36 @@ func (a *archiving) knowsLeader() bool {
 }
 
 func (a *archiving) committedIndex() uint64 {
-	if r := a.env.raft.Load(); r != nil {
+	if r := a.env.Raft.Load(); r != nil {
 		return r.CommitIndex()
 	}
 	return 0
 }
 
 // tellArchive adds the progress of the archive's uploads to p, which is this node's health report.
-func (a *archiving) tellArchive(p *pulse) {
+func (a *archiving) tellArchive(p *health.Pulse) {
 	if a.uploads != nil {
-		p.archives, p.archive = true, a.uploads.Progress()
+		p.Archives, p.Archive = true, a.uploads.Progress()
 	}
 }
 
 // followArchive takes the archive's progress from the leader's health report. It raises an alarm if this node has an
 // archive configured and the leader does not, or the reverse. The alarm waits for a minute, because settings may differ
 // during a rolling restart.
-func (a *archiving) followArchive(leader pulse) {
+func (a *archiving) followArchive(leader health.Pulse) {
 	archives := a.uploads != nil
 	switch {
-	case archives == leader.archives:
+	case archives == leader.Archives:
 		a.agreed = time.Now()
-		a.env.alarms.clear(archiveSettingAlarm)
+		a.env.Alarms.Clear(archiveSettingAlarm)
 	case time.Since(a.agreed) < time.Minute:
 	case archives:
-		a.env.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no new writes, since the leader %s lacks the setting 'archive'", leader.serverID))
+		a.env.Alarms.Raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no new writes, since the leader %s lacks the setting 'archive'", leader.ServerID))
 	default:
-		a.env.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no writes if %s becomes the leader, since it lacks the setting 'archive'", a.env.serverID))
+		a.env.Alarms.Raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no writes if %s becomes the leader, since it lacks the setting 'archive'", a.env.ServerID))
 	}
-	if archives && leader.serverID != string(a.env.serverID) {
-		a.uploads.Follow(leader.archive)
+	if archives && leader.ServerID != string(a.env.ServerID) {
+		a.uploads.Follow(leader.Archive)
 	}
 }
 
@@ -214,7 +219,7 @@ func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ance
 
 // spool returns a temporary file that is already unlinked, so it disappears when it is closed.
 func (a *archiving) spool() (*os.File, error) {
-	file, err := os.CreateTemp(a.env.gens.staging(), "upload-")
+	file, err := os.CreateTemp(a.env.Data.Staging(), "upload-")
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/archiver"
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -31,10 +34,10 @@ const (
 func (a *archiving) released() uint64 {
 	index := a.uploads.Released()
 	limit := a.archiveConfig.HoldBytes
-	if d := a.room(a.env.serverID); d.total > 0 && d.free < 2*d.reserve {
-		limit = min(limit, a.storage.cfg.trailingLogBytes) // the log keeps this much even without an archive
+	if d := a.room(a.env.ServerID); d.Total > 0 && d.Free < 2*d.Reserve {
+		limit = min(limit, a.storage.Config.TrailingLogBytes) // the log keeps this much even without an archive
 	}
-	if a.storage.log.BytesSince(index) > limit {
+	if a.storage.Log.BytesSince(index) > limit {
 		return math.MaxUint64
 	}
 	return index
@@ -43,9 +46,9 @@ func (a *archiving) released() uint64 {
 // entrySource reads applied Raft log entries for upload to the archive. A leader that got its state from a snapshot
 // lacks the entries before that snapshot, so it asks the other nodes for them.
 type entrySource struct {
-	*role
-	files  *files
-	peers  requester
+	*shared.Role
+	files  *files.Files
+	peers  peercall.Requester
 	helped atomic.Value // the raft.ServerID of the last node that supplied entries; it is asked first
 }
 
@@ -57,10 +60,10 @@ func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.E
 		return entries, err
 	}
 	var members []raft.ServerID
-	for _, server := range s.raft.Load().GetConfiguration().Configuration().Servers {
+	for _, server := range s.Raft.Load().GetConfiguration().Configuration().Servers {
 		if server.ID == s.helped.Load() {
 			members = slices.Insert(members, 0, server.ID)
-		} else if server.ID != s.serverID {
+		} else if server.ID != s.ServerID {
 			members = append(members, server.ID)
 		}
 	}
@@ -81,7 +84,7 @@ func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.E
 func (s *entrySource) own(first, last uint64) (entries []archive.Entry, err error) {
 	for index, size := first, 0; index <= last && size < entryBatchBytes; index++ {
 		var e raft.Log
-		err := s.files.log.GetLog(index, &e)
+		err := s.files.Log.GetLog(index, &e)
 		if errors.Is(err, raft.ErrLogNotFound) {
 			break
 		}
@@ -93,7 +96,7 @@ func (s *entrySource) own(first, last uint64) (entries []archive.Entry, err erro
 	}
 	// Do not return entries that a received snapshot covers. While the snapshot is being installed, the log may still
 	// have entries at these indexes that were never committed.
-	if base := s.files.entries.base.Load(); base != nil && first <= base.Index {
+	if base := s.files.Entries.Base.Load(); base != nil && first <= base.Index {
 		return nil, nil
 	}
 	return entries, nil
@@ -104,7 +107,7 @@ func (s *entrySource) own(first, last uint64) (entries []archive.Entry, err erro
 func (s *entrySource) ask(ctx context.Context, member raft.ServerID, first, last uint64) []archive.Entry {
 	answer := make(chan []archive.Entry, 1)
 	request := binary.AppendUvarint(binary.AppendUvarint(nil, first), last)
-	s.peers.Go(member, kindEntries, request, func(reply []byte, _ error) { answer <- parseEntries(reply, first, last) })
+	s.peers.Go(member, peercall.KindEntries, request, func(reply []byte, _ error) { answer <- parseEntries(reply, first, last) })
 	select {
 	case entries := <-answer:
 		return entries
@@ -119,9 +122,9 @@ func (s *entrySource) ask(ctx context.Context, member raft.ServerID, first, last
 func (s *entrySource) serve(request []byte) []byte {
 	r := wire.ReadRow(request)
 	first, last := r.Uvarint(), r.Uvarint()
-	applied, _ := s.progress.get()
+	applied, _ := s.Progress.Get()
 	entries, _ := s.own(first, min(last, applied)) // the log reports its own failure
-	reply := binary.AppendUvarint([]byte{replyOK}, uint64(len(entries)))
+	reply := binary.AppendUvarint([]byte{peercall.ReplyOK}, uint64(len(entries)))
 	for _, e := range entries {
 		reply = binary.AppendUvarint(reply, e.Term)
 		reply = binary.AppendUvarint(reply, uint64(e.Type))
@@ -133,7 +136,7 @@ func (s *entrySource) serve(request []byte) []byte {
 // parseEntries decodes the log entries in a reply from entrySource.serve. It returns nil if the reply is an error or is
 // malformed.
 func parseEntries(reply []byte, first, last uint64) []archive.Entry {
-	if len(reply) == 0 || reply[0] != replyOK {
+	if len(reply) == 0 || reply[0] != peercall.ReplyOK {
 		return nil
 	}
 	r := wire.ReadRow(slices.Clone(reply[1:]))
@@ -141,7 +144,7 @@ func parseEntries(reply []byte, first, last uint64) []archive.Entry {
 	for i := range entries {
 		entries[i] = archive.Entry{Index: first + uint64(i), Term: r.Uvarint(), Type: uint8(r.Uvarint()), Data: r.Text()}
 	}
-	if r.Done(errBadReply, "entries") != nil {
+	if r.Done(peercall.ErrBadReply, "entries") != nil {
 		return nil
 	}
 	return entries

@@ -16,7 +16,7 @@ var ErrUnarchived = errors.New("the archive may lack this node's last writes")
 
 // finish uploads a stopping node's last writes to the archive. It returns an error only if the archive must finish.
 func (a *archiving) finish(ctx context.Context) error {
-	if a.uploads == nil || a.env.hasFailed() {
+	if a.uploads == nil || a.env.HasFailed() {
 		return nil
 	}
 	if why := a.uploadRest(ctx); why != "" && a.archiveConfig.MustFinish {
@@ -28,9 +28,9 @@ func (a *archiving) finish(ctx context.Context) error {
 // uploadRest uploads the writes that the archive lacks, and returns why some may still be missing, or "". It does
 // nothing if another node leads, because that leader will upload them.
 func (a *archiving) uploadRest(ctx context.Context) (why string) {
-	r := a.env.raft.Load()
+	r := a.env.Raft.Load()
 	if r == nil {
-		if empty, err := a.storage.isEmpty(); err == nil && empty {
+		if empty, err := a.storage.IsEmpty(); err == nil && empty {
 			return ""
 		}
 		return a.doubt("the node stopped before it had started", "start the node again")
@@ -42,8 +42,8 @@ func (a *archiving) uploadRest(ctx context.Context) (why string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishPatience)
 	defer cancel()
 	if err := a.uploads.UploadAlone(ctx); err != nil {
-		a.env.logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
-			"last_position", a.env.core.Load().Meta().Mark.Last, "error", err)
+		a.env.Logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
+			"last_position", a.env.Core.Load().Meta().Mark.Last, "error", err)
 		return err.Error()
 	}
 	uploaded := a.uploads.Uploaded()
@@ -58,7 +58,7 @@ func (a *archiving) uploadRest(ctx context.Context) (why string) {
 
 // doubt logs why the node cannot tell whether the archive has all of its writes, and returns the reason with its remedy.
 func (a *archiving) doubt(why, remedy string) string {
-	a.env.logger.Warn(fmt.Sprintf("%v, since %s; keep the data directory, and %s to upload them", ErrUnarchived, why, remedy))
+	a.env.Logger.Warn(fmt.Sprintf("%v, since %s; keep the data directory, and %s to upload them", ErrUnarchived, why, remedy))
 	return fmt.Sprintf("%s; %s to upload them", why, remedy)
 }
 
@@ -68,8 +68,8 @@ func (a *archiving) doubt(why, remedy string) string {
 func (a *archiving) hearsLeader(r *raft.Raft) bool {
 	began := time.Now()
 	heard := func() bool { return r.State() == raft.Follower && a.knowsLeader() && r.LastContact().After(began) }
-	for !a.env.leads() && time.Since(began) < contactPatience {
-		if heard() && a.env.progress.lastTerm() == r.CurrentTerm() {
+	for !a.env.Leads() && time.Since(began) < contactPatience {
+		if heard() && a.env.Progress.LastTerm() == r.CurrentTerm() {
 			return true
 		}
 		time.Sleep(contactPatience / 50)
@@ -82,10 +82,10 @@ func (a *archiving) hearsLeader(r *raft.Raft) bool {
 // Entries that this node proposed as the leader do not count. The node acknowledged them only after applying them, and
 // the caller has already uploaded all applied entries.
 func (a *archiving) hasWritesAfter(after, last uint64) bool {
-	led := max(a.env.leadsIn(), a.uploads.LedIn())
+	led := max(a.env.LeadsIn(), a.uploads.LedIn())
 	for index := last; index > after; index-- {
 		var entry raft.Log
-		err := a.storage.log.GetLog(index, &entry)
+		err := a.storage.Log.GetLog(index, &entry)
 		if err != nil || entry.Type == raft.LogCommand && entry.Term != led && !a.beginsTerm(index) {
 			return true
 		}
@@ -97,5 +97,5 @@ func (a *archiving) hasWritesAfter(after, last uint64) bool {
 // command has no client's write, because a leader proposes nothing else until it is applied; see leader.establish.
 func (a *archiving) beginsTerm(index uint64) bool {
 	var before raft.Log
-	return a.storage.log.GetLog(index-1, &before) == nil && before.Type == raft.LogNoop
+	return a.storage.Log.GetLog(index-1, &before) == nil && before.Type == raft.LogNoop
 }

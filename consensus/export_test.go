@@ -12,6 +12,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/proposer"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -31,24 +34,24 @@ func (n *Node) Abandon() error {
 // VerifyLeaderRead is a read that trusts raft.VerifyLeader alone, for the control
 // that shows that the checker catches it.
 func (n *Node) VerifyLeaderRead(ctx context.Context) error {
-	r := n.env.raft.Load()
+	r := n.env.Raft.Load()
 	index := r.CommitIndex()
 	if err := r.VerifyLeader().Error(); err != nil {
 		return err
 	}
-	return n.env.progress.wait(ctx, index)
+	return n.env.Progress.Wait(ctx, index)
 }
 
 // IsLeader reports whether a node leads and may propose.
-func (n *Node) IsLeader() bool { return n.env.leads() }
+func (n *Node) IsLeader() bool { return n.env.Leads() }
 
 // Compact takes a snapshot and truncates the raft log to a few entries.
 func (n *Node) Compact() error {
-	r := n.env.raft.Load()
+	r := n.env.Raft.Load()
 	if r == nil {
 		return errNotStarted
 	}
-	if err := n.env.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = 16 }); err != nil {
+	if err := n.env.Reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = 16 }); err != nil {
 		return err
 	}
 	return r.Snapshot().Error()
@@ -58,7 +61,7 @@ var errNotStarted = errors.New("raft does not run")
 
 // CloseProposer puts a leader back to where it is between the application of its
 // own command and the moment from which it proposes for others.
-func (n *Node) CloseProposer() { n.proposer.setTerm(0) }
+func (n *Node) CloseProposer() { n.proposer.SetTerm(0) }
 
 // ForwardedRefusals asks the node as another one that forwards commits to it, and
 // returns its refusals.
@@ -68,43 +71,43 @@ func (n *Node) ForwardedRefusals(from raft.ServerID, commits ...[]byte) ([]*even
 		payload = core.AppendCommit(payload, c)
 	}
 	replies := make(chan []byte, 1)
-	n.Serve(from, kindCommits, payload, func(b []byte) { replies <- b })
-	refusals, err := parseRefusals(<-replies, len(commits))
+	n.Serve(from, peercall.KindCommits, payload, func(b []byte) { replies <- b })
+	refusals, err := proposer.ParseRefusals(<-replies, len(commits))
 	var errs []*event.Error
 	for _, r := range refusals {
-		errs = append(errs, r.err)
+		errs = append(errs, r.Err)
 	}
 	return errs, err
 }
 
 // TransferTo hands leadership to a node.
 func (n *Node) TransferTo(peer *Node) error {
-	return n.env.raft.Load().LeadershipTransferToServer(peer.env.serverID, raft.ServerAddress(peer.env.serverID)).Error()
+	return n.env.Raft.Load().LeadershipTransferToServer(peer.env.ServerID, raft.ServerAddress(peer.env.ServerID)).Error()
 }
 
 // HangTransfer makes Raft take a transfer of leadership for one that never ends.
 func (n *Node) HangTransfer() {
-	state := reflect.ValueOf(n.env.raft.Load()).Elem().FieldByName("leaderState")
+	state := reflect.ValueOf(n.env.Raft.Load()).Elem().FieldByName("leaderState")
 	atomic.StoreInt32((*int32)(state.FieldByName("leadershipTransferInProgress").Addr().UnsafePointer()), 1)
 }
 
 // ProposeIn proposes a commit in a term, whichever this node leads in, and returns the refusal.
 func (n *Node) ProposeIn(term uint64, commit []byte) *event.Error {
 	entry := core.EncodeEntry(n.stamp(), [][]byte{commit})
-	return refusalOf(await(n.env.raft.Load().ApplyLog(inTerm(entry, term), enqueueTimeout), n.env.raftStopped))
+	return proposer.RefusalOf(shared.Await(n.env.Raft.Load().ApplyLog(proposer.InTerm(entry, term), proposer.EnqueueTimeout), n.env.RaftStopped))
 }
 
 // LogRange returns the first and the last index of the raft log.
 func (n *Node) LogRange() (first, last uint64) {
-	first, _ = n.files.log.FirstIndex()
-	last, _ = n.files.log.LastIndex()
+	first, _ = n.files.Log.FirstIndex()
+	last, _ = n.files.Log.LastIndex()
 	return first, last
 }
 
 // LastEntry returns index and term of the last entry in the raft log.
 func (n *Node) LastEntry() (index, term uint64) {
 	var last raft.Log
-	if _, index = n.LogRange(); index > 0 && n.files.log.GetLog(index, &last) != nil {
+	if _, index = n.LogRange(); index > 0 && n.files.Log.GetLog(index, &last) != nil {
 		return index, 0
 	}
 	return index, last.Term
@@ -114,8 +117,8 @@ func (n *Node) LastEntry() (index, term uint64) {
 // vain.
 func (n *Node) Explain() string {
 	first, last := n.LogRange()
-	text := fmt.Sprintf("log %d to %d, base %+v, held %v", first, last, n.files.entries.base.Load(), n.files.logHeld())
-	if r := n.env.raft.Load(); r != nil {
+	text := fmt.Sprintf("log %d to %d, base %+v, held %v", first, last, n.files.Entries.Base.Load(), n.files.LogHeld())
+	if r := n.env.Raft.Load(); r != nil {
 		stats := r.Stats()
 		for _, key := range slices.Sorted(maps.Keys(stats)) {
 			text += fmt.Sprintf(", %s %s", key, stats[key])
@@ -125,21 +128,21 @@ func (n *Node) Explain() string {
 }
 
 // PackedSegments returns the packed segments of the journal.
-func (n *Node) PackedSegments() []log.SegmentInfo { return n.env.core.Load().Journal().Packed() }
+func (n *Node) PackedSegments() []log.SegmentInfo { return n.env.Core.Load().Journal().Packed() }
 
 // Segments returns all segments of the journal.
-func (n *Node) Segments() []log.SegmentInfo { return n.env.core.Load().Journal().Segments() }
+func (n *Node) Segments() []log.SegmentInfo { return n.env.Core.Load().Journal().Segments() }
 
 // ScrubNow reads everything once.
-func (n *Node) ScrubNow() error { return n.scrubRound(n.env.lifetime) }
+func (n *Node) ScrubNow() error { return n.scrubRound(n.env.Lifetime) }
 
 // ElectionTimeout is Raft's present one.
 func (n *Node) ElectionTimeout() time.Duration {
-	return n.env.raft.Load().ReloadableConfig().ElectionTimeout
+	return n.env.Raft.Load().ReloadableConfig().ElectionTimeout
 }
 
 // Term is Raft's current term.
-func (n *Node) Term() uint64 { return n.env.raft.Load().CurrentTerm() }
+func (n *Node) Term() uint64 { return n.env.Raft.Load().CurrentTerm() }
 
 // SetSetting commits a replicated setting.
 func (n *Node) SetSetting(ctx context.Context, name string, value uint64) error {

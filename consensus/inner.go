@@ -6,6 +6,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/health"
+	"github.com/edri-io/edri/consensus/internal/reads"
+	"github.com/edri-io/edri/consensus/internal/succession"
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
 )
@@ -13,10 +17,10 @@ import (
 // inner passes the public calls of Node on to the parts in internal. Node must not embed these parts themselves,
 // because all their exported names would become public.
 type inner struct {
-	succession *succession
-	files      *files
-	reads      *reads
-	health     *health
+	succession *succession.Succession
+	files      *files.Files
+	reads      *reads.Reads
+	health     *health.Health
 }
 
 // Leader returns the leader's server id and API URL, empty when unknown.

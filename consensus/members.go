@@ -11,6 +11,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/shared"
+	"github.com/edri-io/edri/consensus/internal/succession"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -18,7 +21,7 @@ import (
 // members is the part of a node that finds the cluster and the other members. It also adds, replaces and removes
 // members.
 type members struct {
-	env    shared
+	env    shared.Env
 	peers  membersNetwork
 	self   self
 	writes executor
@@ -28,7 +31,7 @@ type members struct {
 	bootstrap   func(raft.Configuration) error
 	handOver    func(context.Context)
 	canHandOver func(*raft.Raft) bool
-	losesSpace  func([]raft.Server, raft.ServerID) string // see health.losesSpace
+	losesSpace  func([]raft.Server, raft.ServerID) string // see Health.LosesSpace
 
 	addresses     *addresses
 	roster        []string                // the other nodes' addresses, as last saved to the disk
@@ -40,7 +43,7 @@ type members struct {
 	driver   driver        // guarded by changing
 }
 
-func newMembers(s shared, cfg Config, peers membersNetwork, storage *files, writes executor, sc *succession) *members {
+func newMembers(s shared.Env, cfg Config, peers membersNetwork, storage *files.Files, writes executor, sc *succession.Succession) *members {
 	principal := ""
 	if cfg.Security != nil {
 		principal = "node/" + cfg.Name
@@ -51,11 +54,11 @@ func newMembers(s shared, cfg Config, peers membersNetwork, storage *files, writ
 			name: cfg.Name, principal: principal, address: cfg.RaftAdvertise, peers: cfg.Peers, seeds: cfg.Seeds, replace: cfg.Replace,
 			process: rand.Text(), level: cfg.FeatureLevel, election: cfg.ElectionTimeout, bootstrapDelay: cfg.BootstrapDelay,
 		},
-		isEmpty:     storage.isEmpty,
-		resyncing:   storage.resyncing,
-		bootstrap:   storage.bootstrap,
+		isEmpty:     storage.IsEmpty,
+		resyncing:   storage.Resyncing,
+		bootstrap:   storage.Bootstrap,
 		handOver:    sc.HandOver,
-		canHandOver: sc.canHandOver,
+		canHandOver: sc.CanHandOver,
 		changing:    make(chan struct{}, 1),
 	}
 	ms.driver.members = ms
@@ -68,7 +71,7 @@ func (ms *members) open() error {
 	if err := ms.refuseStray(); err != nil {
 		return err
 	}
-	if _, err := ms.env.loadNote(rosterFile, &ms.roster); err != nil {
+	if _, err := ms.env.LoadNote(rosterFile, &ms.roster); err != nil {
 		return err
 	}
 	ms.addresses = newAddresses(ms.self.address, ms.self.peers, ms.roster)
@@ -105,7 +108,7 @@ type executor interface {
 
 // rows returns the member records in the replicated state, keyed by server id.
 func (ms *members) rows() (map[string]core.Member, error) {
-	v := ms.env.core.View()
+	v := ms.env.Core.View()
 	defer v.Close()
 	list, err := v.Members()
 	if err != nil {
@@ -121,17 +124,17 @@ func (ms *members) rows() (map[string]core.Member, error) {
 // hasVote reports whether this node is a voter in both the applied and the latest Raft configuration. The applied
 // configuration is known to be committed, but the latest may already remove the node.
 func (ms *members) hasVote() (bool, error) {
-	if !ms.env.votes() {
+	if !ms.env.Votes() {
 		return false, nil
 	}
-	v := ms.env.core.View()
+	v := ms.env.Core.View()
 	defer v.Close()
 	_, configuration, err := v.Configuration()
 	if err != nil || configuration == nil {
 		return false, err
 	}
 	members, err := decodeServers(configuration)
-	return slices.Contains(members, InspectedMember{ServerID: string(ms.env.serverID), Voter: true}), err
+	return slices.Contains(members, InspectedMember{ServerID: string(ms.env.ServerID), Voter: true}), err
 }
 
 // refuseRemoved refuses the calls of a node that was removed from the cluster. The Introduction message is exempt,
@@ -139,7 +142,7 @@ func (ms *members) hasVote() (bool, error) {
 //
 // Calls from an unknown node are accepted: this node may lag behind, and the caller may be the new leader.
 func (ms *members) refuseRemoved(from raft.ServerID) error {
-	view := ms.env.core.View()
+	view := ms.env.Core.View()
 	defer view.Close()
 	row, err := view.Member(string(from))
 	if err == nil && row.Removed {
@@ -151,7 +154,7 @@ func (ms *members) refuseRemoved(from raft.ServerID) error {
 // has reports whether a server is in the latest Raft configuration that this node knows. On the leader, that
 // configuration is up to date.
 func (ms *members) has(id raft.ServerID) bool {
-	for _, s := range ms.env.raft.Load().GetConfiguration().Configuration().Servers {
+	for _, s := range ms.env.Raft.Load().GetConfiguration().Configuration().Servers {
 		if s.ID == id {
 			return true
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
 	"github.com/edri-io/edri/core"
 )
 
@@ -46,7 +47,7 @@ func (a *addresses) of(id raft.ServerID) string {
 		return address
 	}
 	for _, p := range a.peers {
-		if p.Name == nodeName(id) {
+		if p.Name == datadir.NodeName(id) {
 			return p.Address
 		}
 	}
@@ -122,7 +123,7 @@ func (a *addresses) all(ids []raft.ServerID) []string {
 
 // PeerAddress returns the Raft address of a server, or "" if it is unknown.
 func (ms *members) PeerAddress(id raft.ServerID) string {
-	if id == ms.env.serverID {
+	if id == ms.env.ServerID {
 		return ms.self.address
 	}
 	return ms.addresses.of(id)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
 	"github.com/edri-io/edri/core"
 )
 
@@ -43,12 +44,12 @@ func (ms *members) findCluster() error {
 			return ms.createCluster()
 		}
 		if why != told {
-			ms.env.logger.Info("waiting for the cluster", "reason", why)
+			ms.env.Logger.Info("waiting for the cluster", "reason", why)
 			told = why
 		}
-		ms.env.setWaiting(why)
-		if !ms.env.pause(discoverInterval) {
-			return ms.env.lifetime.Err()
+		ms.env.SetWaiting(why)
+		if !ms.env.Pause(discoverInterval) {
+			return ms.env.Lifetime.Err()
 		}
 	}
 }
@@ -58,12 +59,12 @@ func (ms *members) findCluster() error {
 func (ms *members) createCluster() error {
 	if len(ms.self.peers) == 1 && ms.self.bootstrapDelay > 0 {
 		ms.startsAlone.Store(true)
-		ms.env.setWaiting("checking that no existing cluster has this node as a member")
-		if !ms.env.pause(ms.self.bootstrapDelay) {
-			return ms.env.lifetime.Err()
+		ms.env.SetWaiting("checking that no existing cluster has this node as a member")
+		if !ms.env.Pause(ms.self.bootstrapDelay) {
+			return ms.env.Lifetime.Err()
 		}
 		ms.startsAlone.Store(false)
-		if ms.env.hasFailed() {
+		if ms.env.HasFailed() {
 			return ErrForeignDisk
 		}
 	}
@@ -85,7 +86,7 @@ func (ms *members) decide() (d decision, why string, err error) {
 	if ms.self.seeds != nil {
 		return joinAsNew, "", nil
 	}
-	ms.introductions = map[string]Introduction{ms.self.name: {ServerID: string(ms.env.serverID), Empty: true}}
+	ms.introductions = map[string]Introduction{ms.self.name: {ServerID: string(ms.env.ServerID), Empty: true}}
 	for _, p := range ms.self.peers {
 		if p.Name == ms.self.name {
 			continue
@@ -95,8 +96,8 @@ func (ms *members) decide() (d decision, why string, err error) {
 			why = cmp.Or(why, fmt.Sprintf("%s at %s does not answer: %v", p.Name, p.Address, err))
 			continue
 		}
-		if nodeName(raft.ServerID(in.ServerID)) != p.Name {
-			return keepWaiting, "", fmt.Errorf("%s is node %q, not %q", p.Address, nodeName(raft.ServerID(in.ServerID)), p.Name)
+		if datadir.NodeName(raft.ServerID(in.ServerID)) != p.Name {
+			return keepWaiting, "", fmt.Errorf("%s is node %q, not %q", p.Address, datadir.NodeName(raft.ServerID(in.ServerID)), p.Name)
 		}
 		if in.Feature > ms.self.level {
 			return keepWaiting, "", core.TooOld(in.Feature, ms.self.level)
@@ -125,21 +126,21 @@ func (ms *members) decide() (d decision, why string, err error) {
 // The node gives up only if the leader confirms that neither case applies. A follower's answer is not enough, because
 // the follower may not have applied all acknowledged entries yet.
 func (ms *members) decideAmong(in Introduction) (d decision, why string, err error) {
-	if in.Leader != in.ServerID && !in.knows(ms.env.serverID) && !in.Expected {
+	if in.Leader != in.ServerID && !in.knows(ms.env.ServerID) && !in.Expected {
 		if in, why = ms.introduceToLeader(in); why != "" {
 			return keepWaiting, why, nil
 		}
 	}
-	if in.knows(ms.env.serverID) {
+	if in.knows(ms.env.ServerID) {
 		return joinExisting, "", nil
 	}
 	if in.Expected {
 		return joinAsNew, "", nil
 	}
 	for _, m := range in.Members {
-		if nodeName(raft.ServerID(m.ServerID)) == ms.self.name {
+		if datadir.NodeName(raft.ServerID(m.ServerID)) == ms.self.name {
 			return keepWaiting, "", fmt.Errorf("%w: %s knows %s, this is %s. An emptied disk cannot come back under its old name; "+
-				"if it is gone for good, run 'edri cluster replace %s' and start this node again", ErrForeignDisk, in.ServerID, m.ServerID, ms.env.serverID, ms.self.name)
+				"if it is gone for good, run 'edri cluster replace %s' and start this node again", ErrForeignDisk, in.ServerID, m.ServerID, ms.env.ServerID, ms.self.name)
 		}
 	}
 	return keepWaiting, "", fmt.Errorf("%w: %s has no member %q; start it with --join and the API URL of a member", ErrNotMember, in.ServerID, ms.self.name)

@@ -39,7 +39,7 @@ func (ms *members) ForgetReplacement(ctx context.Context, server, name string) (
 }
 
 func (ms *members) askLeader(ctx context.Context, q memberRequest) (memberReply, error) {
-	r := ms.env.raft.Load()
+	r := ms.env.Raft.Load()
 	if r == nil {
 		return memberReply{}, event.Errorf(event.CodeUnavailable, "the node is starting")
 	}
@@ -53,8 +53,8 @@ func (ms *members) askLeader(ctx context.Context, q memberRequest) (memberReply,
 // awaitChange waits until this node's state shows that the membership change with the given number has ended.
 func (ms *members) awaitChange(ctx context.Context, number uint64) error {
 	for {
-		changed := ms.env.progress.watch()
-		v := ms.env.core.View()
+		changed := ms.env.Progress.Watch()
+		v := ms.env.Core.View()
 		ended, reason, err := v.LastChange()
 		v.Close()
 		switch {
@@ -69,7 +69,7 @@ func (ms *members) awaitChange(ctx context.Context, number uint64) error {
 		case <-changed:
 		case <-ctx.Done():
 			return event.Errorf(event.CodeDeadlineExceeded, "the change is still in progress; follow it with 'edri cluster status': %v", ctx.Err())
-		case <-ms.env.closing:
+		case <-ms.env.Closing:
 			return event.Errorf(event.CodeUnavailable, "the node is stopping")
 		}
 	}

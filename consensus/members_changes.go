@@ -9,6 +9,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/proposer"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -38,25 +41,25 @@ type driver struct {
 // driveChanges carries out changes of the cluster's membership while this node leads. While no change is pending, it
 // sleeps until an entry is applied. It misses nothing, because each change and each leader's term begins with an entry.
 func (ms *members) driveChanges() {
-	defer ms.env.tasks.Done()
+	defer ms.env.Tasks.Done()
 	ticker := time.NewTicker(changeInterval)
 	defer ticker.Stop()
 	for {
-		applied := ms.env.progress.watch()
+		applied := ms.env.Progress.Watch()
 		busy, err := ms.driveChange()
-		if err != nil && ms.env.lifetime.Err() == nil {
-			ms.env.logger.Info("change of the members is tried again", "error", err)
+		if err != nil && ms.env.Lifetime.Err() == nil {
+			ms.env.Logger.Info("change of the members is tried again", "error", err)
 		}
 		if !busy && err == nil {
 			select {
 			case <-applied:
-			case <-ms.env.closing:
+			case <-ms.env.Closing:
 				return
 			}
 		}
 		select {
 		case <-ticker.C:
-		case <-ms.env.closing:
+		case <-ms.env.Closing:
 			return
 		}
 	}
@@ -64,7 +67,7 @@ func (ms *members) driveChanges() {
 
 // driveChange is driver.tick under the lock.
 func (ms *members) driveChange() (busy bool, err error) {
-	unlock, err := ms.lockChanges(ms.env.lifetime)
+	unlock, err := ms.lockChanges(ms.env.Lifetime)
 	if err != nil {
 		return false, err
 	}
@@ -85,14 +88,14 @@ func (ms *members) lockChanges(ctx context.Context) (unlock func(), err error) {
 // tick takes the next step of the pending membership change, and reports whether a change is pending.
 func (d *driver) tick() (busy bool, err error) {
 	ms := d.members
-	if !ms.env.leads() {
+	if !ms.env.Leads() {
 		d.term = 0
 		return false, nil
 	}
-	if term := ms.env.raft.Load().CurrentTerm(); term != d.term {
+	if term := ms.env.Raft.Load().CurrentTerm(); term != d.term {
 		*d = driver{members: ms, term: term, since: time.Now()}
 	}
-	v := ms.env.core.View()
+	v := ms.env.Core.View()
 	pending, err := v.PendingChange()
 	v.Close()
 	if err != nil || pending == nil {
@@ -114,7 +117,7 @@ func (d *driver) tick() (busy bool, err error) {
 // silent reports whether a server has stopped answering, and whether it has answered recently. Both results are false
 // while a new leader has had too little time to find out.
 func (d *driver) silent(id raft.ServerID) (silent, answers bool) {
-	if id == d.members.env.serverID {
+	if id == d.members.env.ServerID {
 		return false, true
 	}
 	answers = time.Since(d.members.peers.LastAck(id)) < deadAfter
@@ -126,13 +129,13 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 	ms := d.members
 	newID, oldID := raft.ServerID(c.New), raft.ServerID(c.Old)
 	f := changeFacts{
-		new: known.suffrage(newID), old: known.suffrage(oldID), oldLeads: oldID == ms.env.serverID && ms.canHandOver(ms.env.raft.Load()),
-		voters: voters(known.servers), force: c.Force,
+		new: known.suffrage(newID), old: known.suffrage(oldID), oldLeads: oldID == ms.env.ServerID && ms.canHandOver(ms.env.Raft.Load()),
+		voters: shared.CountVoters(known.servers), force: c.Force,
 	}
 	f.oldSilent, f.oldAnswers = d.silent(oldID)
 	if f.new == raft.Nonvoter {
 		f.newSilent, _ = d.silent(newID)
-		f.caughtUp = d.catchUp.reached(ms.peers.Match(newID), ms.env.raft.Load().LastIndex(), time.Now(), ms.self.election)
+		f.caughtUp = d.catchUp.reached(ms.peers.Match(newID), ms.env.Raft.Load().LastIndex(), time.Now(), ms.self.election)
 		f.addLoses = cmp.Or(ms.losesQuorum(known.with(newID)), ms.losesSpace(known.servers, newID))
 	}
 	if f.old != absent {
@@ -144,21 +147,21 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 // take executes one step of a membership change. If the step's outcome is unknown, the next tick learns it from Raft's
 // configuration.
 func (d *driver) take(c core.Change, known knownMembers, s step) error {
-	ms, r := d.members, d.members.env.raft.Load()
+	ms, r := d.members, d.members.env.Raft.Load()
 	if s.do != stepWait {
 		d.stuck = time.Time{}
-		ms.env.logger.Info("change of the members", "change", c.String(), "step", s.do.String())
+		ms.env.Logger.Info("change of the members", "change", c.String(), "step", s.do.String())
 	}
 	newID, oldID := raft.ServerID(c.New), raft.ServerID(c.Old)
 	switch s.do {
 	case stepAdd:
-		return d.configure(r.AddNonvoter(newID, raft.ServerAddress(newID), anyConfiguration, enqueueTimeout))
+		return d.configure(r.AddNonvoter(newID, raft.ServerAddress(newID), anyConfiguration, proposer.EnqueueTimeout))
 	case stepPromote:
-		return d.configure(r.AddVoter(newID, raft.ServerAddress(newID), anyConfiguration, enqueueTimeout))
+		return d.configure(r.AddVoter(newID, raft.ServerAddress(newID), anyConfiguration, proposer.EnqueueTimeout))
 	case stepRemoveOld:
-		return d.configure(r.RemoveServer(oldID, anyConfiguration, enqueueTimeout))
+		return d.configure(r.RemoveServer(oldID, anyConfiguration, proposer.EnqueueTimeout))
 	case stepHandOver:
-		ctx, cancel := context.WithTimeout(ms.env.lifetime, 2*time.Second)
+		ctx, cancel := context.WithTimeout(ms.env.Lifetime, 2*time.Second)
 		defer cancel()
 		ms.handOver(ctx)
 		return nil
@@ -172,7 +175,7 @@ func (d *driver) take(c core.Change, known knownMembers, s step) error {
 func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 	if s.why != d.told {
 		d.told = s.why
-		d.members.env.logger.Info("change of the members waits", "change", c.String(), "for", s.why)
+		d.members.env.Logger.Info("change of the members waits", "change", c.String(), "for", s.why)
 	}
 	if !s.stuck {
 		d.stuck = time.Time{}
@@ -190,7 +193,7 @@ func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 // abandon ends a membership change that is not complete. A new node that has no vote yet leaves Raft's configuration.
 func (d *driver) abandon(c core.Change, known knownMembers, reason string) error {
 	if id := raft.ServerID(c.New); known.suffrage(id) == raft.Nonvoter {
-		if err := d.configure(d.members.env.raft.Load().RemoveServer(id, anyConfiguration, enqueueTimeout)); err != nil {
+		if err := d.configure(d.members.env.Raft.Load().RemoveServer(id, anyConfiguration, proposer.EnqueueTimeout)); err != nil {
 			return err
 		}
 	}
@@ -198,7 +201,7 @@ func (d *driver) abandon(c core.Change, known knownMembers, reason string) error
 }
 
 func (d *driver) configure(future raft.IndexFuture) error {
-	if err := await(future, d.members.env.raftStopped); err != nil && !errors.Is(err, raft.ErrNotLeader) {
+	if err := shared.Await(future, d.members.env.RaftStopped); err != nil && !errors.Is(err, raft.ErrNotLeader) {
 		return fmt.Errorf("change configuration: %w", err)
 	}
 	return nil
@@ -213,9 +216,9 @@ func (d *driver) end(c core.Change, known knownMembers, reason string) error {
 		removed = c.Old
 	}
 	if reason != "" {
-		ms.env.logger.Warn("change of the members is given up", "change", c.String(), "reason", reason)
+		ms.env.Logger.Warn("change of the members is given up", "change", c.String(), "reason", reason)
 	}
-	ctx, cancel := context.WithTimeout(ms.env.lifetime, answerPatience)
+	ctx, cancel := context.WithTimeout(ms.env.Lifetime, peercall.AnswerPatience)
 	defer cancel()
 	return ms.writes.execute(ctx, func(waiter uint64) []byte { return core.EndChangeCommit(c.Number, removed, reason, waiter) })
 }

@@ -29,7 +29,7 @@ var ErrClone = errors.New("another process runs as this node")
 func (ms *members) cloneError(address string) error {
 	return fmt.Errorf("%w: %s also answers at %s, so one data directory is a copy of the other. Nothing was deleted. "+
 		"To move the node, stop the other process first. To add a node, use another node-id, an empty data directory and --join",
-		ErrClone, ms.env.serverID, address)
+		ErrClone, ms.env.ServerID, address)
 }
 
 // hasTwinAt reports whether a process answers at an address with the server id of the given process, and is not that
@@ -38,16 +38,16 @@ func (ms *members) hasTwinAt(address string, process Introduction) bool {
 	if address == "" {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ms.env.lifetime, probeFor)
+	ctx, cancel := context.WithTimeout(ms.env.Lifetime, probeFor)
 	defer cancel()
-	in, err := ms.peers.Introduce(ctx, address, Introduction{ServerID: string(ms.env.serverID)})
+	in, err := ms.peers.Introduce(ctx, address, Introduction{ServerID: string(ms.env.ServerID)})
 	// Earlier versions send no Process, but one process has only one address.
 	return err == nil && in.ServerID == process.ServerID && (in.Process != process.Process || in.Address != process.Address)
 }
 
 // ownTwinAt is hasTwinAt for this process.
 func (ms *members) ownTwinAt(address string) bool {
-	return ms.hasTwinAt(address, Introduction{ServerID: string(ms.env.serverID), Address: ms.self.address, Process: ms.self.process})
+	return ms.hasTwinAt(address, Introduction{ServerID: string(ms.env.ServerID), Address: ms.self.address, Process: ms.self.process})
 }
 
 // refuseClone returns ErrClone if another process answers as this node at its committed address. That may be the
@@ -56,7 +56,7 @@ func (ms *members) refuseClone() error {
 	if !ms.hasPeers() {
 		return nil
 	}
-	committed, err := ms.committedAddress(ms.env.serverID)
+	committed, err := ms.committedAddress(ms.env.ServerID)
 	if err == nil && ms.ownTwinAt(committed) {
 		err = ms.cloneError(committed)
 	}
@@ -67,7 +67,7 @@ func (ms *members) refuseClone() error {
 func (ms *members) holderOf(caller Introduction) (string, error) {
 	id := raft.ServerID(caller.ServerID)
 	known := ms.addresses.of(id)
-	if ms.env.raft.Load() == nil || caller.Address == "" || caller.Address == known {
+	if ms.env.Raft.Load() == nil || caller.Address == "" || caller.Address == known {
 		return "", nil
 	}
 	committed, err := ms.committedAddress(id)
@@ -83,15 +83,15 @@ func (ms *members) yieldAddress(committed string) bool {
 	if committed == ms.self.address || ms.isSoleMember() || !ms.ownTwinAt(committed) {
 		return false
 	}
-	if ms.env.inTouch() == nil {
-		ms.env.failWith(ExitClone, ms.cloneError(committed))
+	if ms.env.InTouch() == nil {
+		ms.env.FailWith(ExitClone, ms.cloneError(committed))
 	}
 	return true
 }
 
 // committedAddress returns a server's Raft address in this node's state, or "".
 func (ms *members) committedAddress(id raft.ServerID) (string, error) {
-	v := ms.env.core.View()
+	v := ms.env.Core.View()
 	defer v.Close()
 	row, err := v.Member(string(id))
 	return row.RaftAddress, err

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/consensus/internal/datadir"
 )
 
 const (
@@ -27,10 +29,10 @@ var ErrRemoved = errors.New("this node was removed from the cluster")
 // address to all other nodes. A leader sends them to the nodes that do not answer. The node stops if an answer says
 // that it was removed.
 func (ms *members) discoverPeers() {
-	defer ms.env.tasks.Done()
+	defer ms.env.Tasks.Done()
 	var alone time.Time  // since when no leader has been known; zero if a leader is known
 	sought := time.Now() // when Config.Seeds or the nodes that do not answer were last asked
-	for pause := time.Duration(0); ms.env.pause(pause); {
+	for pause := time.Duration(0); ms.env.Pause(pause); {
 		pause = introduceInterval
 		if ids, leaderless := ms.unreached(); leaderless {
 			if alone.IsZero() {
@@ -45,7 +47,7 @@ func (ms *members) discoverPeers() {
 			alone = time.Time{}
 			// A replacement with wrong settings must hear of this cluster before it elects itself; see detectEmptiedDisk.
 			urgent := slices.ContainsFunc(ids, ms.awaitsReplacement)
-			if ms.env.raft.Load() != nil && !urgent {
+			if ms.env.Raft.Load() != nil && !urgent {
 				pause = seekInterval
 			}
 			if urgent || len(ids) > 0 && time.Since(sought) > seekInterval {
@@ -58,23 +60,23 @@ func (ms *members) discoverPeers() {
 
 // awaitsReplacement reports whether the cluster expects a new node with the name of the given member.
 func (ms *members) awaitsReplacement(id raft.ServerID) bool {
-	view := ms.env.core.View()
+	view := ms.env.Core.View()
 	defer view.Close()
-	old, err := view.Expected(nodeName(id))
+	old, err := view.Expected(datadir.NodeName(id))
 	return err == nil && old != ""
 }
 
 // unreached returns the servers that this node must look for: all others if it knows no leader, or the silent members
 // if it leads.
 func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
-	r := ms.env.raft.Load()
+	r := ms.env.Raft.Load()
 	if r == nil {
 		return nil, false // Raft has not started, because the node is still looking for its cluster
 	}
 	_, leader := r.LeaderWithID()
 	leading := r.State() == raft.Leader
 	for _, s := range r.GetConfiguration().Configuration().Servers {
-		if s.ID == ms.env.serverID || leading && time.Since(ms.peers.LastAck(s.ID)) < seekInterval {
+		if s.ID == ms.env.ServerID || leading && time.Since(ms.peers.LastAck(s.ID)) < seekInterval {
 			continue
 		}
 		ids = append(ids, s.ID)
@@ -93,15 +95,15 @@ func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	targets := ms.addresses.all(ids)
 	if seek && ms.self.seeds != nil {
-		targets = append(targets, ms.self.seeds(ms.env.lifetime)...)
+		targets = append(targets, ms.self.seeds(ms.env.Lifetime)...)
 	}
 	var calls sync.WaitGroup
 	for _, address := range targets {
 		calls.Go(func() {
 			in, err := ms.introduceAt(address)
 			if err == nil && in.Removed {
-				ms.env.failWith(ExitRemoved, fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory and start it with --join",
-					ErrRemoved, in.ServerID, ms.env.serverID))
+				ms.env.FailWith(ExitRemoved, fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory and start it with --join",
+					ErrRemoved, in.ServerID, ms.env.ServerID))
 			}
 		})
 	}
@@ -116,7 +118,7 @@ func (ms *members) introduceAt(address string) (Introduction, error) {
 	if err != nil {
 		return Introduction{}, err
 	}
-	ctx, cancel := context.WithTimeout(ms.env.lifetime, introduceFor)
+	ctx, cancel := context.WithTimeout(ms.env.Lifetime, introduceFor)
 	defer cancel()
 	in, err := ms.peers.Introduce(ctx, address, own)
 	if err != nil {
@@ -124,10 +126,10 @@ func (ms *members) introduceAt(address string) (Introduction, error) {
 	}
 	if in.Holder != "" {
 		err := ms.cloneError(in.Holder)
-		ms.env.failWith(ExitClone, err)
+		ms.env.FailWith(ExitClone, err)
 		return Introduction{}, err
 	}
-	if in.ServerID != string(ms.env.serverID) {
+	if in.ServerID != string(ms.env.ServerID) {
 		ms.addresses.heard(raft.ServerID(in.ServerID), address)
 		ms.addresses.toldOf(in.Members)
 	}

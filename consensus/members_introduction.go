@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/consensus/internal/datadir"
 )
 
 // Introduction is the message by which nodes find each other, outside Raft. It has the sender's id and address, and
@@ -53,16 +55,16 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 		return Introduction{}, err
 	case holder == "":
 		ms.addresses.heard(id, caller.Address)
-	case ms.env.inTouch() == nil: // otherwise this node may not know the latest committed address
+	case ms.env.InTouch() == nil: // otherwise this node may not know the latest committed address
 		in.Holder = holder
 	}
-	view := ms.env.core.View()
+	view := ms.env.Core.View()
 	defer view.Close()
 	row, err := view.Member(caller.ServerID)
 	if err != nil {
 		return Introduction{}, err
 	}
-	old, err := view.Expected(nodeName(id))
+	old, err := view.Expected(datadir.NodeName(id))
 	if err != nil {
 		return Introduction{}, err
 	}
@@ -79,13 +81,13 @@ func (ms *members) introduction() (Introduction, error) {
 	if err != nil {
 		return Introduction{}, err
 	}
-	in := Introduction{ServerID: string(ms.env.serverID), Address: ms.self.address, Process: ms.self.process, Empty: empty,
-		Peers: peerList(ms.self.peers), Feature: ms.env.core.Load().FeatureLevel()}
-	r := ms.env.raft.Load()
+	in := Introduction{ServerID: string(ms.env.ServerID), Address: ms.self.address, Process: ms.self.process, Empty: empty,
+		Peers: peerList(ms.self.peers), Feature: ms.env.Core.Load().FeatureLevel()}
+	r := ms.env.Raft.Load()
 	if r == nil {
 		return in, nil
 	}
-	if _, leader := r.LeaderWithID(); leader != ms.env.serverID || ms.env.leads() {
+	if _, leader := r.LeaderWithID(); leader != ms.env.ServerID || ms.env.Leads() {
 		in.Leader = string(leader)
 	}
 	for _, s := range r.GetConfiguration().Configuration().Servers {

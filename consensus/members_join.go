@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -30,16 +31,16 @@ func (ms *members) requestJoin() (why string, err error) {
 		if err != nil && why == noAnswer {
 			why = fmt.Sprintf("%s, such as %s: %v", noAnswer, address, err)
 		}
-		if err != nil || in.ServerID == string(ms.env.serverID) {
+		if err != nil || in.ServerID == string(ms.env.ServerID) {
 			continue
 		}
 		if in.Feature > ms.self.level {
 			return "", core.TooOld(in.Feature, ms.self.level)
 		}
 		if in.Removed {
-			return "", fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory", ErrRemoved, in.ServerID, ms.env.serverID)
+			return "", fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory", ErrRemoved, in.ServerID, ms.env.ServerID)
 		}
-		known = known || in.knows(ms.env.serverID)
+		known = known || in.knows(ms.env.ServerID)
 		if len(asked) == 1 {
 			why = "the cluster has no leader"
 		}
@@ -59,12 +60,12 @@ func (ms *members) requestJoin() (why string, err error) {
 
 // askToJoin sends this node's request to join to the leader.
 func (ms *members) askToJoin(leader raft.ServerID) (why string, err error) {
-	ctx, cancel := context.WithTimeout(AskedBy(ms.env.lifetime, ms.self.principal), answerPatience)
+	ctx, cancel := context.WithTimeout(AskedBy(ms.env.Lifetime, ms.self.principal), peercall.AnswerPatience)
 	defer cancel()
 	q := memberRequest{
-		Op: memberJoin, Server: string(ms.env.serverID), Address: ms.self.address, Replace: ms.self.replace, Feature: ms.self.level,
+		Op: memberJoin, Server: string(ms.env.ServerID), Address: ms.self.address, Replace: ms.self.replace, Feature: ms.self.level,
 	}
-	if epoch := ms.env.core.Load().Meta().Epoch; !epoch.IsZero() {
+	if epoch := ms.env.Core.Load().Meta().Epoch; !epoch.IsZero() {
 		q.Epoch = epoch.String()
 	}
 	_, err = ms.askMember(ctx, leader, q)
@@ -100,7 +101,7 @@ func textOf(err error) string {
 func (ms *members) seeds() []string {
 	found := ms.addresses.all(nil)
 	if ms.self.seeds != nil {
-		found = append(ms.self.seeds(ms.env.lifetime), found...)
+		found = append(ms.self.seeds(ms.env.Lifetime), found...)
 	}
 	return found
 }
@@ -112,11 +113,11 @@ func (ms *members) seeds() []string {
 // tell the node.
 func (ms *members) keepJoining() error {
 	told := ""
-	for !ms.env.votes() {
-		if !ms.env.pause(joinAgain) {
+	for !ms.env.Votes() {
+		if !ms.env.Pause(joinAgain) {
 			return nil
 		}
-		if _, leader := ms.env.raft.Load().LeaderWithID(); leader != "" {
+		if _, leader := ms.env.Raft.Load().LeaderWithID(); leader != "" {
 			continue
 		}
 		why, err := ms.requestJoin()
@@ -124,7 +125,7 @@ func (ms *members) keepJoining() error {
 			return err
 		}
 		if why != "" && why != told {
-			ms.env.logger.Info("waiting to be taken in", "reason", why)
+			ms.env.Logger.Info("waiting to be taken in", "reason", why)
 			told = why
 		}
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -23,12 +25,12 @@ type knownMembers struct {
 }
 
 func (ms *members) knownMembers() (knownMembers, error) {
-	future := ms.env.raft.Load().GetConfiguration()
+	future := ms.env.Raft.Load().GetConfiguration()
 	if err := future.Error(); err != nil {
 		return knownMembers{}, fmt.Errorf("read configuration: %w", err)
 	}
 	k := knownMembers{servers: future.Configuration().Servers, removed: map[string]bool{}}
-	v := ms.env.core.View()
+	v := ms.env.Core.View()
 	defer v.Close()
 	members, err := v.Members()
 	if err != nil {
@@ -53,7 +55,7 @@ func (k knownMembers) find(name string) (raft.ServerID, error) {
 		if string(s.ID) == name {
 			return s.ID, nil
 		}
-		if nodeName(s.ID) == name {
+		if datadir.NodeName(s.ID) == name {
 			named = append(named, string(s.ID))
 		}
 	}
@@ -85,7 +87,7 @@ func (k knownMembers) withJoiner() knownMembers {
 // gone returns the id of a removed server with the given name or server id, or "" if there is none.
 func (k knownMembers) gone(name string) string {
 	for id := range k.removed {
-		if id == name || nodeName(raft.ServerID(id)) == name {
+		if id == name || datadir.NodeName(raft.ServerID(id)) == name {
 			return id
 		}
 	}
@@ -118,16 +120,6 @@ func (k knownMembers) with(id raft.ServerID) []raft.Server {
 	return append(k.without(id), raft.Server{ID: id, Suffrage: raft.Voter})
 }
 
-func voters(servers []raft.Server) int {
-	count := 0
-	for _, s := range servers {
-		if s.Suffrage == raft.Voter {
-			count++
-		}
-	}
-	return count
-}
-
 // losesQuorum checks whether a cluster of the given servers would have a quorum now. It returns "" if a majority of the
 // voters answer. Otherwise it returns a message that names the silent voters.
 func (ms *members) losesQuorum(servers []raft.Server) string {
@@ -137,13 +129,13 @@ func (ms *members) losesQuorum(servers []raft.Server) string {
 		if s.Suffrage != raft.Voter {
 			continue
 		}
-		if s.ID == ms.env.serverID || time.Since(ms.peers.LastAck(s.ID)) < deadAfter {
+		if s.ID == ms.env.ServerID || time.Since(ms.peers.LastAck(s.ID)) < deadAfter {
 			answering++
 		} else {
 			silent = append(silent, string(s.ID))
 		}
 	}
-	if all := voters(servers); answering <= all/2 {
+	if all := shared.CountVoters(servers); answering <= all/2 {
 		return fmt.Sprintf("%d of %d voters answer, %s do not", answering, all, strings.Join(silent, ", "))
 	}
 	return ""

@@ -9,11 +9,14 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
-// memberRequest asks the leader for a membership change. It is sent as JSON in a request of kindMembers.
+// memberRequest asks the leader for a membership change. It is sent as JSON in a request of peercall.KindMembers.
 type memberRequest struct {
 	Op      string `json:"op"`                // one of the constants below
 	Server  string `json:"server"`            // name or server id
@@ -41,7 +44,7 @@ type memberReply struct {
 
 // askMember sends a request for a membership change to the leader, which may be this node.
 func (ms *members) askMember(ctx context.Context, leader raft.ServerID, q memberRequest) (memberReply, error) {
-	if leader == ms.env.serverID {
+	if leader == ms.env.ServerID {
 		return ms.changeMembers(ctx, q)
 	}
 	q.By = askerOf(ctx)
@@ -54,7 +57,7 @@ func (ms *members) askMember(ctx context.Context, leader raft.ServerID, q member
 		err   error
 	}
 	done := make(chan outcome, 1)
-	ms.peers.Go(leader, kindMembers, payload, func(reply []byte, err error) { done <- outcome{reply, err} })
+	ms.peers.Go(leader, peercall.KindMembers, payload, func(reply []byte, err error) { done <- outcome{reply, err} })
 	select {
 	case got := <-done:
 		if got.err != nil {
@@ -68,9 +71,9 @@ func (ms *members) askMember(ctx context.Context, leader raft.ServerID, q member
 
 func parseMemberReply(b []byte) (memberReply, error) {
 	if len(b) == 0 {
-		return memberReply{}, errBadReply
+		return memberReply{}, peercall.ErrBadReply
 	}
-	if b[0] == replyError {
+	if b[0] == peercall.ReplyError {
 		refused, err := event.DecodeError(b[1:])
 		if err != nil {
 			return memberReply{}, fmt.Errorf("decode error: %w", err)
@@ -85,11 +88,11 @@ func parseMemberReply(b []byte) (memberReply, error) {
 }
 
 func (ms *members) serveMembers(payload []byte, reply func([]byte)) {
-	ctx, cancel := context.WithTimeout(ms.env.lifetime, answerPatience)
+	ctx, cancel := context.WithTimeout(ms.env.Lifetime, peercall.AnswerPatience)
 	defer cancel()
 	var q memberRequest
 	if err := json.Unmarshal(payload, &q); err != nil {
-		reply(errorReply(event.Errorf(event.CodeInvalid, "request about members: %v", err)))
+		reply(peercall.ErrorReply(event.Errorf(event.CodeInvalid, "request about members: %v", err)))
 		return
 	}
 	r, err := ms.changeMembers(AskedBy(ctx, q.By), q)
@@ -100,13 +103,13 @@ func (ms *members) serveMembers(payload []byte, reply func([]byte)) {
 	var refused *event.Error
 	switch {
 	case errors.As(err, &refused):
-		reply(errorReply(refused))
+		reply(peercall.ErrorReply(refused))
 		return
 	case err != nil:
-		reply(errorReply(event.Errorf(event.CodeInternal, "%v", err)))
+		reply(peercall.ErrorReply(event.Errorf(event.CodeInternal, "%v", err)))
 		return
 	}
-	reply(append([]byte{replyOK}, b...))
+	reply(append([]byte{peercall.ReplyOK}, b...))
 }
 
 // changeMembers begins a membership change on the leader. Repeating a request is safe.
@@ -116,7 +119,7 @@ func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberRe
 		return memberReply{}, err
 	}
 	defer unlock()
-	if !ms.env.leads() {
+	if !ms.env.Leads() {
 		return memberReply{}, event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
 	known, err := ms.knownMembers()
@@ -136,11 +139,11 @@ func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberRe
 
 func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRequest) (memberReply, error) {
 	id := raft.ServerID(q.Server)
-	if level := ms.env.core.Load().FeatureLevel(); q.Feature < level {
+	if level := ms.env.Core.Load().FeatureLevel(); q.Feature < level {
 		// The joining node learns the cluster's feature level when it next contacts a node, and then stops.
 		return memberReply{}, event.Errorf(event.CodeUnavailable, "the cluster has feature level %d, but the binary of %s supports only up to %d; upgrade that node", level, id, q.Feature)
 	}
-	if epoch := ms.env.core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {
+	if epoch := ms.env.Core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {
 		return memberReply{}, event.Errorf(event.CodeInvalid, "%s has the history of epoch %s, but this cluster has epoch %s; to join, empty its data directory", id, q.Epoch, epoch)
 	}
 	if known.removed[q.Server] {
@@ -152,7 +155,7 @@ func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRe
 	change := core.Change{Kind: core.ChangeJoin, New: q.Server, Address: q.Address}
 	old := q.Replace
 	if old == "" {
-		old = known.expected[nodeName(id)]
+		old = known.expected[datadir.NodeName(id)]
 	}
 	switch at, err := known.find(old); {
 	case old == "":
@@ -163,9 +166,9 @@ func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRe
 	}
 	for _, s := range known.servers {
 		rival := change.Kind == core.ChangeReplace && s.ID == known.joiner() // it may give way
-		if s.ID != id && nodeName(s.ID) == nodeName(id) && string(s.ID) != change.Old && !rival {
+		if s.ID != id && datadir.NodeName(s.ID) == datadir.NodeName(id) && string(s.ID) != change.Old && !rival {
 			return memberReply{}, event.Errorf(event.CodeExists, "there is a node %s already; if its disk is gone for good, run 'edri cluster replace %s' and start this node again",
-				s.ID, nodeName(id))
+				s.ID, datadir.NodeName(id))
 		}
 	}
 	return ms.begin(ctx, known, change, q.Server)
@@ -183,7 +186,7 @@ func (ms *members) beginRemove(ctx context.Context, known knownMembers, q member
 		return memberReply{Server: string(id), Number: known.pending.Number}, nil
 	}
 	rest := known.without(id)
-	if voters(rest) == 0 {
+	if shared.CountVoters(rest) == 0 {
 		return memberReply{}, event.Errorf(event.CodeCheckFailed, "%s is the last voter; add another node before you remove it", id)
 	}
 	if why := ms.losesQuorum(rest); why != "" && !q.Force {
@@ -206,11 +209,11 @@ func (ms *members) setExpectation(ctx context.Context, known knownMembers, q mem
 	}
 	name, old := q.Name, string(id)
 	if name == "" {
-		name = nodeName(id)
+		name = datadir.NodeName(id)
 	}
 	if q.Op == memberForget {
 		old = ""
-	} else if i := slices.IndexFunc(known.servers, func(s raft.Server) bool { return s.ID != id && nodeName(s.ID) == name }); i >= 0 {
+	} else if i := slices.IndexFunc(known.servers, func(s raft.Server) bool { return s.ID != id && datadir.NodeName(s.ID) == name }); i >= 0 {
 		return memberReply{}, event.Errorf(event.CodeExists, "there is a node %s already; choose another name", known.servers[i].ID)
 	}
 	err = ms.writes.execute(ctx, func(waiter uint64) []byte { return core.ExpectCommit(name, old, waiter) })
@@ -231,6 +234,6 @@ func (ms *members) begin(ctx context.Context, known knownMembers, c core.Change,
 	if known.pending == nil || !known.pending.Same(c) {
 		return memberReply{Server: server}, nil // the change has already ended
 	}
-	ms.env.logger.Info("change of the members begins", "change", known.pending.String())
+	ms.env.Logger.Info("change of the members begins", "change", known.pending.String())
 	return memberReply{Server: server, Number: known.pending.Number}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/store"
 )
@@ -20,7 +21,7 @@ const rosterFile = "members.json"
 func (ms *members) saveRoster(members map[string]core.Member) error {
 	roster := []string{}
 	for _, m := range members {
-		if !m.Removed && m.RaftAddress != "" && m.ServerID != string(ms.env.serverID) {
+		if !m.Removed && m.RaftAddress != "" && m.ServerID != string(ms.env.ServerID) {
 			roster = append(roster, m.RaftAddress)
 		}
 	}
@@ -32,7 +33,7 @@ func (ms *members) saveRoster(members map[string]core.Member) error {
 	if err != nil {
 		return fmt.Errorf("encode members' addresses: %w", err)
 	}
-	if err := store.WriteChecked(ms.env.gens.seam, filepath.Join(ms.env.gens.dir, rosterFile), data); err != nil {
+	if err := store.WriteChecked(ms.env.Data.Seam, filepath.Join(ms.env.Data.Dir, rosterFile), data); err != nil {
 		return fmt.Errorf("write members' addresses: %w", err)
 	}
 	ms.roster = roster
@@ -47,22 +48,22 @@ func (ms *members) advertise() {
 	}
 	members, err := ms.rows()
 	if err != nil {
-		ms.env.logger.Error("members cannot be read", "error", err)
+		ms.env.Logger.Error("members cannot be read", "error", err)
 		return
 	}
 	ms.addresses.committed(slices.Collect(maps.Values(members)))
 	if err := ms.saveRoster(members); err != nil {
-		ms.env.fail(err)
+		ms.env.Fail(err)
 		return
 	}
 	if leader, _ := ms.env.Leader(); leader == "" {
 		return
 	}
-	m := members[string(ms.env.serverID)]
-	if m.Removed || m.APIURL == ms.env.apiURL && m.RaftAddress == ms.self.address || ms.yieldAddress(m.RaftAddress) {
+	m := members[string(ms.env.ServerID)]
+	if m.Removed || m.APIURL == ms.env.APIURL && m.RaftAddress == ms.self.address || ms.yieldAddress(m.RaftAddress) {
 		return
 	}
 	ms.writes.submitInternal(func(waiter uint64) []byte {
-		return core.AdvertiseCommit(string(ms.env.serverID), ms.env.apiURL, ms.self.address, waiter)
-	}, logRefusal(ms.env.logger, "advertise the addresses"))
+		return core.AdvertiseCommit(string(ms.env.ServerID), ms.env.APIURL, ms.self.address, waiter)
+	}, shared.LogRefusal(ms.env.Logger, "advertise the addresses"))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
 	"github.com/edri-io/edri/store"
 )
 
@@ -30,15 +31,15 @@ type stray struct {
 // Introduce skips this check if the caller was removed from the cluster. After a restore, for example, the members of
 // the original cluster count as removed.
 func (ms *members) detectEmptiedDisk(caller Introduction) {
-	if caller.knows(ms.env.serverID) {
+	if caller.knows(ms.env.ServerID) {
 		return
 	}
 	for _, m := range caller.Members {
-		if nodeName(raft.ServerID(m.ServerID)) != ms.self.name || m.Address != ms.self.address {
+		if datadir.NodeName(raft.ServerID(m.ServerID)) != ms.self.name || m.Address != ms.self.address {
 			continue
 		}
 		if ms.startsAlone.Load() { // the data directory has no cluster yet, so it needs no mark
-			ms.env.failWith(ExitError, fmt.Errorf("%w: %s knows %s at this address, but this node has no data. "+
+			ms.env.FailWith(ExitError, fmt.Errorf("%w: %s knows %s at this address, but this node has no data. "+
 				"Run 'edri cluster replace %s', and start this node with --join and the API URL of another node",
 				ErrForeignDisk, caller.ServerID, m.ServerID, ms.self.name))
 		} else if ms.isSoleMember() {
@@ -49,23 +50,23 @@ func (ms *members) detectEmptiedDisk(caller Introduction) {
 
 // isSoleMember reports whether this node is a cluster of one.
 func (ms *members) isSoleMember() bool {
-	r := ms.env.raft.Load()
-	return r != nil && len(r.GetConfiguration().Configuration().Servers) == 1 && ms.env.votes()
+	r := ms.env.Raft.Load()
+	return r != nil && len(r.GetConfiguration().Configuration().Servers) == 1 && ms.env.Votes()
 }
 
 // stopAsStray marks the data directory, and stops the node.
 func (ms *members) stopAsStray(s stray) {
 	data, err := json.Marshal(s)
 	if err == nil {
-		err = store.WriteChecked(ms.env.gens.seam, filepath.Join(ms.env.gens.dir, strayFile), data)
+		err = store.WriteChecked(ms.env.Data.Seam, filepath.Join(ms.env.Data.Dir, strayFile), data)
 	}
-	ms.env.failWith(ExitError, errors.Join(ms.strayError(s), err))
+	ms.env.FailWith(ExitError, errors.Join(ms.strayError(s), err))
 }
 
 // refuseStray returns an error if stopAsStray has marked the data directory.
 func (ms *members) refuseStray() error {
 	var s stray
-	if text, err := ms.env.loadNote(strayFile, &s); err != nil || text == nil {
+	if text, err := ms.env.LoadNote(strayFile, &s); err != nil || text == nil {
 		return err
 	}
 	return ms.strayError(s)
@@ -76,7 +77,7 @@ func (ms *members) strayError(s stray) error {
 		"Any write that this node has accepted is missing from the real cluster. Move the data directory aside, "+
 		"run 'edri cluster replace %s', and start this node with --join and the API URL of another node. "+
 		"To read those writes, or to keep this second cluster, delete %s from the old directory, and start it on other addresses",
-		ErrForeignDisk, s.Caller, s.Member, ms.env.serverID, ms.self.name, strayFile)
+		ErrForeignDisk, s.Caller, s.Member, ms.env.ServerID, ms.self.name, strayFile)
 }
 
 // peersWarnings returns a warning if this node would create a second cluster after losing its disk.

@@ -12,6 +12,15 @@ import (
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/disk"
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/health"
+	"github.com/edri-io/edri/consensus/internal/leader"
+	"github.com/edri-io/edri/consensus/internal/packing"
+	"github.com/edri-io/edri/consensus/internal/reads"
+	"github.com/edri-io/edri/consensus/internal/shared"
+	"github.com/edri-io/edri/consensus/internal/succession"
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
@@ -20,7 +29,7 @@ import (
 // Node is one member of the cluster. It holds the deterministic core.State and the Raft instance that feeds it, and
 // serves reads and writes.
 type Node struct {
-	env      shared
+	env      shared.Env
 	cfg      Config
 	lock     *store.DirLock
 	peers    *links
@@ -32,8 +41,8 @@ type Node struct {
 	*members
 	*repair
 	*archiving
-	packing *packing
-	leader  *leader
+	packing *packing.Packing
+	leader  *leader.Leader
 
 	started chan struct{} // closed when Raft has started, or startup has been abandoned
 	closed  sync.Once
@@ -46,18 +55,18 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := newNode(cfg)
-	n.env.setWaiting("the data directory is being opened")
+	n.env.SetWaiting("the data directory is being opened")
 	if err := n.open(); err != nil {
-		n.env.end()
+		n.env.End()
 		return nil, errors.Join(err, n.release())
 	}
-	n.env.tasks.Add(8)
-	go n.health.run()
-	go n.files.flushLoop()
-	go n.files.compactLoop()
+	n.env.Tasks.Add(8)
+	go n.health.Run()
+	go n.files.FlushLoop()
+	go n.files.CompactLoop()
 	go n.maintain()
 	go n.repair.scrubLoop()
-	go n.packing.run()
+	go n.packing.Run()
 	go n.archiving.run()
 	go n.start()
 	return n, nil
@@ -68,35 +77,35 @@ func Open(cfg Config) (*Node, error) {
 func newNode(cfg Config) *Node {
 	env, peers := cfg.env(), &links{}
 	n := &Node{env: env, cfg: cfg, peers: peers, started: make(chan struct{})}
-	n.succession = newSuccession(env, peers, cfg.HeartbeatTimeout, cfg.ElectionTimeout)
+	n.succession = succession.New(env, peers, cfg.HeartbeatTimeout, cfg.ElectionTimeout)
 	n.writes = newWrites(env, cfg, peers)
-	n.files = newFiles(env, cfg.filesConfig(), peers, n.writes.waiters, n.succession.replaceable)
-	n.reads = newReads(env, peers, cfg.Seeds != nil, n.files.resyncing, n.succession.untilLost)
+	n.files = files.New(env, cfg.filesConfig(), peers, n.writes.waiters, n.succession.Replaceable)
+	n.reads = reads.New(env, peers, cfg.Seeds != nil, n.files.Resyncing, n.succession.UntilLost)
 	n.writes.catchUp = func(ctx context.Context) error { return n.reads.Await(ctx, true, 0) }
 	n.writes.whenApplied = n.reads.WhenApplied
 	n.members = newMembers(env, cfg, peers, n.files, n.writes, n.succession)
 
-	space := newDisk(cfg.DiskSpace, cfg.DiskReserve, env.alarms)
-	n.health = newHealth(env, peers, cfg.FeatureLevel, space, n.files, n.reads.tailed,
-		healthWrites{submitInternal: n.writes.submitInternal, refuseStoring: n.writes.refuseStoring}, n.succession)
-	n.succession.stoppedAt = n.health.reports.stoppedAt
-	n.members.losesSpace = n.health.losesSpace
-	n.writes.comingLevel = n.health.comingLevel
+	space := disk.New(cfg.DiskSpace, cfg.DiskReserve, env.Alarms)
+	n.health = health.New(env, peers, cfg.FeatureLevel, space, n.files, n.reads.Tailed,
+		health.Writes{SubmitInternal: n.writes.submitInternal, RefuseStoring: n.writes.refuseStoring}, n.succession)
+	n.succession.StoppedAt = n.health.Reports.StoppedAt
+	n.members.losesSpace = n.health.LosesSpace
+	n.writes.comingLevel = n.health.ComingLevel
 
 	n.repair = newRepair(env, cfg, n.files, n.reads, n.members, space)
-	env.markDamaged = n.repair.markDamaged
-	n.packing = newPacking(env, space.measure, n.files,
-		packingWrites{Propose: n.writes.Propose, submitInternal: n.writes.submitInternal}, cfg.Archive.Store != nil)
+	env.MarkDamaged = n.repair.markDamaged
+	n.packing = packing.New(env, space.Measure, n.files,
+		packing.Writes{Propose: n.writes.Propose, SubmitInternal: n.writes.submitInternal}, cfg.Archive.Store != nil)
 	n.archiving = newArchiving(env, cfg, peers, n.files, n.writes, n.health, n.repair)
-	n.leader = newLeader(env, cfg.SessionTTL, cfg.firstSettings(),
-		leaderWrites{proposeIn: n.writes.proposeIn, stamp: n.writes.stamp, submitInternal: n.writes.submitInternal}, n.health)
+	n.leader = leader.New(env, cfg.SessionTTL, cfg.firstSettings(),
+		leader.Writes{ProposeIn: n.writes.proposeIn, Stamp: n.writes.stamp, SubmitInternal: n.writes.submitInternal}, n.health)
 	for _, run := range cfg.Leading {
-		n.leader.loops = append(n.leader.loops, func(ctx context.Context) error { return run(ctx, n) })
+		n.leader.Loops = append(n.leader.Loops, func(ctx context.Context) error { return run(ctx, n) })
 	}
 	return n
 }
 
-// open makes every check that can refuse the start before it cuts or deletes any data; see files_open.go.
+// open makes every check that can refuse the start before it cuts or deletes any data; see internal/files/open.go.
 func (n *Node) open() error {
 	if err := os.MkdirAll(n.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
@@ -109,12 +118,12 @@ func (n *Node) open() error {
 	if err := refuseHalfRestored(n.cfg.Dir); err != nil {
 		return err
 	}
-	id, err := loadIdentity(n.cfg.Seam, n.cfg.Dir, n.cfg.Name)
+	id, err := datadir.LoadIdentity(n.cfg.Seam, n.cfg.Dir, n.cfg.Name)
 	if err != nil {
 		return err
 	}
-	n.env.serverID = id.ServerID()
-	if err := errors.Join(n.members.open(), n.health.open()); err != nil {
+	n.env.ServerID = id.ServerID()
+	if err := errors.Join(n.members.open(), n.health.Open()); err != nil {
 		return err
 	}
 	// Prepare an epoch. The cluster uses it if this node becomes its first leader.
@@ -122,14 +131,14 @@ func (n *Node) open() error {
 	if err != nil {
 		return fmt.Errorf("make an epoch: %w", err)
 	}
-	n.leader.epoch = event.Epoch(epoch)
+	n.leader.Epoch = event.Epoch(epoch)
 	if n.cfg.Network == nil {
 		if n.listener, err = transport.Listen(n.cfg.RaftListen); err != nil {
 			return err
 		}
 	}
 	confirm := func(servers []raft.ServerID) error { return n.confirmIdentity(id, servers) }
-	if err := n.files.open(n.members.hasPeers(), confirm); err != nil {
+	if err := n.files.Open(n.members.hasPeers(), confirm); err != nil {
 		return err
 	}
 	n.peers.Network, err = n.connect()
@@ -147,12 +156,12 @@ func (n *Node) Close(ctx context.Context) error {
 func (n *Node) close(ctx context.Context) error {
 	n.HandOver(ctx)
 	unarchived := n.archiving.finish(ctx)
-	n.env.stop()
-	awaitAnnouncement := n.health.announceStop()
+	n.env.Stop()
+	awaitAnnouncement := n.health.AnnounceStop()
 	n.halt()
 	var err error
-	if !n.env.hasFailed() {
-		err = n.files.flush()
+	if !n.env.HasFailed() {
+		err = n.files.Flush()
 	}
 	awaitAnnouncement()
 	return errors.Join(unarchived, err, n.release())
@@ -171,18 +180,18 @@ const shutdownPatience = 500 * time.Millisecond
 // halt stops Raft and all of the node's goroutines, without flushing the state to the disk. Entries that were applied
 // and not flushed are applied again from the log at the next start.
 func (n *Node) halt() {
-	n.env.stop()
+	n.env.Stop()
 	<-n.started
-	n.files.news.End()
-	if r := n.env.raft.Load(); r != nil {
+	n.files.News.End()
+	if r := n.env.Raft.Load(); r != nil {
 		n.shutDown(r)
 	}
-	close(n.env.raftStopped)
+	close(n.env.RaftStopped)
 	if n.writes.proposer != nil {
-		n.writes.proposer.close()
+		n.writes.proposer.Close()
 	}
 	n.writes.waiters.close()
-	n.env.tasks.Wait()
+	n.env.Tasks.Wait()
 }
 
 // shutDown stops Raft, which waits for its pending calls. Two nodes that stop together would wait for each other's
@@ -197,7 +206,7 @@ func (n *Node) shutDown(r *raft.Raft) {
 		err = errors.Join(n.peers.Close(), <-done)
 	}
 	if err != nil {
-		n.env.logger.Warn("raft did not shut down", "error", err)
+		n.env.Logger.Warn("raft did not shut down", "error", err)
 	}
 }
 
@@ -209,7 +218,7 @@ func (n *Node) release() error {
 	} else if n.listener != nil {
 		errs = append(errs, n.listener.Close())
 	}
-	errs = append(errs, n.files.close())
+	errs = append(errs, n.files.Close())
 	if n.lock != nil {
 		errs = append(errs, n.lock.Unlock())
 	}
@@ -217,7 +226,7 @@ func (n *Node) release() error {
 }
 
 // ServerID returns the node's id in Raft's configuration.
-func (n *Node) ServerID() string { return string(n.env.serverID) }
+func (n *Node) ServerID() string { return string(n.env.ServerID) }
 
 // Epoch returns the id of the cluster's history. It is zero until the cluster has had a leader.
-func (n *Node) Epoch() event.Epoch { return n.env.core.Load().Epoch() }
+func (n *Node) Epoch() event.Epoch { return n.env.Core.Load().Epoch() }

@@ -37,7 +37,7 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 	if id := n.uploads.KeyID(); !id.IsZero() {
 		s.KeyID = id.String()
 	}
-	alarms, _ := n.archiving.env.alarms.list()
+	alarms, _ := n.archiving.env.Alarms.List()
 	for _, alarm := range alarms {
 		if strings.HasPrefix(alarm, "the archive ") {
 			s.Problems = append(s.Problems, alarm)
@@ -51,7 +51,7 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 		s.Problems = append(s.Problems, err.Error())
 	}
 	s.Problems = append(s.Problems, s.Faults...)
-	if !brief && s.PreviousKeep > 0 && n.env.core.Load().FeatureLevel() < feature.ArchiveKeepUndo {
+	if !brief && s.PreviousKeep > 0 && n.env.Core.Load().FeatureLevel() < feature.ArchiveKeepUndo {
 		s.Warnings = append(s.Warnings, "a node with an older version applies the shorter --keep as soon as it becomes the leader; "+
 			"set the previous value again until all nodes are upgraded")
 	}
@@ -70,7 +70,7 @@ func (n *Node) SetArchiveKeep(ctx context.Context, keep time.Duration) error {
 	if err != nil {
 		return err
 	}
-	undo, err := state.UndoFor(keep, n.archiving.env.clocks.now())
+	undo, err := state.UndoFor(keep, n.archiving.env.Clocks.Now())
 	if err == nil && !bytes.Equal(undo, state.Undo) {
 		err = n.commitArchiveUndo(ctx, undo)
 	}
@@ -143,7 +143,7 @@ func (n *Node) awaitArchiveLevel(ctx context.Context) error {
 	if err := n.reads.Await(ctx, true, 0); err != nil {
 		return err
 	}
-	if n.env.core.Load().FeatureLevel() < feature.Archive {
+	if n.env.Core.Load().FeatureLevel() < feature.Archive {
 		return event.Errorf(event.CodeUnavailable, "some nodes run a version without the archive; upgrade all nodes first")
 	}
 	return nil

@@ -12,6 +12,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/disk"
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -114,17 +118,6 @@ type Config struct {
 	BootstrapDelay time.Duration
 }
 
-// These are the process exit codes that the node passes to Config.Fatal.
-const (
-	ExitError       = 1
-	ExitStorage     = 10
-	ExitCorruption  = 11
-	ExitUndecodable = 12
-	ExitStall       = 13
-	ExitRemoved     = 14 // the node was taken out of the cluster
-	ExitClone       = 15 // another process runs as this node
-)
-
 func (c Config) normalise() (Config, error) {
 	if err := event.CheckName("node name", c.Name); err != nil {
 		return c, err
@@ -132,10 +125,10 @@ func (c Config) normalise() (Config, error) {
 	c.RaftAdvertise = cmp.Or(c.RaftAdvertise, c.RaftListen)
 	c.Limits = cmp.Or(c.Limits, event.DefaultLimits())
 	c.MemoryBytes = cmp.Or(c.MemoryBytes, oslimit.Memory())
-	c.FlushInterval = cmp.Or(c.FlushInterval, flushInterval)
+	c.FlushInterval = cmp.Or(c.FlushInterval, files.FlushInterval)
 	c.SessionTTL = cmp.Or(c.SessionTTL, time.Hour)
-	c.SnapshotLogBytes = cmp.Or(c.SnapshotLogBytes, snapshotLogBytes)
-	c.TrailingLogBytes = cmp.Or(c.TrailingLogBytes, trailingLogBytes)
+	c.SnapshotLogBytes = cmp.Or(c.SnapshotLogBytes, files.SnapshotLogBytes)
+	c.TrailingLogBytes = cmp.Or(c.TrailingLogBytes, files.TrailingLogBytes)
 	c.CatchupRate = cmp.Or(c.CatchupRate, transport.DefaultSegmentRate)
 	c.ScrubRate = cmp.Or(c.ScrubRate, scrubRate)
 	c.ScrubInterval = cmp.Or(c.ScrubInterval, scrubInterval)
@@ -148,7 +141,7 @@ func (c Config) normalise() (Config, error) {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.DiskSpace == nil {
 		dir := c.Dir
-		c.DiskSpace = func() (free, total uint64, err error) { return diskOf(dir) }
+		c.DiskSpace = func() (free, total uint64, err error) { return disk.SpaceOf(dir) }
 	}
 	if c.Clock == nil {
 		c.Clock = time.Now
@@ -199,7 +192,7 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	// BatchApplyCh would buffer the apply channel. Entries that are still in the buffer when Raft shuts down get no
 	// answer, so their futures would block forever.
 	r.BatchApplyCh = false
-	// Disable Raft's snapshot trigger, which counts entries. compactLoop triggers snapshots by log size.
+	// Disable Raft's snapshot trigger, which counts entries. CompactLoop triggers snapshots by log size.
 	r.SnapshotThreshold = 1 << 62
 	r.SnapshotInterval = 24 * time.Hour
 	r.TrailingLogs = 1 << 20
@@ -235,20 +228,20 @@ func (c Config) coreConfig() core.Config {
 // running between heartbeats, so this time must be well below both.
 func (c *Config) beat() time.Duration { return min(c.LeaseTimeout/2, c.HeartbeatTimeout*2/7) }
 
-func (c Config) filesConfig() filesConfig {
-	return filesConfig{
-		core:             c.coreConfig(),
-		raft:             c.raftConfig,
-		flushInterval:    c.FlushInterval,
-		memoryBytes:      c.MemoryBytes,
-		logSegmentBytes:  c.LogSegmentBytes,
-		snapshotLogBytes: c.SnapshotLogBytes,
-		trailingLogBytes: c.TrailingLogBytes,
-		archive:          c.Archive.Store,
-		archiveKeys:      c.Archive.Keys,
+func (c Config) filesConfig() files.Config {
+	return files.Config{
+		Core:             c.coreConfig(),
+		Raft:             c.raftConfig,
+		FlushInterval:    c.FlushInterval,
+		MemoryBytes:      c.MemoryBytes,
+		LogSegmentBytes:  c.LogSegmentBytes,
+		SnapshotLogBytes: c.SnapshotLogBytes,
+		TrailingLogBytes: c.TrailingLogBytes,
+		Archive:          c.Archive.Store,
+		ArchiveKeys:      c.Archive.Keys,
 	}
 }
 
-func (c Config) env() shared {
-	return newShared(generations{dir: c.Dir, seam: c.Seam}, c.APIURL, c.Clock, c.Logger, c.Fatal)
+func (c Config) env() shared.Env {
+	return shared.New(datadir.Directory{Dir: c.Dir, Seam: c.Seam}, c.APIURL, c.Clock, c.Logger, c.Fatal)
 }

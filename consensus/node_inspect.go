@@ -11,6 +11,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/health"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/log"
@@ -79,7 +82,7 @@ func Inspect(ctx context.Context, dir string) (_ *Inspection, err error) {
 type inspector struct {
 	*Inspection
 	dir       string
-	id        identity
+	id        datadir.Identity
 	addresses map[string]string // Raft addresses by server id
 }
 
@@ -100,7 +103,7 @@ func (i *inspector) relative(path string) string {
 }
 
 func (i *inspector) identity(context.Context) error {
-	id, err := readIdentity(i.dir)
+	id, err := datadir.ReadIdentity(i.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -108,14 +111,14 @@ func (i *inspector) identity(context.Context) error {
 	if err == nil {
 		i.ServerID = string(id.ServerID())
 	}
-	return i.note(filepath.Join(i.dir, identityFile), err)
+	return i.note(filepath.Join(i.dir, datadir.IdentityFile), err)
 }
 
 func (i *inspector) generation(context.Context) error {
-	gens := generations{dir: i.dir}
-	path, err := gens.named()
+	gens := datadir.Directory{Dir: i.dir}
+	path, err := gens.Named()
 	if err != nil {
-		return i.note(gens.currentPath(), err)
+		return i.note(gens.CurrentPath(), err)
 	}
 	if path == "" {
 		if i.ServerID == "" && len(i.Damage) == 0 {
@@ -126,11 +129,11 @@ func (i *inspector) generation(context.Context) error {
 	i.Generation = filepath.Base(path)
 	// Report a DAMAGED marker file even if the data is intact, because the node never opens a marked directory again.
 	// The data may be intact if the corruption was only in memory.
-	why, err := gens.marked(path)
+	why, err := gens.Marked(path)
 	if err != nil || why == "" {
 		return err
 	}
-	return i.note(filepath.Join(path, markFile), fmt.Errorf("%w: the node has marked this generation: %s", store.ErrCorrupt, why))
+	return i.note(filepath.Join(path, datadir.MarkFile), fmt.Errorf("%w: the node has marked this generation: %s", store.ErrCorrupt, why))
 }
 
 // notes reads the small metadata files of the data directory, and checks them against the state.
@@ -138,9 +141,9 @@ func (i *inspector) notes(context.Context) error {
 	for _, file := range []struct {
 		name string
 		into any
-	}{{rosterFile, &[]string{}}, {disagreementFile, &map[raft.ServerID]voteRow{}}} {
+	}{{rosterFile, &[]string{}}, {health.DisagreementFile, &map[raft.ServerID]health.VoteRow{}}} {
 		path := filepath.Join(i.dir, file.name)
-		_, err := readNote(path, file.into)
+		_, err := datadir.ReadNote(path, file.into)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -159,14 +162,14 @@ func (i *inspector) notes(context.Context) error {
 		servers = append(servers, raft.ServerID(m.ServerID))
 	}
 	if i.ServerID != "" {
-		_, err := i.id.confirm(i.dir, servers)
-		if err := i.note(filepath.Join(i.dir, identityFile), err); err != nil {
+		_, err := i.id.Confirm(i.dir, servers)
+		if err := i.note(filepath.Join(i.dir, datadir.IdentityFile), err); err != nil {
 			return err
 		}
 	}
 	generation := filepath.Join(i.dir, i.Generation)
-	_, err := checkOrigin(generation, i.Meta.Index, i.Meta.Term)
-	return i.note(filepath.Join(generation, originFile), err)
+	_, err := datadir.CheckOrigin(generation, i.Meta.Index, i.Meta.Term)
+	return i.note(filepath.Join(generation, datadir.OriginFile), err)
 }
 
 // state reads and checks every row of the state file.
@@ -202,19 +205,9 @@ func (i *inspector) row(table string, key, value []byte) error {
 	return err
 }
 
-// decodeConfiguration decodes a Raft configuration. It turns the library's panic on bad input into an error.
-func decodeConfiguration(b []byte) (servers []raft.Server, err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("%w: configuration: %v", store.ErrCorrupt, r)
-		}
-	}()
-	return raft.DecodeConfiguration(b).Servers, nil
-}
-
 // decodeServers returns the members of an encoded Raft configuration.
 func decodeServers(b []byte) (members []InspectedMember, _ error) {
-	servers, err := decodeConfiguration(b)
+	servers, err := shared.DecodeConfiguration(b)
 	if err != nil {
 		return nil, err
 	}
@@ -283,7 +276,7 @@ func (i *inspector) complete(dir string) error {
 }
 
 func (i *inspector) raftLog(context.Context) (err error) {
-	dir := filepath.Join(i.dir, raftDir)
+	dir := filepath.Join(i.dir, datadir.RaftDir)
 	if i.RaftLog, err = raftlog.Inspect(dir); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func TestEachFileBelongsToOnePart(t *testing.T) {
 	owners := []string{"node"}
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[Node]()) {
 		if field.Anonymous && len(field.Index) == 1 {
-			owners = append(owners, field.Name) // shared and the parts
+			owners = append(owners, field.Name) // inner, and the parts that are no packages
 		}
 	}
 	names, err := filepath.Glob("*.go")

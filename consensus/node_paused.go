@@ -14,7 +14,7 @@ var errPaused = event.Errorf(event.CodeUnavailable, "the cluster is paused after
 
 // Paused returns an error if the cluster is paused after a restore, and otherwise nil.
 func (n *Node) Paused() error {
-	if n.env.core.Load().Paused() {
+	if n.env.Core.Load().Paused() {
 		return errPaused
 	}
 	return nil

@@ -1,6 +1,10 @@
 package consensus
 
-import "time"
+import (
+	"time"
+
+	"github.com/edri-io/edri/consensus/internal/snapshot"
+)
 
 const (
 	// advertiseInterval is how often a node checks that the replicated state has its current addresses. sessionInterval
@@ -14,7 +18,7 @@ const (
 // maintain does the node's periodic work. It times out commits that have waited too long for their result, and tells
 // the cluster this node's addresses. On the leader it also ends idle client sessions and applies retention.
 func (n *Node) maintain() {
-	defer n.env.tasks.Done()
+	defer n.env.Tasks.Done()
 	addresses := time.NewTicker(advertiseInterval)
 	defer addresses.Stop()
 	sessions := time.NewTicker(sessionInterval)
@@ -27,15 +31,15 @@ func (n *Node) maintain() {
 			n.writes.waiters.expire(time.Now())
 			n.members.advertise()
 		case <-sessions.C:
-			n.leader.expireSessions()
-			if err := n.files.staged.expire(time.Now(), stagedTTL); err != nil {
-				n.env.logger.Warn("staged segments were not removed", "error", err)
+			n.leader.ExpireSessions()
+			if err := n.files.Staged.Expire(time.Now(), snapshot.StagedTTL); err != nil {
+				n.env.Logger.Warn("staged segments were not removed", "error", err)
 			}
 		case <-retention.C:
-			n.leader.retain()
-			n.leader.applyRetentionRules()
-			n.leader.dropStreams()
-		case <-n.env.closing:
+			n.leader.Retain()
+			n.leader.ApplyRetentionRules()
+			n.leader.DropStreams()
+		case <-n.env.Closing:
 			return
 		}
 	}

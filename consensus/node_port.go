@@ -28,7 +28,7 @@ func (n *Node) connect() (Network, error) {
 	}
 	p, err := transport.Open(transport.Config{
 		Listener: n.listener,
-		ID:       n.env.serverID,
+		ID:       n.env.ServerID,
 		Resolve:  n.members.PeerAddress,
 		Hello:    n.answerHello,
 		Serve:    n.Serve,
@@ -43,7 +43,7 @@ func (n *Node) connect() (Network, error) {
 		SegmentRate: n.cfg.CatchupRate,
 
 		RaftLogger: n.cfg.RaftLogger,
-		Logger:     n.env.logger,
+		Logger:     n.env.Logger,
 	})
 	if err != nil {
 		return nil, err
@@ -78,14 +78,14 @@ func encodeIntroduction(in Introduction) ([]byte, error) {
 
 // RaftLocal returns the parts of this node that Raft's transport uses.
 func (n *Node) RaftLocal() transport.Local {
-	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Member: n.raftMember, Disk: n.files.log,
-		News: &n.files.news, Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.env.backlog, Tailed: n.reads.tailed,
-		RoundTrip: n.env.distances.to}
+	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Member: n.raftMember, Disk: n.files.Log,
+		News: &n.files.News, Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Backlog: &n.env.Backlog, Tailed: n.reads.Tailed,
+		RoundTrip: n.env.Distances.To}
 }
 
 // RaftState returns this node's current Raft state and term.
 func (n *Node) RaftState() (raft.RaftState, uint64) {
-	r := n.env.raft.Load()
+	r := n.env.Raft.Load()
 	if r == nil {
 		return raft.Shutdown, 0
 	}
@@ -95,7 +95,7 @@ func (n *Node) RaftState() (raft.RaftState, uint64) {
 // raftBase returns the index and term of the last entry in the state that this node copied from another node. It
 // returns zeros if the node has no copied state.
 func (n *Node) raftBase() (index, term uint64) {
-	if base := n.files.entries.base.Load(); base != nil {
+	if base := n.files.Entries.Base.Load(); base != nil {
 		return base.Index, base.Term
 	}
 	return 0, 0
@@ -104,7 +104,7 @@ func (n *Node) raftBase() (index, term uint64) {
 // raftVoter returns the given id if that server is a voter in this node's Raft configuration. Otherwise it returns the
 // id of any voter. See transport.Voter.
 func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
-	r := n.env.raft.Load()
+	r := n.env.Raft.Load()
 	if r == nil {
 		return id
 	}
@@ -123,7 +123,7 @@ func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
 
 // raftMember reports whether a server is in this node's latest Raft configuration. Raft must be running.
 func (n *Node) raftMember(id raft.ServerID) bool {
-	servers := n.env.raft.Load().GetConfiguration().Configuration().Servers
+	servers := n.env.Raft.Load().GetConfiguration().Configuration().Servers
 	return slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == id })
 }
 
@@ -172,11 +172,11 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 // ReachesAPIs reports whether all nodes accept API calls on their Raft ports (see DialAPI). Nodes of earlier versions
 // do not, so they must be called at their API URLs.
 func (n *Node) ReachesAPIs() bool {
-	return n.env.core.Load().FeatureLevel() >= feature.APIOverRaftPort
+	return n.env.Core.Load().FeatureLevel() >= feature.APIOverRaftPort
 }
 
 // DialAPI opens a connection to the API of another node, over its raft port. The connection is closed when this node
 // finds that the other node has stopped answering.
 func (n *Node) DialAPI(ctx context.Context, serverID string) (net.Conn, error) {
-	return n.succession.dialUntilLost(ctx, raft.ServerID(serverID), n.peers.DialAPI)
+	return n.succession.DialUntilLost(ctx, raft.ServerID(serverID), n.peers.DialAPI)
 }

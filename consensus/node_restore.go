@@ -13,6 +13,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -138,8 +140,8 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 	if err := store.WriteFileAtomic(cfg.Seam, marker, []byte("see edri restore\n")); err != nil {
 		return Restored{}, fmt.Errorf("begin restore: %w", err)
 	}
-	gens := generations{cfg.Dir, cfg.Seam}
-	generation := gens.path(1)
+	gens := datadir.Directory{Dir: cfg.Dir, Seam: cfg.Seam}
+	generation := gens.Path(1)
 	if err := cfg.Seam.Do(fault.OpCreate, generation, func() error { return os.Mkdir(generation, 0o700) }); err != nil {
 		return Restored{}, fmt.Errorf("create generation: %w", err)
 	}
@@ -150,7 +152,7 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 	if err != nil {
 		return Restored{}, fmt.Errorf("fill data directory: %w", err)
 	}
-	id, err := loadIdentity(cfg.Seam, cfg.Dir, cfg.Name)
+	id, err := datadir.LoadIdentity(cfg.Seam, cfg.Dir, cfg.Name)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -164,7 +166,7 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 	if err := cfg.writeLog(generation, restored.Index, term); err != nil {
 		return Restored{}, err
 	}
-	if err := gens.switchTo(generation); err != nil {
+	if err := gens.SwitchTo(generation); err != nil {
 		return Restored{}, err
 	}
 	if err := ctx.Err(); err != nil {
@@ -178,7 +180,7 @@ func (cfg *RestoreConfig) undo(generation, marker string) error {
 	if err := cfg.Seam.Do(fault.OpRemove, generation, func() error { return os.RemoveAll(generation) }); err != nil {
 		return fmt.Errorf("remove generation: %w", err)
 	}
-	if err := store.Remove(cfg.Seam, filepath.Join(cfg.Dir, identityFile)); err != nil {
+	if err := store.Remove(cfg.Seam, filepath.Join(cfg.Dir, datadir.IdentityFile)); err != nil {
 		return err
 	}
 	return store.Remove(cfg.Seam, marker)
@@ -223,7 +225,7 @@ func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored
 func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lineage, error) {
 	view := state.View()
 	defer view.Close()
-	former, err := serversIn(view)
+	former, err := shared.ServersIn(view)
 	if err != nil {
 		return core.Lineage{}, err
 	}
@@ -245,10 +247,10 @@ func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lin
 // writeLog creates an empty Raft log for the restored state. It sets the current term to the term of the state's last
 // entry, so that no later entry has a lower term.
 func (cfg *RestoreConfig) writeLog(generation string, index, term uint64) error {
-	if err := writeOrigin(cfg.Seam, generation, snapshotOrigin{Index: index, Term: term}); err != nil {
+	if err := datadir.WriteOrigin(cfg.Seam, generation, datadir.Origin{Index: index, Term: term}); err != nil {
 		return err
 	}
-	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftDir), raftlog.Config{Seam: cfg.Seam, Logger: cfg.Logger})
+	log, err := raftlog.Open(filepath.Join(cfg.Dir, datadir.RaftDir), raftlog.Config{Seam: cfg.Seam, Logger: cfg.Logger})
 	if err != nil {
 		return fmt.Errorf("make raft log: %w", err)
 	}

@@ -148,7 +148,7 @@ func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	if err != nil {
 		return 0, err
 	}
-	if n.env.core.Load().FeatureLevel() < core.ErasesSince {
+	if n.env.Core.Load().FeatureLevel() < core.ErasesSince {
 		return 0, event.Errorf(event.CodeUnavailable, "some nodes run a version that cannot erase events; upgrade all nodes first")
 	}
 	err = n.writes.execute(ctx, func(waiter uint64) []byte { return core.EraseCommit(id.String(), waiter) })
@@ -162,4 +162,26 @@ func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	defer v.Close()
 	erasure, err := v.Erasure()
 	return erasure.Position, err
+}
+
+// purgeDependents purges the events that depend on a stream's events before the given revision. Call it before purging
+// the stream, because the dependent events are found through the stream's events.
+func (n *Node) purgeDependents(ctx context.Context, stream string, before event.Revision) error {
+	v := n.View()
+	through, err := v.PurgeReach(stream, before)
+	if err != nil || through == 0 {
+		v.Close()
+		return err
+	}
+	list, err := v.Dependents(stream, through)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	for _, o := range list {
+		if err := n.writes.execute(ctx, func(waiter uint64) []byte { return core.InternalCommit(o.Op, o.Body, waiter) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
 	"github.com/edri-io/edri/event"
 )
 
@@ -13,58 +14,58 @@ import (
 // id if the sender's certificate proves that id, and "" otherwise.
 func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([]byte)) {
 	// A peer may still treat this node as the leader while this node is starting or stopping.
-	if n.env.raft.Load() == nil || !n.env.beginTask() {
-		reply(errorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
+	if n.env.Raft.Load() == nil || !n.env.BeginTask() {
+		reply(peercall.ErrorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
 		return
 	}
-	if kind == kindReadIndex || kind == kindCommits || kind == kindBoundCommits {
+	if kind == peercall.KindReadIndex || kind == peercall.KindCommits || kind == peercall.KindBoundCommits {
 		reply = n.withCommitNotice(reply)
 	}
 	switch kind { // requests that may block get their own goroutine
-	case kindReadIndex:
+	case peercall.KindReadIndex:
 		go func() {
-			defer n.env.tasks.Done()
-			n.reads.serveReadIndex(reply)
+			defer n.env.Tasks.Done()
+			n.reads.ServeReadIndex(reply)
 		}()
 		return
-	case kindEntries:
+	case peercall.KindEntries:
 		request := bytes.Clone(payload)
 		go func() {
-			defer n.env.tasks.Done()
+			defer n.env.Tasks.Done()
 			reply(n.archiving.source.serve(request))
 		}()
 		return
-	case kindMembers:
+	case peercall.KindMembers:
 		go func() {
-			defer n.env.tasks.Done()
+			defer n.env.Tasks.Done()
 			n.serveMembers(payload, reply)
 		}()
 		return
 	}
-	defer n.env.tasks.Done()
-	if (kind == kindCommits || kind == kindBoundCommits) && from != "" && !n.members.has(from) {
+	defer n.env.Tasks.Done()
+	if (kind == peercall.KindCommits || kind == peercall.KindBoundCommits) && from != "" && !n.members.has(from) {
 		// The sender may not know yet that it was removed. Its clients must try another node.
-		reply(errorReply(event.Errorf(event.CodeUnavailable, "%s is not a member of the cluster, so it cannot forward commits", from)))
+		reply(peercall.ErrorReply(event.Errorf(event.CodeUnavailable, "%s is not a member of the cluster, so it cannot forward commits", from)))
 		return
 	}
 	switch kind {
-	case kindCommits:
+	case peercall.KindCommits:
 		n.writes.serve(0, payload, reply)
-	case kindBoundCommits:
+	case peercall.KindBoundCommits:
 		term, size := binary.Uvarint(payload)
 		if size <= 0 || term == 0 {
-			reply(errorReply(event.Errorf(event.CodeInvalid, "forwarded commits without a term")))
+			reply(peercall.ErrorReply(event.Errorf(event.CodeInvalid, "forwarded commits without a term")))
 			return
 		}
 		n.writes.serve(term, payload[size:], reply)
-	case kindPulse:
-		n.health.servePulse(payload, reply)
-	case kindTerm:
-		reply(binary.AppendUvarint([]byte{replyOK}, n.env.raft.Load().CurrentTerm()))
-	case kindPreVote:
-		reply(n.succession.servePreVote(payload))
+	case peercall.KindPulse:
+		n.health.ServePulse(payload, reply)
+	case peercall.KindTerm:
+		reply(binary.AppendUvarint([]byte{peercall.ReplyOK}, n.env.Raft.Load().CurrentTerm()))
+	case peercall.KindPreVote:
+		reply(n.succession.ServePreVote(payload))
 	default:
-		reply(errorReply(event.Errorf(event.CodeInvalid, "unknown request kind %d", kind)))
+		reply(peercall.ErrorReply(event.Errorf(event.CodeInvalid, "unknown request kind %d", kind)))
 	}
 }
 
@@ -73,7 +74,7 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 // client.
 func (n *Node) withCommitNotice(reply func([]byte)) func([]byte) {
 	return func(b []byte) {
-		n.files.news.Urge()
+		n.files.News.Urge()
 		reply(b)
 	}
 }

@@ -8,22 +8,22 @@ package consensus
 // If a peer has data, the cluster already exists, and its configuration must contain this node's server id. Otherwise
 // this node's disk was emptied, and it must not act as the old member.
 func (n *Node) start() {
-	defer n.env.tasks.Done()
+	defer n.env.Tasks.Done()
 	defer close(n.started)
 	if err := n.prepare(); err != nil {
-		if n.env.lifetime.Err() == nil {
-			n.env.failWith(StartExitCode(err), err)
+		if n.env.Lifetime.Err() == nil {
+			n.env.FailWith(StartExitCode(err), err)
 		}
 		return
 	}
 	if err := n.startRaft(); err != nil {
-		if n.env.lifetime.Err() == nil {
-			n.env.failWith(StartExitCode(err), err)
+		if n.env.Lifetime.Err() == nil {
+			n.env.FailWith(StartExitCode(err), err)
 		}
 		return
 	}
-	if err := n.members.keepJoining(); err != nil && n.env.lifetime.Err() == nil {
-		n.env.failWith(StartExitCode(err), err)
+	if err := n.members.keepJoining(); err != nil && n.env.Lifetime.Err() == nil {
+		n.env.FailWith(StartExitCode(err), err)
 	}
 }
 
@@ -33,7 +33,7 @@ func (n *Node) prepare() error {
 	if err := n.members.refuseClone(); err != nil {
 		return err
 	}
-	if n.files.resyncing() {
+	if n.files.Resyncing() {
 		if err := n.repair.fetchState(); err != nil {
 			return err
 		}
@@ -43,21 +43,21 @@ func (n *Node) prepare() error {
 
 // startRaft starts Raft and the loops that need it.
 func (n *Node) startRaft() error {
-	n.env.setWaiting("raft is starting")
-	r, err := n.files.startRaft()
+	n.env.SetWaiting("raft is starting")
+	r, err := n.files.StartRaft()
 	if err != nil {
 		return err
 	}
 	n.writes.begin(r)
-	n.reads.begin(r)
-	n.env.tasks.Add(8)
-	n.env.raft.Store(r)
-	go n.leader.watchLeadership(r)
-	go n.succession.watchLeader(r)
-	go n.succession.paceElections(r)
-	go n.succession.watchLosses(r)
-	go n.succession.promptElections(r)
-	go n.reads.makeUpAbsences(r)
+	n.reads.Begin(r)
+	n.env.Tasks.Add(8)
+	n.env.Raft.Store(r)
+	go n.leader.WatchLeadership(r)
+	go n.succession.WatchLeader(r)
+	go n.succession.PaceElections(r)
+	go n.succession.WatchLosses(r)
+	go n.succession.PromptElections(r)
+	go n.reads.MakeUpAbsences(r)
 	go n.members.discoverPeers()
 	go n.members.driveChanges()
 	return nil

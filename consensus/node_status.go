@@ -1,10 +1,14 @@
 package consensus
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/health"
+	"github.com/edri-io/edri/consensus/internal/reads"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -75,10 +79,10 @@ type Pulse struct {
 
 // Status returns the node's status.
 func (n *Node) Status() (Status, error) {
-	state := n.env.core.Load()
+	state := n.env.Core.Load()
 	meta := state.Meta()
 	s := Status{
-		ServerID:      string(n.env.serverID),
+		ServerID:      string(n.env.ServerID),
 		Role:          "starting",
 		Epoch:         meta.Epoch,
 		DurableIndex:  state.DurableIndex(),
@@ -86,18 +90,18 @@ func (n *Node) Status() (Status, error) {
 		LastPosition:  meta.Mark.Last,
 		LastStamp:     meta.Stamp,
 	}
-	s.AppliedIndex, _ = n.env.progress.get()
-	s.Alarms, s.PrivateAlarms = n.env.alarms.list()
-	s.FeatureLevel, s.Diverged, s.Paused = meta.Feature, n.health.diverged.Load(), n.Paused() != nil
+	s.AppliedIndex, _ = n.env.Progress.Get()
+	s.Alarms, s.PrivateAlarms = n.env.Alarms.List()
+	s.FeatureLevel, s.Diverged, s.Paused = meta.Feature, n.health.Diverged.Load(), n.Paused() != nil
 	if s.Paused {
 		s.Alarms = append(s.Alarms, errPaused.Message)
 	}
-	s.Alarms = append(s.Alarms, lossAlarms(n.View)...)
+	s.Alarms = append(s.Alarms, health.LossAlarms(n.View)...)
 	s.Scrub, s.WindowAge = n.repair.scrub.status(), n.windowAge()
 	if err := n.Ready(); err != nil {
 		s.NotReady = err.Error()
 	}
-	r := n.env.raft.Load()
+	r := n.env.Raft.Load()
 	if r == nil {
 		return s, nil
 	}
@@ -114,7 +118,7 @@ func (n *Node) windowAge() time.Duration {
 	if !oldest.Next() {
 		return 0 // the window is empty, or retention has just deleted the event
 	}
-	return max(0, time.Duration(n.env.clocks.now()-oldest.Record().Stamp))
+	return max(0, time.Duration(n.env.Clocks.Now()-oldest.Record().Stamp))
 }
 
 // addMembers adds the cluster members and any pending membership change to s.
@@ -123,10 +127,10 @@ func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	if err != nil {
 		return err
 	}
-	reports, now := n.health.reports.all(), time.Now()
+	reports, now := n.health.Reports.All(), time.Now()
 	leading := s.Role == "leader"
 	servers := r.GetConfiguration().Configuration().Servers
-	for _, trip := range n.health.roundTrips(servers, reports) {
+	for _, trip := range n.health.RoundTrips(servers, reports) {
 		s.RoundTrips = append(s.RoundTrips, RoundTrip(trip))
 	}
 	s.Warnings = append(n.cfg.timeoutWarnings(s.RoundTrips), n.members.peersWarnings(servers)...)
@@ -134,12 +138,12 @@ func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 		m := MemberStatus{
 			ServerID:    string(server.ID),
 			RaftAddress: n.members.PeerAddress(server.ID),
-			APIURL:      n.env.urlOf(server.ID, members[string(server.ID)]),
+			APIURL:      n.env.URLOf(server.ID, members[string(server.ID)]),
 			Voter:       server.Suffrage == raft.Voter,
 			Leader:      string(server.ID) == s.LeaderID,
-			Pulse:       Pulse(n.health.pulseOf(server.ID, reports, now)),
+			Pulse:       Pulse(n.health.PulseOf(server.ID, reports, now)),
 		}
-		if leading && server.ID != n.env.serverID {
+		if leading && server.ID != n.env.ServerID {
 			m.Match, m.LastContact = n.peers.Match(server.ID), n.peers.LastAck(server.ID)
 		}
 		if m.Leader {
@@ -168,10 +172,6 @@ func roleOf(state raft.RaftState) string {
 	return "stopped"
 }
 
-// maxReadyLag is how many committed entries a node may have left to apply and still be ready. Under load, a few
-// entries are always waiting.
-const maxReadyLag = 4096
-
 // ErrNoVote means that this node serves requests, but does not count towards the cluster's quorum.
 var ErrNoVote = event.Errorf(event.CodeUnavailable, "this node has no vote: it is joining the cluster, or was removed")
 
@@ -181,15 +181,15 @@ var ErrNoVote = event.Errorf(event.CodeUnavailable, "this node has no vote: it i
 // If you replace nodes one by one, wait until each new node is ready. Until then, the cluster cannot afford to lose
 // another node.
 func (n *Node) Ready() error {
-	if err := n.env.inTouch(); err != nil {
+	if err := n.env.InTouch(); err != nil {
 		return err
 	}
-	term := n.env.leadsIn()
-	if term != 0 && !n.writes.proposer.openIn(term) {
-		return errNotReadyToLead()
+	term := n.env.LeadsIn()
+	if term != 0 && !n.writes.proposer.OpenIn(term) {
+		return shared.ErrNotReadyToLead()
 	}
-	if term == 0 && n.reads.lagsAfterAbsence() {
-		return errLagsAfterAbsence
+	if term == 0 && n.reads.LagsAfterAbsence() {
+		return reads.ErrLagsAfterAbsence
 	}
 	votes, err := n.members.hasVote()
 	if err == nil && !votes {
@@ -200,35 +200,50 @@ func (n *Node) Ready() error {
 
 // View returns a consistent, read-only view of the state and the journal. Close the view soon, and do no network I/O
 // while it is open.
-func (n *Node) View() *core.View { return n.env.core.View() }
+func (n *Node) View() *core.View { return n.env.Core.View() }
 
 // Alarm raises an alarm or updates its description. The first string is the key that identifies the alarm, and the
 // second string is the description. The alarm appears in the log and the status.
-func (n *Node) Alarm(subject, what string) { n.env.alarms.raise(subject, what) }
+func (n *Node) Alarm(subject, what string) { n.env.Alarms.Raise(subject, what) }
 
 // PrivateAlarm is like Alarm, but callers need a permission to read the description.
 func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {
-	n.env.alarms.raisePrivate(subject, alarm)
+	n.env.Alarms.RaisePrivate(subject, alarm)
 }
 
 // ClearAlarm ends the alarm that was raised with the given key.
-func (n *Node) ClearAlarm(subject string) { n.env.alarms.clear(subject) }
+func (n *Node) ClearAlarm(subject string) { n.env.Alarms.Clear(subject) }
 
 // ClearAlarms ends all alarms whose keys begin with the given prefix (kind). Alarms whose keys are in the given list
 // stay active.
-func (n *Node) ClearAlarms(kind string, keep []string) { n.env.alarms.clearOthers(kind, keep) }
+func (n *Node) ClearAlarms(kind string, keep []string) { n.env.Alarms.ClearOthers(kind, keep) }
 
 // Quarantined returns the number of damaged files and directories in the node's quarantine folder. These items stay
 // until an operator deletes them. So, unlike the node's counters, the number survives the restart that corruption
 // causes.
-func (n *Node) Quarantined() (int, error) { return n.env.gens.quarantined() }
+func (n *Node) Quarantined() (int, error) { return n.env.Data.Quarantined() }
 
 // MaxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
-const MaxClockSkew = maxClockSkew
+const MaxClockSkew = health.MaxClockSkew
 
-// ErrDiverged means that this node's state differs from the majority's state. The node must not serve its data.
-var ErrDiverged = errDiverged
+// RoundTrip is the network's round-trip time between two cluster members, as measured by the member From.
+type RoundTrip struct {
+	From, To string // server ids
+	Time     time.Duration
+}
 
-// ErrReplace means that a node has lost data that Raft relies on. It must rejoin the cluster as a new node, with a new
-// id.
-var ErrReplace = errReplace
+// timeoutWarnings returns a warning if this node's timeouts are too short for the longest round trip.
+func (c *Config) timeoutWarnings(trips []RoundTrip) []string {
+	var longest time.Duration
+	for _, trip := range trips {
+		longest = max(longest, trip.Time)
+	}
+	shortest, needed := min(c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout), health.TripsPerTimeout*longest
+	if shortest >= needed {
+		return nil
+	}
+	const step = 500 * time.Millisecond
+	return []string{fmt.Sprintf("a timeout of %v is too short for round trips of %v, so brief delays can cause elections; "+
+		"set heartbeat-timeout and election-timeout to %v and lease-timeout to auto on every node",
+		shortest, longest.Round(time.Millisecond), needed.Truncate(step)+step)}
+}

@@ -10,6 +10,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/disk"
+	"github.com/edri-io/edri/consensus/internal/files"
+	"github.com/edri-io/edri/consensus/internal/reads"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -18,7 +22,7 @@ import (
 // repair is the part of a node that looks for corruption, replaces a damaged state with another node's copy, and writes
 // backups.
 type repair struct {
-	env           shared
+	env           shared.Env
 	level         uint32 // highest feature level that this binary supports
 	scrubRate     int64
 	scrubInterval time.Duration
@@ -27,24 +31,24 @@ type repair struct {
 	resyncing      func() bool // reports whether the state is damaged and not replaced yet
 	flush          func() error
 	await          func(ctx context.Context, linearizable bool, min event.Position) error
-	room           func(self raft.ServerID) diskSpace
-	receiveState   func(from raft.ServerID, address string, sources []raft.Server) (*installed, error)
-	replaceDamaged func(received *installed, from string) error
+	room           func(self raft.ServerID) disk.Space
+	receiveState   func(from raft.ServerID, address string, sources []raft.Server) (*files.Installed, error)
+	replaceDamaged func(received *files.Installed, from string) error
 
 	scrub     scrub
 	backingUp atomic.Bool // a backup is being made
 }
 
-func newRepair(s shared, cfg Config, storage *files, reader *reads, members peerFinder, space *disk) *repair {
+func newRepair(s shared.Env, cfg Config, storage *files.Files, reader *reads.Reads, members peerFinder, space *disk.Disk) *repair {
 	return &repair{
 		env: s, members: members,
 		level: cfg.FeatureLevel, scrubRate: cfg.ScrubRate, scrubInterval: cfg.ScrubInterval,
-		resyncing:      storage.resyncing,
-		flush:          storage.flush,
+		resyncing:      storage.Resyncing,
+		flush:          storage.Flush,
 		await:          reader.Await,
-		room:           space.measure,
-		receiveState:   storage.receiveState,
-		replaceDamaged: storage.replaceDamaged,
+		room:           space.Measure,
+		receiveState:   storage.ReceiveState,
+		replaceDamaged: storage.ReplaceDamaged,
 	}
 }
 
@@ -69,8 +73,8 @@ func (rp *repair) markDamaged(err error) error {
 		return err // the disk is intact, but the state differs from other nodes; an operator must investigate
 	}
 	if !inLog {
-		generation := filepath.Dir(rp.env.core.Load().Store().Path())
-		if marked := rp.env.gens.mark(generation, err); marked != nil {
+		generation := filepath.Dir(rp.env.Core.Load().Store().Path())
+		if marked := rp.env.Data.Mark(generation, err); marked != nil {
 			return errors.Join(err, fmt.Errorf("mark damage: %w", marked))
 		}
 	}
@@ -78,7 +82,7 @@ func (rp *repair) markDamaged(err error) error {
 }
 
 // Damaged stops the node because a reader found corrupt data.
-func (rp *repair) Damaged(err error) { rp.env.fail(err) }
+func (rp *repair) Damaged(err error) { rp.env.Fail(err) }
 
 const resyncInterval = time.Second
 
@@ -92,7 +96,7 @@ func (rp *repair) fetchState() error {
 			if err == nil {
 				return nil
 			}
-			if rp.env.hasFailed() || rp.env.lifetime.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, core.ErrUndecodable) {
+			if rp.env.HasFailed() || rp.env.Lifetime.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, core.ErrUndecodable) {
 				return err
 			}
 			failures = append(failures, fmt.Errorf("%s: %w", address, err))
@@ -101,13 +105,13 @@ func (rp *repair) fetchState() error {
 			failures = append(failures, errors.New("no other node is known"))
 		}
 		why := fmt.Sprintf("state or journal was damaged, and no other node gives its own: %v", errors.Join(failures...))
-		rp.env.setWaiting(why)
+		rp.env.SetWaiting(why)
 		if why != told {
-			rp.env.logger.Warn("waiting for a state", "reason", why)
+			rp.env.Logger.Warn("waiting for a state", "reason", why)
 			told = why
 		}
-		if !rp.env.pause(resyncInterval) {
-			return rp.env.lifetime.Err()
+		if !rp.env.Pause(resyncInterval) {
+			return rp.env.Lifetime.Err()
 		}
 	}
 }
@@ -117,20 +121,20 @@ func (rp *repair) fetchStateFrom(address string) error {
 	switch {
 	case err != nil:
 		return err
-	case in.ServerID == string(rp.env.serverID):
-		return errNoImage // the list of addresses may include this node's own address
+	case in.ServerID == string(rp.env.ServerID):
+		return files.ErrNoImage // the list of addresses may include this node's own address
 	case in.Removed:
-		return fmt.Errorf("%w: %s reports the removal of %s", ErrRemoved, in.ServerID, rp.env.serverID)
+		return fmt.Errorf("%w: %s reports the removal of %s", ErrRemoved, in.ServerID, rp.env.ServerID)
 	case in.Feature > rp.level:
 		return core.TooOld(in.Feature, rp.level)
-	case !in.knows(rp.env.serverID):
+	case !in.knows(rp.env.ServerID):
 		return fmt.Errorf("%s does not know this node as a member", in.ServerID)
 	}
-	rp.env.setWaiting("state or journal was damaged; they are fetched from " + in.ServerID)
+	rp.env.SetWaiting("state or journal was damaged; they are fetched from " + in.ServerID)
 	received, err := rp.receiveState(raft.ServerID(in.ServerID), address, rp.sourcesAmong(in))
 	if err != nil {
-		if isLocalDiskFailure(err) {
-			rp.env.fail(err)
+		if files.IsLocalDiskFailure(err) {
+			rp.env.Fail(err)
 		}
 		return err
 	}
@@ -145,7 +149,7 @@ func (rp *repair) sourcesAmong(from Introduction) []raft.Server {
 	}
 	servers := []raft.Server{source(raft.ServerID(from.ServerID))}
 	for _, m := range from.Members {
-		if id := raft.ServerID(m.ServerID); id != rp.env.serverID && id != servers[0].ID {
+		if id := raft.ServerID(m.ServerID); id != rp.env.ServerID && id != servers[0].ID {
 			servers = append(servers, source(id))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/consensus/internal/snapshot"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pace"
@@ -42,17 +43,17 @@ const maxBackupTries = 5
 // transaction open. The earlier segments never change. They are hard-linked into that directory, so that retention
 // cannot delete them during the backup.
 func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) error {
-	if !rp.env.beginTask() {
+	if !rp.env.BeginTask() {
 		return event.Errorf(event.CodeUnavailable, "the node is stopping")
 	}
-	defer rp.env.tasks.Done()
+	defer rp.env.Tasks.Done()
 	if !rp.backingUp.CompareAndSwap(false, true) {
 		return event.Errorf(event.CodeOverloaded, "another backup is being made by this node; wait for it, or use another node")
 	}
 	defer rp.backingUp.Store(false)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer context.AfterFunc(rp.env.lifetime, func() {
+	defer context.AfterFunc(rp.env.Lifetime, func() {
 		cancel(event.Errorf(event.CodeUnavailable, "the node is stopping"))
 	})()
 	err := rp.takeBackup(ctx, r, w)
@@ -78,7 +79,7 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 	if err := s.write(ctx, r, counted); err != nil {
 		return err
 	}
-	rp.env.logger.Info("wrote a backup", "id", s.head.ID, "position", s.head.Last, "index", s.head.Index,
+	rp.env.Logger.Info("wrote a backup", "id", s.head.ID, "position", s.head.Last, "index", s.head.Index,
 		"bytes", counted.n, "took", time.Since(began))
 	return nil
 }
@@ -88,7 +89,7 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 func (rp *repair) flushAndStage(ctx context.Context, r BackupRequest) (*stagedBackup, error) {
 	for try := 1; ; try++ {
 		if err := rp.flush(); err != nil {
-			rp.env.fail(err)
+			rp.env.Fail(err)
 			return nil, err
 		}
 		s, err := rp.stageBackup(ctx, r)
@@ -114,8 +115,8 @@ type stagedBackup struct {
 }
 
 func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBackup, err error) {
-	state := rp.env.core.Load()
-	dir, err := os.MkdirTemp(rp.env.gens.staging(), "backup-")
+	state := rp.env.Core.Load()
+	dir, err := os.MkdirTemp(rp.env.Data.Staging(), "backup-")
 	if err != nil {
 		return nil, rp.moved(state, fmt.Errorf("create staging directory: %w", err))
 	}
@@ -138,19 +139,19 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 		return nil, err
 	}
 	s.head = backup.Head{
-		ID: backup.NewID(), Created: time.Now().UTC(), Node: string(rp.env.serverID), Epoch: pin.Meta.Epoch.String(),
+		ID: backup.NewID(), Created: time.Now().UTC(), Node: string(rp.env.ServerID), Epoch: pin.Meta.Epoch.String(),
 		Index: pin.Meta.Index, Term: pin.Meta.Term, First: pin.Meta.Mark.First, Last: pin.Meta.Mark.Last,
 	}
 	s.stamp = pin.Meta.Stamp
 	// Abort the copy if a snapshot replaces the state. The copy holds a transaction, which keeps the old state from
 	// closing.
 	p := pace.New(ctx, r.Rate, func() error {
-		if rp.env.core.Load() != state {
+		if rp.env.Core.Load() != state {
 			return errMoved
 		}
 		return nil
 	})
-	if err := s.stage(stateFile, func(w io.Writer) (int64, error) { return pin.State.WriteTo(p.Writer(w)) }); err != nil {
+	if err := s.stage(snapshot.StateFile, func(w io.Writer) (int64, error) { return pin.State.WriteTo(p.Writer(w)) }); err != nil {
 		return nil, err
 	}
 	return s, s.stageSegments(state, pin.Meta.Mark, r, p)
@@ -162,15 +163,15 @@ func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 	need := uint64(pin.State.Size())
 	if mark := pin.Meta.Mark; mark.Segment > 0 {
 		generation := filepath.Dir(state.Store().Path())
-		info, err := os.Stat(filepath.Join(generation, filepath.FromSlash(segmentFile(mark.Segment))))
+		info, err := os.Stat(filepath.Join(generation, filepath.FromSlash(snapshot.SegmentFile(mark.Segment))))
 		if err != nil {
 			return fmt.Errorf("stat segment: %w", err)
 		}
 		need += uint64(info.Size())
 	}
-	if d := rp.room(rp.env.serverID); d.total > 0 && d.free < d.reserve+need {
-		e := event.Errorf(event.CodeQuotaExceeded, "a backup needs %d bytes of temporary space, but the node's disk has %d free, %d of them in reserve; free some space, or use another node", need, d.free, d.reserve)
-		e.Size, e.Max = int64(need), int64(d.free)
+	if d := rp.room(rp.env.ServerID); d.Total > 0 && d.Free < d.Reserve+need {
+		e := event.Errorf(event.CodeQuotaExceeded, "a backup needs %d bytes of temporary space, but the node's disk has %d free, %d of them in reserve; free some space, or use another node", need, d.Free, d.Reserve)
+		e.Size, e.Max = int64(need), int64(d.Free)
 		return e
 	}
 	return nil
@@ -223,7 +224,7 @@ func (s *stagedBackup) stageSegments(state *core.State, mark log.Mark, r BackupR
 }
 
 func (s *stagedBackup) stageSegment(state *core.State, info log.SegmentInfo, p *pace.Pace) error {
-	name := segmentFile(info.First)
+	name := snapshot.SegmentFile(info.First)
 	if !info.Sealed {
 		return s.stage(name, func(w io.Writer) (int64, error) { return state.Journal().CopySegment(info.First, p.Writer(w)) })
 	}
@@ -232,12 +233,6 @@ func (s *stagedBackup) stageSegment(state *core.State, info log.SegmentInfo, p *
 		return fmt.Errorf("link %s: %w", name, err)
 	}
 	return nil
-}
-
-// segmentFile returns the path of the journal segment that begins at the given position. The path is relative to the
-// directory with the state file.
-func segmentFile(first event.Position) string {
-	return fmt.Sprintf("%s/%020d.seg", journalDir, uint64(first))
 }
 
 func (s *stagedBackup) path(name string) string { return filepath.Join(s.dir, filepath.Base(name)) }
@@ -258,7 +253,7 @@ func (s *stagedBackup) stage(name string, write func(io.Writer) (int64, error)) 
 
 // moved returns errMoved if err was caused by a replaced state or a deleted segment. Otherwise it returns err.
 func (rp *repair) moved(state *core.State, err error) error {
-	if rp.env.core.Load() != state || errors.Is(err, fs.ErrNotExist) || event.CodeOf(err) == event.CodeNotFound {
+	if rp.env.Core.Load() != state || errors.Is(err, fs.ErrNotExist) || event.CodeOf(err) == event.CodeNotFound {
 		return errMoved
 	}
 	return err
@@ -270,11 +265,11 @@ func (s *stagedBackup) check(ctx context.Context) error {
 		if entry.In != "" {
 			continue
 		}
-		if _, err := log.CheckSegmentFile(ctx, s.path(segmentFile(entry.First))); err != nil {
+		if _, err := log.CheckSegmentFile(ctx, s.path(snapshot.SegmentFile(entry.First))); err != nil {
 			return err
 		}
 	}
-	return store.CheckFile(ctx, s.path(stateFile))
+	return store.CheckFile(ctx, s.path(snapshot.StateFile))
 }
 
 // remove deletes the backup's temporary files. If it fails, the node's next start deletes them.
@@ -287,14 +282,14 @@ func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) 
 		return err
 	}
 	p := pace.New(ctx, r.Rate, nil)
-	if err := s.read(stateFile, p, b.State); err != nil {
+	if err := s.read(snapshot.StateFile, p, b.State); err != nil {
 		return err
 	}
 	for _, entry := range s.segments {
 		if entry.In != "" {
 			err = b.Segment(entry, nil)
 		} else {
-			err = s.read(segmentFile(entry.First), p, func(r io.Reader) error { return b.Segment(entry, r) })
+			err = s.read(snapshot.SegmentFile(entry.First), p, func(r io.Reader) error { return b.Segment(entry, r) })
 		}
 		if err != nil {
 			return err

@@ -51,22 +51,22 @@ func (s *scrub) status() Scrub {
 // scrubLoop checks the node's files for corruption once every Config.ScrubInterval. If a check takes longer, the next
 // check begins right after it.
 func (rp *repair) scrubLoop() {
-	defer rp.env.tasks.Done()
-	state := rp.env.core.Load()
-	if err := rp.handleScrubError(state, state.Journal().CheckRest(rp.env.lifetime)); err != nil && rp.env.lifetime.Err() == nil {
-		rp.env.logger.Warn("old segments were not checked", "error", err)
+	defer rp.env.Tasks.Done()
+	state := rp.env.Core.Load()
+	if err := rp.handleScrubError(state, state.Journal().CheckRest(rp.env.Lifetime)); err != nil && rp.env.Lifetime.Err() == nil {
+		rp.env.Logger.Warn("old segments were not checked", "error", err)
 	}
 	timer := time.NewTimer(min(scrubDelay, rp.scrubInterval))
 	defer timer.Stop()
 	for {
 		select {
 		case <-timer.C:
-		case <-rp.env.closing:
+		case <-rp.env.Closing:
 			return
 		}
 		began := time.Now()
-		err := rp.scrubRound(rp.env.lifetime)
-		if rp.env.lifetime.Err() == nil {
+		err := rp.scrubRound(rp.env.Lifetime)
+		if rp.env.Lifetime.Err() == nil {
 			rp.scrubbed(began, err)
 		}
 		timer.Reset(max(0, rp.scrubInterval-time.Since(began)))
@@ -76,18 +76,18 @@ func (rp *repair) scrubLoop() {
 // scrubbed logs the result of one check of all files for corruption, and counts the check if it was complete.
 func (rp *repair) scrubbed(began time.Time, err error) {
 	if err != nil {
-		rp.env.logger.Warn("scrub did not read all", "error", err)
+		rp.env.Logger.Warn("scrub did not read all", "error", err)
 		return
 	}
 	rp.scrub.rounds.Add(1)
 	rp.scrub.complete.Store(time.Now().UnixNano())
-	rp.env.logger.Info("scrub has read all", "took", time.Since(began), "bytes_total", rp.scrub.bytes.Load())
+	rp.env.Logger.Info("scrub has read all", "took", time.Since(began), "bytes_total", rp.scrub.bytes.Load())
 }
 
 // scrubRound checks all completed journal segments and the state file for corruption. Corruption stops the node at
 // once. The returned error names the files that could not be read.
 func (rp *repair) scrubRound(ctx context.Context) error {
-	state := rp.env.core.Load()
+	state := rp.env.Core.Load()
 	var errs []error
 	for _, s := range state.Journal().Segments() {
 		if s.Sealed && ctx.Err() == nil {
@@ -110,7 +110,7 @@ func (rp *repair) scrubState(ctx context.Context, state *core.State) error {
 
 // scrubPace returns a rate limiter for reading a state's files, which also counts the bytes read.
 func (rp *repair) scrubPace(state *core.State, rate int64) store.Pace {
-	p := rp.env.pace(state, func() int64 { return rate })
+	p := rp.env.Pace(state, func() int64 { return rate })
 	return func(ctx context.Context, bytes int) error {
 		rp.scrub.bytes.Add(uint64(bytes))
 		return p(ctx, bytes)
@@ -122,11 +122,11 @@ func (rp *repair) handleScrubError(state *core.State, err error) error {
 	switch {
 	case err == nil, event.CodeOf(err) == event.CodeNotFound:
 		return nil // the file is intact, or retention has deleted it
-	case rp.env.core.Load() != state:
+	case rp.env.Core.Load() != state:
 		return fmt.Errorf("the state was replaced: %w", err)
 	case errors.Is(err, store.ErrCorrupt):
 		rp.scrub.damage.Add(1)
-		rp.env.fail(fmt.Errorf("scrub: %w", err))
+		rp.env.Fail(fmt.Errorf("scrub: %w", err))
 	}
 	return err
 }

@@ -5,8 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/proposer"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -14,13 +15,13 @@ import (
 // writes is the part of a node that accepts commits. It checks them, and adds data such as the caller's identity (the
 // seal). It then passes them to the leader to be proposed, and waits for their results.
 type writes struct {
-	env      shared
+	env      shared.Env
 	machines *core.Mux
 	limits   event.Limits
 	level    uint32 // highest feature level that this binary supports
-	peers    requester
+	peers    peercall.Requester
 	waiters  *waiters
-	proposer *proposer // set before other goroutines can see the Raft instance
+	proposer *proposer.Proposer // set before other goroutines can see the Raft instance
 	// catchUp waits until this node has applied every commit that was acknowledged before the call.
 	catchUp func(context.Context) error
 	// whenApplied calls its argument once this node has applied all entries committed so far; see Node.WhenApplied.
@@ -32,38 +33,33 @@ type writes struct {
 	lastStamp atomic.Int64
 }
 
-func newWrites(s shared, cfg Config, peers requester) *writes {
+func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
 	w := &writes{env: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
 	w.waiters.sendAgain = w.sendAgain
 	return w
 }
 
-// requester has the method of Network that sends a request to another node.
-type requester interface {
-	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
-}
-
 // begin creates the proposer, which batches commits into Raft entries. Call begin before other goroutines can see the
 // Raft instance.
-func (w *writes) begin(own applier) {
-	w.proposer = newProposer(own, w.env.raftStopped, w.env.distances, w.stamp)
+func (w *writes) begin(own proposer.Applier) {
+	w.proposer = proposer.New(own, w.env.RaftStopped, w.env.Distances, w.stamp)
 }
 
 // refuseStoring makes commits that store data fail with the given error. Pass nil to allow these commits again.
 func (w *writes) refuseStoring(why *event.Error) { w.noSpace.Store(why) }
 
 // proposeIn allows this node to propose Raft entries in the given term. A term of 0 stops all proposals.
-func (w *writes) proposeIn(term uint64) { w.proposer.setTerm(term) }
+func (w *writes) proposeIn(term uint64) { w.proposer.SetTerm(term) }
 
 // submitInternal executes an internal commit, which clients are not allowed to send.
 func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error)) {
-	sub := w.waiters.add(1, time.Now().Add(answerPatience), func(_ int, result []byte, err *event.Error) { done(result, err) })
+	sub := w.waiters.add(1, time.Now().Add(peercall.AnswerPatience), func(_ int, result []byte, err *event.Error) { done(result, err) })
 	if sub == nil {
 		done(nil, event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		return
 	}
-	w.route(sub, []queued{{commit: build(sub.first), from: sub, own: true}})
+	w.route(sub, []proposer.Queued{{Commit: build(sub.first), From: sub, Own: true}})
 }
 
 // execute submits an internal commit or an operator's commit, waits for its result, and returns its error. If ctx ends
@@ -71,7 +67,7 @@ func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(resu
 func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) error {
 	answer := make(chan error, 1)
 	asked := func(waiter uint64) []byte {
-		return core.AskedBy(askerOf(ctx), build(waiter), w.env.core.Load().FeatureLevel())
+		return core.AskedBy(askerOf(ctx), build(waiter), w.env.Core.Load().FeatureLevel())
 	}
 	w.submitInternal(asked, func(result []byte, refused *event.Error) {
 		if refused != nil {
@@ -96,8 +92,8 @@ func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) 
 // stamp returns the header of the next entry. All nodes take the entry's time from this header. The leader uses the
 // cluster's time, not its own clock. The stamp never decreases, even if the clocks go back.
 func (w *writes) stamp() core.EntryHeader {
-	meta := w.env.core.Load().Meta()
-	now := w.env.clocks.now()
+	meta := w.env.Core.Load().Meta()
+	now := w.env.Clocks.Now()
 	for {
 		last := w.lastStamp.Load()
 		stamp := max(last, meta.Stamp, now)

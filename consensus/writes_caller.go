@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -49,7 +50,7 @@ type permit struct {
 // permitOf returns a permit, which checks a caller's commits for missing permissions and invalid events. Close the
 // permit after use.
 func (w *writes) permitOf(caller Caller) permit {
-	meta := w.env.core.Load().Meta()
+	meta := w.env.Core.Load().Meta()
 	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
 	if rules, ok := w.machines.EventRules(); ok {
 		p.seal.Editions[core.Types], p.fits = rules.Edition, rules.Check
@@ -62,7 +63,7 @@ func (w *writes) permitOf(caller Caller) permit {
 		}
 	}
 	if p.grants != nil || p.fits != nil {
-		p.view = w.env.core.View()
+		p.view = w.env.Core.View()
 	}
 	return p
 }
@@ -166,7 +167,7 @@ func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	if code := event.CodeOf(err); p.caughtUp || code != event.CodeNotFound && code != event.CodeDenied && !p.behind {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(w.env.lifetime, answerPatience)
+	ctx, cancel := context.WithTimeout(w.env.Lifetime, peercall.AnswerPatience)
 	defer cancel()
 	if err := w.catchUp(ctx); err != nil {
 		return err
@@ -197,16 +198,29 @@ type outdated struct {
 // sendAgain retries commits that were not executed because their permission checks had become outdated. It checks them
 // again, and submits them in their original order.
 func (w *writes) sendAgain(list []outdated) {
-	if !w.env.beginTask() {
+	if !w.env.BeginTask() {
 		for _, o := range list {
 			o.done(o.index, nil, event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		}
 		return
 	}
 	go func() {
-		defer w.env.tasks.Done()
+		defer w.env.Tasks.Done()
 		for _, o := range list {
 			w.SubmitAs(o.caller, [][]byte{o.commit}, func(_ int, result []byte, err *event.Error) { o.done(o.index, result, err) })
 		}
 	}()
+}
+
+type askerKey struct{}
+
+// AskedBy returns a context for calls that change the cluster. The events that record these changes name the principal
+// as the caller who made them. An empty principal is anonymous.
+func AskedBy(ctx context.Context, principal string) context.Context {
+	return context.WithValue(ctx, askerKey{}, principal)
+}
+
+func askerOf(ctx context.Context) string {
+	principal, _ := ctx.Value(askerKey{}).(string)
+	return principal
 }

@@ -4,23 +4,24 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/event"
 )
 
 // withAdmission lets the state machines refuse commits before the leader proposes them, and returns the remaining
 // commits. It decodes only commits with an operation that needs such a check; see core.Mux.Admit.
-func (w *writes) withAdmission(items []queued) []queued {
-	if !slices.ContainsFunc(items, func(q queued) bool { return q.held }) {
+func (w *writes) withAdmission(items []proposer.Queued) []proposer.Queued {
+	if !slices.ContainsFunc(items, func(q proposer.Queued) bool { return q.Held }) {
 		return items
 	}
 	var refusal *event.Error
-	if w.env.core.Load().Paused() {
+	if w.env.Core.Load().Paused() {
 		refusal = errPaused
 	}
-	admitted := make([]queued, 0, len(items))
+	admitted := make([]proposer.Queued, 0, len(items))
 	for _, q := range items {
-		if q.held {
-			if err := w.machines.Admit(q.commit, refusal); err != nil {
+		if q.Held {
+			if err := w.machines.Admit(q.Commit, refusal); err != nil {
 				w.refuseAdmission(q, err)
 				continue
 			}
@@ -37,15 +38,15 @@ func (w *writes) withAdmission(items []queued) []queued {
 //
 // If the commit then passes, the caller must retry. Proposing the commit that late would put it behind later commits of
 // the same client session.
-func (w *writes) refuseAdmission(q queued, err *event.Error) {
+func (w *writes) refuseAdmission(q proposer.Queued, err *event.Error) {
 	if !lacksResponder(err) {
-		q.from.refused(q.index, err)
+		q.From.Refused(q.Index, err)
 		return
 	}
-	commit := slices.Clone(q.commit)
+	commit := slices.Clone(q.Commit)
 	w.whenApplied(func() {
 		behind := event.Errorf(event.CodeUnavailable, "the leader had not applied the last change of a subscription yet; ask it again")
-		q.from.refused(q.index, cmp.Or(w.machines.Admit(commit, nil), behind))
+		q.From.Refused(q.Index, cmp.Or(w.machines.Admit(commit, nil), behind))
 	})
 }
 
@@ -57,15 +58,15 @@ func lacksResponder(err *event.Error) bool {
 // withSpace refuses commits that store data if disk space is low, and returns the remaining commits. Internal commits
 // always pass, and so do commits that only end or delete things. If there is enough space, the check costs one atomic
 // load.
-func (w *writes) withSpace(items []queued) []queued {
+func (w *writes) withSpace(items []proposer.Queued) []proposer.Queued {
 	refusal := w.noSpace.Load()
 	if refusal == nil {
 		return items
 	}
-	admitted := make([]queued, 0, len(items))
+	admitted := make([]proposer.Queued, 0, len(items))
 	for _, q := range items {
-		if !q.own && w.machines.Stores(q.commit) {
-			q.from.refused(q.index, refusal)
+		if !q.Own && w.machines.Stores(q.Commit) {
+			q.From.Refused(q.Index, refusal)
 		} else {
 			admitted = append(admitted, q)
 		}
@@ -76,15 +77,15 @@ func (w *writes) withSpace(items []queued) []queued {
 // withinLevel refuses the commits that need a higher feature level than the cluster has, and returns the rest. The node
 // that received the commits does this check, because the leader's binary may be too old to know them. Usually the
 // cluster has this binary's level, and the check costs one comparison.
-func (w *writes) withinLevel(items []queued) []queued {
-	level := w.env.core.Load().FeatureLevel()
+func (w *writes) withinLevel(items []proposer.Queued) []proposer.Queued {
+	level := w.env.Core.Load().FeatureLevel()
 	if level >= w.level {
 		return items
 	}
-	admitted := make([]queued, 0, len(items))
+	admitted := make([]proposer.Queued, 0, len(items))
 	for _, q := range items {
-		if needed := w.machines.NeededLevel(q.commit); needed > level {
-			q.from.refused(q.index, w.levelTooLow(needed, level))
+		if needed := w.machines.NeededLevel(q.Commit); needed > level {
+			q.From.Refused(q.Index, w.levelTooLow(needed, level))
 		} else {
 			admitted = append(admitted, q)
 		}

@@ -6,6 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/proposer"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -18,47 +21,47 @@ import (
 // If no reply comes, the commits may or may not be in the log. Commits with a session are safe to retry, so they get
 // outcome_unknown at once. The other commits wait until the next leader's first entry decides their outcome (see
 // waiters).
-func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items []queued) *event.Error {
-	bound := w.env.core.Load().FeatureLevel() >= feature.BoundCommits
+func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items []proposer.Queued) *event.Error {
+	bound := w.env.Core.Load().FeatureLevel() >= feature.BoundCommits
 	if !s.handTo(term, bound, items) {
-		return errNotReadyToLead()
+		return shared.ErrNotReadyToLead()
 	}
-	kind, payload := kindCommits, []byte(nil)
+	kind, payload := peercall.KindCommits, []byte(nil)
 	if bound {
-		kind, payload = kindBoundCommits, binary.AppendUvarint(nil, term)
+		kind, payload = peercall.KindBoundCommits, binary.AppendUvarint(nil, term)
 	}
-	w.peers.Go(leader, kind, appendCommits(payload, items), func(reply []byte, err error) {
+	w.peers.Go(leader, kind, proposer.AppendCommits(payload, items), func(reply []byte, err error) {
 		w.forwarded(items, reply, err)
 	})
 	return nil
 }
 
 // forwarded handles the leader's reply to forwarded commits, and passes any refusals to the callers.
-func (w *writes) forwarded(items []queued, reply []byte, err error) {
+func (w *writes) forwarded(items []proposer.Queued, reply []byte, err error) {
 	if errors.Is(err, transport.ErrNotSent) {
-		refuseAll(items, event.Errorf(event.CodeUnavailable, "the leader cannot be reached: %v", err))
+		proposer.RefuseAll(items, event.Errorf(event.CodeUnavailable, "the leader cannot be reached: %v", err))
 		return
 	}
 	if err != nil {
 		giveUp(items)
 		return
 	}
-	refusals, err := parseRefusals(reply, len(items))
+	refusals, err := proposer.ParseRefusals(reply, len(items))
 	if err != nil {
-		w.env.logger.Error("leader's answer to forwarded commits cannot be read", "error", err)
+		w.env.Logger.Error("leader's answer to forwarded commits cannot be read", "error", err)
 		return
 	}
 	for _, r := range refusals {
-		items[r.index].from.refused(items[r.index].index, w.env.nameLeader(r.err))
+		items[r.Index].From.Refused(items[r.Index].Index, w.env.NameLeader(r.Err))
 	}
 }
 
 // giveUp stops waiting for the commits that are safe to retry. Their callers get the error outcome_unknown, unless they
 // already have an answer.
-func giveUp(items []queued) {
+func giveUp(items []proposer.Queued) {
 	for _, q := range items {
-		if q.repeatable {
-			q.from.refused(q.index, errOutcomeUnknown(true))
+		if q.Repeatable {
+			q.From.Refused(q.Index, proposer.ErrOutcomeUnknown(true))
 		}
 	}
 }
@@ -66,36 +69,36 @@ func giveUp(items []queued) {
 // serve proposes the commits that another node forwarded. It proposes them only in the given Raft term. A term of 0
 // allows any term.
 func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
-	commits, err := parseCommits(payload)
+	commits, err := proposer.ParseCommits(payload)
 	if err != nil {
-		reply(errorReply(event.Errorf(event.CodeInvalid, "%v", err)))
+		reply(peercall.ErrorReply(event.Errorf(event.CodeInvalid, "%v", err)))
 		return
 	}
-	frame := newForwarded(len(commits), reply)
-	items := make([]queued, len(commits))
+	frame := proposer.NewForwarded(len(commits), reply)
+	items := make([]proposer.Queued, len(commits))
 	for i, c := range commits {
 		// The sender has checked the commit, but may run another version. Check again, because a commit that the nodes
 		// cannot decode must not get into the log.
 		info, err := w.machines.CheckSealed(c)
 		if err != nil {
-			reply(errorReply(event.Errorf(event.CodeInvalid, "forwarded commit %d: %v", i, err)))
+			reply(peercall.ErrorReply(event.Errorf(event.CodeInvalid, "forwarded commit %d: %v", i, err)))
 			return
 		}
-		items[i] = queued{commit: c, from: frame, index: i, held: info.Held, repeatable: info.Session != 0}
+		items[i] = proposer.Queued{Commit: c, From: frame, Index: i, Held: info.Held, Repeatable: info.Session != 0}
 	}
 	if len(items) == 0 {
-		reply([]byte{replyOK})
+		reply([]byte{peercall.ReplyOK})
 		return
 	}
 	refusal := w.admit()
 	switch {
 	case refusal != nil:
-	case w.env.leads():
+	case w.env.Leads():
 		items, refusal = w.enqueue(items, term)
 	default:
 		refusal = event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
 	if refusal != nil {
-		refuseAll(items, w.env.nameLeader(refusal))
+		proposer.RefuseAll(items, w.env.NameLeader(refusal))
 	}
 }

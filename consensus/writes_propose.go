@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -18,10 +20,10 @@ func (w *writes) Propose(ctx context.Context, op uint32, body []byte) error {
 
 // Waiting returns how many commits the leader has queued or in flight. It returns 0 on a node that does not lead.
 func (w *writes) Waiting() int {
-	if w.env.raft.Load() == nil {
+	if w.env.Raft.Load() == nil {
 		return 0
 	}
-	return w.proposer.waiting()
+	return w.proposer.Waiting()
 }
 
 // maxProposedBytes limits the size of an operation passed to Enqueue, so that state machines cannot make larger Raft
@@ -39,12 +41,12 @@ func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 		done(event.TooLarge("proposed operation in bytes", int64(len(body)), maxProposedBytes))
 		return
 	}
-	w.enqueueIn(w.env.leadsIn(), func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) }, done)
+	w.enqueueIn(w.env.LeadsIn(), func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) }, done)
 }
 
 // enqueueIn is like Enqueue, for any internal commit. The node proposes the commit only in the given term.
 func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done func(*event.Error)) {
-	sub := w.waiters.add(1, time.Now().Add(answerPatience), func(_ int, result []byte, err *event.Error) {
+	sub := w.waiters.add(1, time.Now().Add(peercall.AnswerPatience), func(_ int, result []byte, err *event.Error) {
 		if err == nil {
 			err = failureOf(result)
 		}
@@ -54,11 +56,11 @@ func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done f
 		done(event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		return
 	}
-	if term == 0 || term != w.env.leadsIn() {
-		sub.refused(0, event.Errorf(event.CodeNotLeader, "this node does not lead"))
+	if term == 0 || term != w.env.LeadsIn() {
+		sub.Refused(0, event.Errorf(event.CodeNotLeader, "this node does not lead"))
 		return
 	}
-	items := []queued{{commit: build(sub.first), from: sub, own: true}}
+	items := []proposer.Queued{{Commit: build(sub.first), From: sub, Own: true}}
 	if items = w.withinLevel(items); len(items) == 0 {
 		return
 	}
@@ -67,7 +69,7 @@ func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done f
 		items, err = w.propose(sub, items, term)
 	}
 	if err != nil {
-		refuseAll(items, err)
+		proposer.RefuseAll(items, err)
 	}
 }
 

@@ -3,13 +3,12 @@ package consensus
 import (
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/peercall"
+	"github.com/edri-io/edri/consensus/internal/proposer"
+	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/spans"
 )
-
-// answerPatience is how long a commit waits for its result before its caller gets outcome_unknown. It is well above the
-// time of an election (about one second) or the time to install a snapshot.
-const answerPatience = 10 * time.Second
 
 // Submit executes commits in the given order. Each commit is an encoded edri.v1.Commit, as a client sent it. This node
 // checks the commits and passes them to the leader, which may be another node.
@@ -28,10 +27,10 @@ func (w *writes) Submit(commits [][]byte, done Done) { w.SubmitAs(Caller{}, comm
 // retry it with the same sequence number.
 func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	if spans.On() {
-		done = inSpans(w.env.lifetime, commits, done)
+		done = inSpans(w.env.Lifetime, commits, done)
 	}
 	sub := w.waiters.enter(&submission{
-		deadline: time.Now().Add(answerPatience), done: done, caller: caller, commits: commits,
+		deadline: time.Now().Add(peercall.AnswerPatience), done: done, caller: caller, commits: commits,
 	}, len(commits))
 	if sub == nil {
 		for i := range commits {
@@ -44,7 +43,7 @@ func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 
 // seal checks a caller's commits, and refuses the commits that may not be executed. It returns the other commits. To
 // each of them it adds the data that the nodes need to apply it, such as the caller's identity.
-func (w *writes) seal(sub *submission, commits [][]byte) []queued {
+func (w *writes) seal(sub *submission, commits [][]byte) []proposer.Queued {
 	permit := w.permitOf(sub.caller)
 	defer permit.close()
 	size := 0
@@ -52,19 +51,19 @@ func (w *writes) seal(sub *submission, commits [][]byte) []queued {
 		size += len(c)
 	}
 	sealed := make([]byte, 0, size+len(commits)*sealRoom)
-	items := make([]queued, 0, len(commits))
+	items := make([]proposer.Queued, 0, len(commits))
 	for i, c := range commits {
 		info, err := w.machines.CheckCommit(c, w.limits)
 		if err == nil {
 			err = w.permit(&permit, sub.caller, c)
 		}
 		if err != nil {
-			sub.refused(i, event.AsError(err))
+			sub.Refused(i, event.AsError(err))
 			continue
 		}
 		start := len(sealed)
 		sealed = permit.appendTo(sealed, c, info, sub.first+uint64(i))
-		items = append(items, queued{commit: sealed[start:len(sealed):len(sealed)], from: sub, index: i, held: info.Held, repeatable: info.Session != 0})
+		items = append(items, proposer.Queued{Commit: sealed[start:len(sealed):len(sealed)], From: sub, Index: i, Held: info.Held, Repeatable: info.Session != 0})
 	}
 	return items
 }
@@ -75,7 +74,7 @@ const sealRoom = 48
 
 // route passes checked commits to the leader, which may be this node. If that fails, it reports the error to the
 // commits' sender.
-func (w *writes) route(s *submission, items []queued) {
+func (w *writes) route(s *submission, items []proposer.Queued) {
 	if items = w.withinLevel(items); len(items) == 0 {
 		return
 	}
@@ -84,25 +83,25 @@ func (w *writes) route(s *submission, items []queued) {
 		items, err = w.passToLeader(s, items)
 	}
 	if err != nil {
-		refuseAll(items, w.env.nameLeader(err))
+		proposer.RefuseAll(items, w.env.NameLeader(err))
 	}
 }
 
 // passToLeader passes commits to the leader. On an error, it also returns the commits that the caller must refuse.
-func (w *writes) passToLeader(s *submission, items []queued) ([]queued, *event.Error) {
-	r := w.env.raft.Load()
+func (w *writes) passToLeader(s *submission, items []proposer.Queued) ([]proposer.Queued, *event.Error) {
+	r := w.env.Raft.Load()
 	if r == nil {
 		return items, event.Errorf(event.CodeUnavailable, "the node is starting")
 	}
-	if term := w.env.leadsIn(); term != 0 {
+	if term := w.env.LeadsIn(); term != 0 {
 		return w.propose(s, items, term)
 	}
 	term := r.CurrentTerm() // a leader of a different term refuses the commits
 	switch _, leader := r.LeaderWithID(); leader {
 	case "":
 		return items, event.Errorf(event.CodeUnavailable, "no leader is known")
-	case w.env.serverID:
-		return items, errNotReadyToLead()
+	case w.env.ServerID:
+		return items, shared.ErrNotReadyToLead()
 	default:
 		return items, w.forward(leader, term, s, items)
 	}
@@ -110,9 +109,9 @@ func (w *writes) passToLeader(s *submission, items []queued) ([]queued, *event.E
 
 // propose queues commits that were submitted on this node, which must be the leader. On an error, it also returns the
 // commits that the caller must refuse.
-func (w *writes) propose(s *submission, items []queued, term uint64) ([]queued, *event.Error) {
+func (w *writes) propose(s *submission, items []proposer.Queued, term uint64) ([]proposer.Queued, *event.Error) {
 	if !s.handTo(term, true, items) {
-		return items, errNotReadyToLead()
+		return items, shared.ErrNotReadyToLead()
 	}
 	return w.enqueue(items, term)
 }
@@ -120,14 +119,14 @@ func (w *writes) propose(s *submission, items []queued, term uint64) ([]queued, 
 // enqueue checks the disk space, and lets the state machines refuse commits. It queues the accepted commits for the
 // given term (0 means any term). This node must be the leader. On an error, it also returns the commits that the caller
 // must refuse.
-func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
+func (w *writes) enqueue(items []proposer.Queued, term uint64) ([]proposer.Queued, *event.Error) {
 	if items = w.withSpace(items); len(items) == 0 {
 		return nil, nil
 	}
 	if items = w.withAdmission(items); len(items) == 0 {
 		return nil, nil
 	}
-	return items, w.proposer.enqueue(items, term)
+	return items, w.proposer.Enqueue(items, term)
 }
 
 // A node refuses new commits while more than maxUnflushedBytes wait for its disk. It keeps applying committed entries,
@@ -135,12 +134,8 @@ func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 const maxUnflushedBytes = 128 << 20
 
 func (w *writes) admit() *event.Error {
-	if dirty := w.env.core.Load().DirtyBytes(); dirty > maxUnflushedBytes {
+	if dirty := w.env.Core.Load().DirtyBytes(); dirty > maxUnflushedBytes {
 		return event.Errorf(event.CodeOverloaded, "%d bytes wait to be written to the disk, and the limit is %d; try again later", dirty, maxUnflushedBytes)
 	}
 	return nil
-}
-
-func errNotReadyToLead() *event.Error {
-	return event.Errorf(event.CodeUnavailable, "the leader is not ready to propose; ask it again")
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -43,13 +44,13 @@ const (
 	owesRepeatable // like owesAnswer, but the commit has a client session, so its sender can safely retry it
 )
 
-var _ origin = (*submission)(nil)
+var _ proposer.Origin = (*submission)(nil)
 
-// settled implements origin. It does nothing, because the result arrives when this node applies the commit.
-func (s *submission) settled(int) {}
+// Settled implements origin. It does nothing, because the result arrives when this node applies the commit.
+func (s *submission) Settled(int) {}
 
-// refused implements origin.
-func (s *submission) refused(i int, err *event.Error) { s.waiters.refuse(s, i, err) }
+// Refused implements origin.
+func (s *submission) Refused(i int, err *event.Error) { s.waiters.refuse(s, i, err) }
 
 // waiters holds the commits that were submitted on this node and whose callers still wait for a result.
 //
@@ -106,7 +107,7 @@ func (w *waiters) enter(s *submission, n int) *submission {
 
 // handTo records that commits are about to be passed to the leader of a term. The flag is true if the leader will
 // propose them only in that term. handTo returns false if this node has already seen a later term.
-func (s *submission) handTo(term uint64, bound bool, items []queued) bool {
+func (s *submission) handTo(term uint64, bound bool, items []proposer.Queued) bool {
 	w := s.waiters
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -115,8 +116,8 @@ func (s *submission) handTo(term uint64, bound bool, items []queued) bool {
 	}
 	s.term, s.bound, s.skipped = term, bound, w.skipped
 	for _, q := range items {
-		if q.repeatable && s.open[q.index] == owesAnswer {
-			s.open[q.index] = owesRepeatable
+		if q.Repeatable && s.open[q.Index] == owesAnswer {
+			s.open[q.Index] = owesRepeatable
 		}
 	}
 	return true
@@ -149,9 +150,9 @@ func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	return s, i, true
 }
 
-// resolve passes the outcomes of applied entries to the callers that wait on this node. Pass the Raft term of the last
+// Resolve passes the outcomes of applied entries to the callers that wait on this node. Pass the Raft term of the last
 // command in these entries, or 0 if they had no command.
-func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
+func (w *waiters) Resolve(outcomes []core.Outcome, term uint64) {
 	var answers []answer
 	var again []outdated
 	w.mu.Lock()
@@ -217,14 +218,14 @@ func (s *submission) lost(i int) *event.Error {
 	case s.bound && whole:
 		return event.Errorf(event.CodeUnavailable, "the leader was lost before it had stored the commit, which was not executed; send it again")
 	case owed == owesRepeatable || !whole:
-		return errOutcomeUnknown(owed == owesRepeatable)
+		return proposer.ErrOutcomeUnknown(owed == owesRepeatable)
 	}
 	return nil
 }
 
-// skip records that a snapshot was installed. This node never sees the outcomes of the entries that the snapshot
+// Skip records that a snapshot was installed. This node never sees the outcomes of the entries that the snapshot
 // covers.
-func (w *waiters) skip() {
+func (w *waiters) Skip() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.skipped++
@@ -262,7 +263,7 @@ func (w *waiters) giveUp(due func(*submission) bool) {
 		for i, open := range s.open {
 			if open != owesNothing {
 				w.takeLocked(s.first + uint64(i))
-				answers = append(answers, answer{sub: s, index: i, err: errOutcomeUnknown(open == owesRepeatable)})
+				answers = append(answers, answer{sub: s, index: i, err: proposer.ErrOutcomeUnknown(open == owesRepeatable)})
 			}
 		}
 	}
@@ -270,12 +271,4 @@ func (w *waiters) giveUp(due func(*submission) bool) {
 	for _, a := range answers {
 		a.deliver()
 	}
-}
-
-func errOutcomeUnknown(repeatable bool) *event.Error {
-	if repeatable {
-		return event.Errorf(event.CodeOutcomeUnknown, "the commit was proposed, but its outcome is not known; ask again with the same session and sequence")
-	}
-	return event.Errorf(event.CodeOutcomeUnknown, "the commit was proposed, but its outcome is not known: it may have taken effect, or may still do so; "+
-		"events that you send again with the same source and id are stored once")
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -30,13 +31,13 @@ func TestWaitersAreAnsweredOnce(t *testing.T) {
 	var list []told
 	s := w.add(3, time.Now().Add(time.Minute), collect(&list))
 	other := newWaiters().add(1, time.Now(), collect(&list))
-	w.resolve([]core.Outcome{
+	w.Resolve([]core.Outcome{
 		{Waiter: other.first, Result: []byte("of another node")},
 		{Waiter: s.first + 1, Result: []byte("one")},
 	}, 1)
-	w.resolve([]core.Outcome{{Waiter: s.first + 1, Result: []byte("again")}}, 1)
-	s.refused(1, event.Errorf(event.CodeNotLeader, "late"))
-	s.refused(0, event.Errorf(event.CodeNotLeader, "refused"))
+	w.Resolve([]core.Outcome{{Waiter: s.first + 1, Result: []byte("again")}}, 1)
+	s.Refused(1, event.Errorf(event.CodeNotLeader, "late"))
+	s.Refused(0, event.Errorf(event.CodeNotLeader, "refused"))
 	w.close()
 	w.expire(time.Now().Add(time.Hour))
 	want := []told{{1, "one", ""}, {0, "", event.CodeNotLeader}, {2, "", event.CodeOutcomeUnknown}}
@@ -90,16 +91,16 @@ func TestALaterTermAnswersWhatItsLeaderCannotHave(t *testing.T) {
 		w := newWaiters()
 		var list []told
 		s := w.add(4, time.Now().Add(time.Minute), collect(&list))
-		if !s.handTo(3, test.bound, []queued{{index: 0}, {index: 1, repeatable: true}, {index: 2}, {index: 3}}) {
+		if !s.handTo(3, test.bound, []proposer.Queued{{Index: 0}, {Index: 1, Repeatable: true}, {Index: 2}, {Index: 3}}) {
 			t.Fatalf("%s: refused", test.name)
 		}
 		later := w.add(1, time.Now().Add(time.Minute), collect(&list))
-		later.handTo(4, true, []queued{{index: 0}})
-		w.resolve([]core.Outcome{{Waiter: s.first + 2, Result: []byte("earlier")}}, 3)
+		later.handTo(4, true, []proposer.Queued{{Index: 0}})
+		w.Resolve([]core.Outcome{{Waiter: s.first + 2, Result: []byte("earlier")}}, 3)
 		if test.skips {
-			w.skip()
+			w.Skip()
 		}
-		w.resolve([]core.Outcome{{Waiter: s.first + 3, Result: []byte("in the same batch")}}, 4)
+		w.Resolve([]core.Outcome{{Waiter: s.first + 3, Result: []byte("in the same batch")}}, 4)
 		got := map[int]event.Code{}
 		for _, answer := range list {
 			got[answer.index] = answer.code

@@ -43,6 +43,12 @@ func inEngine(names string) string {
 	return folder + strings.ReplaceAll(names, " ", " "+folder)
 }
 
+// inConsensus returns the folders of some inner packages of consensus.
+func inConsensus(names string) string {
+	const folder = "consensus/internal/"
+	return folder + strings.ReplaceAll(names, " ", " "+folder)
+}
+
 // layers says which folders of this module the code of a folder may import. A
 // name ending in /... stands for the folder and all below it; the longest
 // matching name decides. Every folder with Go code must match one.
@@ -78,8 +84,21 @@ var layers = map[string]string{
 	"consensus/backup":    "FORMATS store log",
 	"consensus":           "STATE consensus/...",
 
-	"consensus/internal/archiver": "STATE consensus/backup consensus/internal/keeper",
-	"consensus/internal/keeper":   "STATE consensus/backup",
+	// A node's parts, and the packages that serve them. Each imports only from the rows below it.
+	"consensus/internal/leader":     "STATE " + inConsensus("shared proposer succession"),
+	"consensus/internal/packing":    "STATE " + inConsensus("shared disk files snapshot datadir"),
+	"consensus/internal/health":     "STATE " + inConsensus("shared peercall datadir disk files archiver"),
+	"consensus/internal/reads":      "STATE " + inConsensus("shared peercall"),
+	"consensus/internal/files":      "STATE consensus/transport consensus/raftlog " + inConsensus("shared datadir snapshot proposer"),
+	"consensus/internal/succession": "STATE " + inConsensus("shared peercall"),
+	"consensus/internal/proposer":   "STATE " + inConsensus("shared peercall"),
+	"consensus/internal/disk":       "STATE " + inConsensus("shared"),
+	"consensus/internal/shared":     "STATE consensus/transport " + inConsensus("datadir"),
+	"consensus/internal/snapshot":   "STATE consensus/transport",
+	"consensus/internal/datadir":    "STATE",
+	"consensus/internal/peercall":   "STATE",
+	"consensus/internal/archiver":   "STATE consensus/backup consensus/internal/keeper",
+	"consensus/internal/keeper":     "STATE consensus/backup",
 
 	// The state machines.
 	"access":           "FORMATS store core",
@@ -203,7 +222,7 @@ var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "
 // library aside. Other modules are open to every folder.
 var external = map[string][]string{
 	"go.etcd.io/bbolt":                       {"store", "log", "consensus", "consensus/raftlog"},
-	"github.com/hashicorp/raft":              {"consensus", "consensus/raftlog", "consensus/transport"},
+	"github.com/hashicorp/raft":              folders("consensus consensus/raftlog consensus/transport " + inConsensus("datadir disk files health leader packing peercall proposer reads shared succession")),
 	"github.com/hashicorp/raft-wal":          {"consensus/raftlog"},
 	"github.com/hashicorp/raft-boltdb/v2":    {"consensus/raftlog"},
 	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/edriv1/...", "api", "client", "server", "traces", "integration/collector"},

@@ -155,7 +155,7 @@ func TestGuideHasEveryExitCode(t *testing.T) {
 	chapter, err := guide.Find(chapters, "Exit codes")
 	harness.Must(t, err)
 	sources := [][]string{
-		{"../cmd/edri-server/*.go", "../server/*.go", "../consensus/node_config.go"},
+		{"../cmd/edri-server/*.go", "../server/*.go", "../consensus/node_exit.go"},
 		{"../cmd/edri/exit.go"},
 	}
 	if len(chapter.Tables) != len(sources) {

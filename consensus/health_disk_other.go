@@ -1,6 +1,0 @@
-//go:build !linux && !darwin
-
-package consensus
-
-// diskOf cannot measure disks on this platform. It reports the space as unknown, which never blocks writes.
-func diskOf(string) (free, total uint64, err error) { return 0, 0, nil }

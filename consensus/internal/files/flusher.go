@@ -1,0 +1,204 @@
+package files
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/wakeup"
+)
+
+const (
+	FlushInterval = 100 * time.Millisecond
+	// A flush to disk starts early when the unwritten changes exceed flushBytes.
+	flushBytes = 8 << 20
+	// memoryPerLeaf limits the memory that a flush uses. A flush may change one leaf page of the state's B+ tree for
+	// each memoryPerLeaf bytes of the node's memory. A changed page needs about a quarter of that amount (ADR 103).
+	memoryPerLeaf = 64 << 10
+	// A flush of scattered rows rewrites most branch pages of the state's B+ tree, even if the rows are few. So if the
+	// changes touch at least scatteredLeaves leaf pages, the flush waits for more changes. The flush then starts when
+	// the changes touch gatheredLeaves pages, or after gatherTime.
+	scatteredLeaves, gatheredLeaves = 128, 2560
+	gatherTime                      = time.Second
+	// flushIdle is how long the flusher sleeps while no entries are applied. Its only work then is to delete the files
+	// that retention has dropped, once their last reader has finished.
+	flushIdle = time.Second
+	// The node takes a snapshot and truncates the Raft log after snapshotLogBytes of new entries. It keeps the last
+	// trailingLogBytes for followers that were away for a while.
+	SnapshotLogBytes = 64 << 20
+	TrailingLogBytes = 128 << 20
+	compactInterval  = time.Second
+)
+
+// FlushLoop periodically writes the changes from applied Raft entries to the disk. It is the only writer of the state
+// and the journal. It sleeps while no entries are applied.
+func (f *Files) FlushLoop() {
+	defer f.Tasks.Done()
+	ticker := time.NewTicker(f.Config.FlushInterval)
+	defer ticker.Stop()
+	var last time.Time
+	for {
+		due := true
+		select {
+		case <-ticker.C:
+			due = time.Since(last) >= gatherTime || !f.shouldPostponeFlush()
+		case <-f.flushNow:
+		case <-f.Closing:
+			return
+		}
+		work := f.sealAndDelete
+		if due {
+			last, work = time.Now(), f.flushSome
+		}
+		applied := f.Progress.Watch()
+		more, err := work()
+		if err != nil {
+			f.Fail(err)
+			return
+		}
+		if due && !more && f.awaitApplied(applied) {
+			ticker.Reset(f.Config.FlushInterval)
+		}
+	}
+}
+
+// shouldPostponeFlush reports whether the next flush should wait for more changes. Changes that are scattered across
+// the state file are cheaper to write in large batches.
+func (f *Files) shouldPostponeFlush() bool {
+	f.applying.Lock()
+	defer f.applying.Unlock()
+	leaves := f.Core.Load().DirtyLeaves()
+	return scatteredLeaves <= leaves && leaves < gatheredLeaves
+}
+
+// awaitApplied waits until the node applies a Raft entry, but no longer than flushIdle. It reports whether it had to
+// wait.
+func (f *Files) awaitApplied(applied <-chan struct{}) bool {
+	select {
+	case <-applied:
+		return false
+	default:
+	}
+	idle := time.NewTimer(flushIdle)
+	defer idle.Stop()
+	select {
+	case <-applied:
+	case <-idle.C:
+	case <-f.Closing:
+	}
+	return true
+}
+
+// Flush writes and syncs all changes that were applied before the call.
+func (f *Files) Flush() error {
+	_, err := f.flushSome()
+	return err
+}
+
+// flushSome writes the applied changes to the disk. It also does some background work on the journal, such as
+// finalizing (sealing) full files and deleting expired files. It reports whether more work may remain.
+func (f *Files) flushSome() (more bool, err error) {
+	f.flushing.Lock()
+	defer f.flushing.Unlock()
+	f.applying.Lock()
+	core := f.Core.Load()
+	flush := core.Freeze()
+	f.applying.Unlock()
+	wakeup.Send(f.flushBegan)
+	if flush == nil {
+		return f.sealAndDeleteLocked()
+	}
+	if err := flush.Run(); err != nil {
+		return false, err
+	}
+	return true, core.RemoveRetained()
+}
+
+// sealAndDelete finalizes (seals) full journal files and deletes expired files, without a flush. Erasures and the
+// archive wait for that work, so it must continue while a flush is postponed.
+func (f *Files) sealAndDelete() (more bool, err error) {
+	f.flushing.Lock()
+	defer f.flushing.Unlock()
+	return f.sealAndDeleteLocked()
+}
+
+func (f *Files) sealAndDeleteLocked() (more bool, err error) {
+	core := f.Core.Load()
+	more, err = core.SealSome()
+	if err != nil {
+		return false, err
+	}
+	return more, core.RemoveRetained()
+}
+
+// flushSoon asks FlushLoop to write the applied changes to the disk now, instead of at its next tick. It never blocks.
+func (f *Files) flushSoon() {
+	wakeup.Send(f.flushNow)
+}
+
+// flushIsFull reports whether a larger flush would take too much of the node's memory.
+func (f *Files) flushIsFull() bool {
+	return int64(f.Core.Load().DirtyLeaves()) > f.Config.MemoryBytes/memoryPerLeaf
+}
+
+// awaitFlushRoom keeps the node from applying more entries while its unflushed changes are at their memory limit.
+//
+// Refusing new writes would not be enough. A follower keeps getting entries even if its disk is slow. The same is true
+// of a node that replays its log.
+func (f *Files) awaitFlushRoom() {
+	for f.flushIsFull() {
+		f.flushSoon()
+		select {
+		case <-f.flushBegan:
+		case <-f.Closing:
+			return
+		}
+	}
+}
+
+// CompactLoop takes a Raft snapshot whenever the log has grown enough. The state file already is the snapshot, so
+// taking a snapshot only truncates the log. edri configures the log's size in bytes, but Raft counts entries, so the
+// size is converted each time.
+func (f *Files) CompactLoop() {
+	defer f.Tasks.Done()
+	ticker := time.NewTicker(compactInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			if err := f.compact(); err != nil {
+				f.Logger.Warn("raft log was not truncated", "error", err)
+			}
+		case <-f.Closing:
+			return
+		}
+	}
+}
+
+func (f *Files) compact() error {
+	r := f.Raft.Load()
+	if r == nil || f.LogHeld() {
+		return nil
+	}
+	if f.Log.BytesSince(f.compacted.Load()) < f.Config.SnapshotLogBytes && !f.Entries.takePostponed() {
+		return nil
+	}
+	return f.Truncate(r, max(f.Log.TrailingCount(f.Config.TrailingLogBytes), MinTrailingLogs))
+}
+
+// Truncate deletes applied entries from the Raft log. It keeps the given number of entries at the end of the log.
+func (f *Files) Truncate(r *raft.Raft, trailing uint64) error {
+	index, _ := f.Progress.Get()
+	if err := f.Reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing }); err != nil {
+		return err
+	}
+	if err := r.Snapshot().Error(); err != nil {
+		return err
+	}
+	f.compacted.Store(index)
+	return nil
+}
+
+// MinTrailingLogs is the minimum number of entries that a truncation keeps. It prevents a gap between the state and the
+// log, because Raft's internal entries do not advance the state's index.
+const MinTrailingLogs = 64
