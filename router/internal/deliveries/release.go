@@ -30,7 +30,7 @@ func (m *Machine) Release(tx *core.Tx, o routerop.Release) ([]byte, error) {
 	}
 	g.Name = bytes.Clone(g.Name) // Copy the name, because it points into a row that is about to change.
 	was := g
-	// First update g.pin, the oldest position that is protected from retention. Its event may be finished by now.
+	// First update g.Pin, the oldest position that is protected from retention. Its event may be finished by now.
 	if err := rows.MovePin(tx, o.Generation, &g); err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *rows.Progress, posi
 }
 
 // announceLost records and reports that a subscription has lost events to retention. The lost range runs from the oldest
-// protected position (g.pin) to the given position.
+// protected position (g.Pin) to the given position.
 func (m *Machine) announceLost(tx *core.Tx, o *routerop.Release, g *rows.Progress, to event.Position, pending []event.Position) error {
 	s, err := rows.OwnSubscription(tx, g.Name)
 	if err != nil {

@@ -95,7 +95,7 @@ func ownCall(tx *core.Tx, first event.Position) (*rows.Call, error) {
 
 // sendWithUniqueID appends a request, and gives it a new event id if its id is taken. That can happen after a retry, or
 // in a second cluster. A new id is safe, because the router does not recognize retries by their event ids (see the type
-// call).
+// rows.Call).
 func (m *Machine) sendWithUniqueID(tx *core.Tx, o routerop.Send) (event.Position, error) {
 	p, duplicate, err := m.sendRequest(tx, o)
 	if !isTaken(duplicate, err) {

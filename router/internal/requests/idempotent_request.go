@@ -12,7 +12,7 @@ import (
 )
 
 // A request may have an idempotency key. The router then keeps the key and the request's outcome for as long as the
-// caller asked (routerop.Once.keep), and at least until one hour after the deadline.
+// caller asked (routerop.Once.Keep), and at least until one hour after the deadline.
 
 // keptUntil returns the time until which the outcome of a request is kept.
 func keptUntil(o *routerop.Send, now, deadline int64) int64 {

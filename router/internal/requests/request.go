@@ -58,7 +58,7 @@ func (m *Machine) sendRequest(tx *core.Tx, o routerop.Send) (position event.Posi
 
 // Respond appends a response to a request. It accepts a response after the deadline in two cases:
 //
-// A request that may be retried (see the type call) accepts its first successful response at any time.
+// A request that may be retried (see rows.Call) accepts its first successful response at any time.
 //
 // Any request that is still stored accepts a late response that is committed with the handler's acknowledgement. The
 // exception is a late error response to a run, because the run's next attempt asks again.

@@ -15,7 +15,7 @@ const (
 	maxGather      = 1000
 )
 
-// Send is a decoded edri.v1.SendRequest. If the sender waits for a response, Send.call is true. Only the leader
+// Send is a decoded edri.v1.SendRequest. If the sender waits for a response, Send.Call is true. Only the leader
 // reads that flag, before it appends the operation to the Raft log.
 type Send struct {
 	Stream  []byte

@@ -40,7 +40,7 @@ type Call struct {
 	Index string
 }
 
-// These values of call.owner say what deletes the rows of a request's attempts: a timer, or the run that sent it.
+// These values of Call.Owner say what deletes the rows of a request's attempts: a timer, or the run that sent it.
 const (
 	OwnerTimer = iota
 	OwnerRun

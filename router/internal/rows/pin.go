@@ -32,7 +32,7 @@ func Pin(tx *core.Tx, position event.Position, name []byte) (event.Position, err
 	return position, tx.Pin(position, name)
 }
 
-// MovePin moves g.pin to the oldest event that the subscription still needs. Retention may delete the events before it.
+// MovePin moves g.Pin to the oldest event that the subscription still needs. Retention may delete the events before it.
 func MovePin(tx *core.Tx, generation uint64, g *Progress) error {
 	oldest, err := oldestNeeded(tx, generation, g)
 	if err != nil || oldest == g.Pin {
@@ -67,7 +67,7 @@ func LowerPin(tx *core.Tx, generation uint64, g *Progress, position event.Positi
 // that retention has deleted do not count.
 func oldestNeeded(tx *core.Tx, generation uint64, g *Progress) (event.Position, error) {
 	first := tx.First()
-	// Skip the events that are known to be finished, which lie between g.trimmed and g.pin. Below g.trimmed, only
+	// Skip the events that are known to be finished, which lie between g.Trimmed and g.Pin. Below g.Trimmed, only
 	// pending events still have rows.
 	begin := max(g.Trimmed, g.Pin, first)
 	it := ScanEvents(tx, generation, first, begin)
