@@ -147,6 +147,7 @@ func impurities(t *testing.T, added map[string]string) []string {
 	for _, dir := range dirs {
 		c.enter(dir)
 	}
+	c.enter("router/internal/note") // It has only types, so no call leads there.
 	slices.Sort(c.found)
 	return c.found
 }
