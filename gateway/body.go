@@ -85,7 +85,7 @@ func (rt *route) ownNames() []string {
 }
 
 // own returns the fields of the path, and those that the route takes from elsewhere.
-func (rt *route) own(r *http.Request, user *User) fields {
+func (rt *route) own(r *http.Request, user map[string]json.RawMessage) fields {
 	own := fields{}
 	for _, name := range rt.wildcards {
 		own[name] = field{texts: []string{r.PathValue(name)}, inPath: true}
@@ -100,7 +100,7 @@ func (rt *route) own(r *http.Request, user *User) fields {
 
 // receive reads the fields of a request: of its path, its query and its body, and those that the route
 // takes from elsewhere. wrong has those that cannot be used. files is nil unless the route takes files.
-func (rt *route) receive(r *http.Request, user *User, files *upload) (fields, invalid, error) {
+func (rt *route) receive(r *http.Request, user map[string]json.RawMessage, files *upload) (fields, invalid, error) {
 	g := &received{route: rt, fields: rt.own(r, user)}
 	for _, name := range rt.wildcards {
 		if reason := reasonNoPart(r.PathValue(name)); reason != "" && !strings.Contains(rt.path, "{"+name+"...}") {

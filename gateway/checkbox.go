@@ -107,7 +107,7 @@ func (m markup) ofCondition(n parse.BranchNode) string {
 }
 
 // checkboxesAt returns the checkboxes of the page that the site shows at the path of a route.
-func (s *Site) checkboxesAt(path string) checkboxes {
+func (s *definition) checkboxesAt(path string) checkboxes {
 	for _, rt := range s.routes {
 		if rt.method == http.MethodGet && rt.path == path && rt.page != nil {
 			return rt.page.checkboxes

@@ -200,12 +200,12 @@ func TestDefaultsOfEmptyInputsInAnArray(t *testing.T) {
 		{"{type: integer}", "a=&a=", `{"a":[]}`, `{"a":[]}`},
 	} {
 		for declaration, want := range map[string]string{"{}": c.before, "defaults: '0.7'": c.after} {
-			site, err := load(fstest.MapFS{
+			site, faults := load(fstest.MapFS{
 				siteFile:  {Data: []byte(declaration)},
 				typesFile: {Data: []byte("set: s\ntypes: {sent: {data: {properties: {a: {type: array, items: " + c.items + "}}}}}")},
 			})
-			if err != nil {
-				t.Fatal(err)
+			if faults != nil {
+				t.Fatal(faults)
 			}
 			if got := dataOfForm(site.typeOf("sent"), c.form); !strings.HasPrefix(got, want) {
 				t.Errorf("%s for %s with %s: got %s, want %s", c.form, c.items, declaration, got, want)

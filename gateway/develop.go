@@ -42,9 +42,9 @@ func (h *Handler) applyTypes(ctx context.Context, file []byte) error {
 	if event.CodeOf(err) != event.CodeInvalid {
 		return err
 	}
-	var faults Faults
+	var faults fileFaults
 	faults.addFrom(typesFile, event.AsError(err).Message)
-	return faults
+	return faultsOf(faults)
 }
 
 // develop updates the cluster, the workers and the browsers to a version of the site. loaded is the error
@@ -52,7 +52,7 @@ func (h *Handler) applyTypes(ctx context.Context, file []byte) error {
 func (h *Handler) develop(ctx context.Context, d *development, site *Site, loaded error) {
 	err := loaded
 	if err == nil {
-		err = d.follow(ctx, h, site)
+		err = d.follow(ctx, h, &site.def)
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -36,15 +36,33 @@ func (f Faults) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-func (f *Faults) add(file string, line int, format string, args ...any) {
-	*f = append(*f, Fault{file, line, fmt.Sprintf(format, args...)})
+func faultsOf(found fileFaults) Faults {
+	faults := make(Faults, len(found))
+	for i, f := range found {
+		faults[i] = Fault(f)
+	}
+	return faults
+}
+
+// fileFault is a mistake in a file of a site. It converts to the public type gateway.Fault.
+type fileFault struct {
+	File string
+	Line int // 0: the fault is about the whole file
+	Text string
+}
+
+// fileFaults collects the mistakes of a site.
+type fileFaults []fileFault
+
+func (f *fileFaults) add(file string, line int, format string, args ...any) {
+	*f = append(*f, fileFault{file, line, fmt.Sprintf(format, args...)})
 }
 
 // where finds a line in the message of another package: NAME:LINE: or NAME:LINE:COLUMN:.
 var where = regexp.MustCompile(`^[^\n]*?:(\d+)(?::\d+)?: `)
 
 // addFrom adds an error of another package, whose message may begin with a file and a line.
-func (f *Faults) addFrom(file, message string) {
+func (f *fileFaults) addFrom(file, message string) {
 	line := 0
 	if at := where.FindStringSubmatch(message); at != nil {
 		line, _ = strconv.Atoi(at[1]) // digits
@@ -54,12 +72,9 @@ func (f *Faults) addFrom(file, message string) {
 	f.add(file, line, "%s", message)
 }
 
-// err returns the faults in their order; nil: there are none.
-func (f Faults) err() error {
-	if len(f) == 0 {
-		return nil
-	}
-	slices.SortStableFunc(f, func(a, b Fault) int {
+// sorted sorts the faults by file and line, and returns them.
+func (f fileFaults) sorted() fileFaults {
+	slices.SortStableFunc(f, func(a, b fileFault) int {
 		return cmp.Or(strings.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})
 	return f

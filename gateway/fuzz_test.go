@@ -93,13 +93,13 @@ func FuzzSite(f *testing.F) {
 		"set: a\ntypes: {g: {kind: request, recorded: false}}", "")
 	f.Add("routes: &a {GET /: *a}", "{", "{{")
 	f.Fuzz(func(t *testing.T, routes, types, page string) {
-		site, err := load(fstest.MapFS{
+		site, faults := load(fstest.MapFS{
 			siteFile: {Data: []byte(routes)}, typesFile: {Data: []byte(types)}, "pages/a.html": {Data: []byte(page)}, "static/a.css": {},
-		})
-		if err != nil {
+		}, pageFunctions, formatFunctions)
+		if faults != nil {
 			return
 		}
-		(&Handler{tasks: newTasks(), logger: slog.New(slog.DiscardHandler)}).serve(site)
+		(&Handler{tasks: newTasks(), logger: slog.New(slog.DiscardHandler)}).serve(&Site{def: *site})
 		if _, err := json.Marshal(site.openAPI()); err != nil {
 			t.Error(err)
 		}

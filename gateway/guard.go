@@ -50,13 +50,12 @@ func (u *User) id() string {
 	return u.name
 }
 
-// field returns a field of the user, the name for "user".
-func (u *User) field(name string) (json.RawMessage, bool) {
+// allFields returns the user's fields, or nil for an anonymous client. The field "user" has the name.
+func (u *User) allFields() map[string]json.RawMessage {
 	if u == nil {
-		return nil, false
+		return nil
 	}
-	value, ok := u.fields[name]
-	return value, ok
+	return u.fields
 }
 
 // shownUser is a user in a page: {{.User}} is the name, {{.User.team}} a field.

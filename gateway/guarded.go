@@ -62,7 +62,7 @@ type rules struct {
 }
 
 // rulesFor returns the rules of a site that replaces old, which may be nil. Call retire after the switch.
-func (h *Handler) rulesFor(site *Site, old *served) (_ rules, retire func()) {
+func (h *Handler) rulesFor(site *definition, old *served) (_ rules, retire func()) {
 	if old != nil && bytes.Equal(old.site.siteText, site.siteText) && bytes.Equal(old.site.typesText, site.typesText) {
 		return old.rules, func() {}
 	}
@@ -136,7 +136,7 @@ func (x *exchange) admitAgain(ctx context.Context, rt *route) error {
 func (rt *route) encodedOwn(x *exchange) []byte {
 	var b []byte
 	for _, s := range rt.from {
-		f, _ := s.of(x.r, x.user)
+		f, _ := s.of(x.r, x.user.allFields())
 		b = appendSized(b, f.value)
 	}
 	return b

@@ -98,7 +98,8 @@ type Handler struct {
 // served is a version of the site.
 type served struct {
 	*Handler
-	site   *Site
+	loaded *Site
+	site   *definition // of loaded
 	mux    *http.ServeMux
 	routes map[string]*route // by pattern
 	rules  rules
@@ -113,7 +114,7 @@ type served struct {
 // Open returns a handler for the site in a folder. The caller owns the client, and closes it after the
 // handler. If files have mistakes, the error is Faults.
 func Open(c *client.Client, dir string, o Options) (*Handler, error) {
-	rate, err := newRate(o)
+	rate, err := newRate(o.Rate, o.TrustedProxies)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 		webhookAlarms: newWebhookAlarms(o.Alarms), credential: new(credentialWatch),
 	}
 	if err != nil {
-		site = &Site{origins: newOrigins()}
+		site = &Site{def: definition{origins: newOrigins()}}
 		h.mistakes.Store(&mistakes{err})
 	}
 	h.serve(site)
@@ -138,11 +139,12 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 }
 
 // Site returns the version of the site that is served.
-func (h *Handler) Site() *Site { return h.serving.Load().site }
+func (h *Handler) Site() *Site { return h.serving.Load().loaded }
 
 // serve switches new requests to a version of the site.
-func (h *Handler) serve(site *Site) {
-	s := &served{Handler: h, site: site, mux: http.NewServeMux(), guards: newAnswers()}
+func (h *Handler) serve(loaded *Site) {
+	site := &loaded.def
+	s := &served{Handler: h, loaded: loaded, site: site, mux: http.NewServeMux(), guards: newAnswers()}
 	// Each version has its own logger, so that it repeats the warnings that are logged only once.
 	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.silence, Defaults: site.defaults}
 	var retire func()

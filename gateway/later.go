@@ -138,7 +138,7 @@ func (x *exchange) later() error {
 	if x.userDigest(e.ID) != e.Extensions[attrUser].String() {
 		return errNoAnswer
 	}
-	x.route, x.fields = rt, rt.own(x.r, x.user)
+	x.route, x.fields = rt, rt.own(x.r, x.user.allFields())
 	maps.Copy(x.fields, fieldsOf(e.Data))
 	x.noteWrite() // the handler writes with its response, long after the first cookie
 	wait := rt.wait

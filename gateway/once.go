@@ -62,7 +62,7 @@ func (x *exchange) refuseKey(rt *route) error {
 // keyScope keeps the keys of a site apart from those of other sites. It must be the same at every
 // gateway, so the folder's name cannot serve. Sites without a name differ by their guards, which name
 // the users, and by the events that their routes make.
-func (s *Site) keyScope(rt *route) any {
+func (s *definition) keyScope(rt *route) any {
 	if s.name != unnamed {
 		return s.name
 	}

@@ -46,7 +46,7 @@ var problemSchema = object{"type": "object", "properties": object{
 var notInID = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
 // openAPI describes the routes by OpenAPI 3.1, except for the server's URL.
-func (s *Site) openAPI() object {
+func (s *definition) openAPI() object {
 	paths, schemas := object{}, components{}
 	parts := object{"schemas": schemas}
 	first := map[string]*route{} // by the path without names: OpenAPI allows one spelling of a path

@@ -29,11 +29,16 @@ type origins struct {
 
 func newOrigins() origins { return origins{writes: http.NewCrossOriginProtection()} }
 
-// parse reads the list cors of site.yaml.
-func (o *origins) parse(r reader, m member) {
-	o.listed = r.texts(m)
-	for _, origin := range o.listed {
-		if origin != anyOrigin && (!originForm.MatchString(origin) || o.writes.AddTrustedOrigin(origin) != nil) {
+// add lists an origin, or "*". It reports whether the origin is valid.
+func (o *origins) add(origin string) bool {
+	o.listed = append(o.listed, origin)
+	return origin == anyOrigin || originForm.MatchString(origin) && o.writes.AddTrustedOrigin(origin) == nil
+}
+
+// parseOrigins reads the list cors of site.yaml.
+func (l *loader) parseOrigins(r reader, m member) {
+	for _, origin := range r.texts(m) {
+		if !l.site.origins.add(origin) {
 			r.fault(m.line, `cors: %q must be "*" or an origin in lowercase without a path, such as https://app.example.com`, origin)
 		}
 	}

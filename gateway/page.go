@@ -31,11 +31,14 @@ var pageFunctions = template.FuncMap{
 }
 
 // loadPages parses the templates. Those whose names begin with _ are parts, which all pages may use.
-func (l *loader) loadPages() {
+func (l *loader) loadPages(functions []template.FuncMap) {
 	l.site.pages = map[string]*page{}
 	pages := map[string]string{}
 	var common strings.Builder // the text of all parts
-	parts := template.New("").Funcs(pageFunctions).Funcs(formatFunctions)
+	parts := template.New("")
+	for _, some := range functions {
+		parts.Funcs(some)
+	}
 	err := l.walk(pageFolder, func(file string) {
 		text, err := l.read(file)
 		if err == nil {
@@ -165,7 +168,7 @@ func (x *exchange) givenTo(of *route) fields {
 	for _, name := range of.ownNames() {
 		delete(given, name) // the client of another route may have set it
 	}
-	maps.Copy(given, of.own(x.r, x.user))
+	maps.Copy(given, of.own(x.r, x.user.allFields()))
 	return given
 }
 

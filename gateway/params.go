@@ -169,7 +169,7 @@ func isOwnHeader(name string) bool {
 }
 
 // of returns the field of a request; false: it does not have it.
-func (s source) of(r *http.Request, user *User) (field, bool) {
+func (s source) of(r *http.Request, user map[string]json.RawMessage) (field, bool) {
 	switch s.kind {
 	case "header":
 		values := r.Header.Values(s.name)
@@ -187,6 +187,6 @@ func (s source) of(r *http.Request, user *User) (field, bool) {
 		value, ok := cookiesOf(r)[s.name]
 		return field{texts: []string{value}}, ok
 	}
-	value, ok := user.field(s.name)
+	value, ok := user[s.name]
 	return field{value: value}, ok
 }

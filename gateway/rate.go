@@ -26,12 +26,14 @@ type rate struct {
 	counts map[netip.Addr]int
 }
 
-func newRate(o Options) (*rate, error) {
-	proxies, err := remote.ParseProxies(o.TrustedProxies)
+// newRate returns a limit of most requests a second; 0 means no limit. trustedProxies has addresses and networks,
+// with commas between them.
+func newRate(most int, trustedProxies string) (*rate, error) {
+	proxies, err := remote.ParseProxies(trustedProxies)
 	if err != nil {
 		return nil, event.Errorf(event.CodeInvalid, "trusted proxies: %v", err)
 	}
-	return &rate{most: o.Rate, proxies: proxies, counts: map[netip.Addr]int{}}, nil
+	return &rate{most: most, proxies: proxies, counts: map[netip.Addr]int{}}, nil
 }
 
 // allows counts a request, and reports whether it may be served.

@@ -60,13 +60,18 @@ var singular = strings.NewReplacer(" 1 characters", " 1 character", " 1 items", 
 // ownReasons are the texts under errors in site.yaml, by field and rule.
 type ownReasons map[[2]string]string
 
-// parseReasons reads texts such as {title: "Give a title.", code: {pattern: "Use four digits."}}.
-func parseReasons(r reader, of member) ownReasons {
+// ruleNames returns the rules for which site.yaml may have a text.
+func ruleNames() []string {
 	names := []string{}
 	for _, rule := range fieldRules {
 		names = append(names, rule.name)
 	}
-	names = slices.Compact(names)
+	return slices.Compact(names)
+}
+
+// parseReasons reads texts such as {title: "Give a title.", code: {pattern: "Use four digits."}}.
+func parseReasons(r reader, of member) ownReasons {
+	names := ruleNames()
 	own := ownReasons{}
 	for _, field := range r.members(of.value) {
 		if field.value.Kind != yaml.MappingNode {
@@ -95,22 +100,27 @@ func (r reason) withName(field string) string {
 	return field + " " + r.text
 }
 
-// reasonFor words the gateway's reason for a visitor. The route's texts come first, then the site's.
+// reasonFor words the gateway's reason for a visitor.
 func (x *exchange) reasonFor(field, given string) reason {
 	if texts := x.fields[field].texts; len(texts) == 1 && strings.TrimSpace(texts[0]) == "" && given != "is unknown" {
 		given = reasonEmpty
-	}
-	broken, limit := rule{name: anyRule}, ""
-	if i := slices.IndexFunc(fieldRules, func(r rule) bool { return r.reason.MatchString(given) }); i >= 0 {
-		broken = fieldRules[i]
-		limit = strings.Join(broken.reason.FindStringSubmatch(given)[1:], "")
 	}
 	var ofRoute ownReasons
 	if x.route != nil {
 		ofRoute = x.route.reasons
 	}
+	return reword(field, given, ofRoute, x.site.reasons)
+}
+
+// reword returns the visitor's form of the reason given. It prefers the route's texts to the site's.
+func reword(field, given string, ofRoute, ofSite ownReasons) reason {
+	broken, limit := rule{name: anyRule}, ""
+	if i := slices.IndexFunc(fieldRules, func(r rule) bool { return r.reason.MatchString(given) }); i >= 0 {
+		broken = fieldRules[i]
+		limit = strings.Join(broken.reason.FindStringSubmatch(given)[1:], "")
+	}
 	for _, name := range []string{field, anyField} {
-		for _, own := range []ownReasons{ofRoute, x.site.reasons} {
+		for _, own := range []ownReasons{ofRoute, ofSite} {
 			if text := cmp.Or(own[[2]string{name, broken.name}], own[[2]string{name, anyRule}]); text != "" {
 				return reason{strings.ReplaceAll(text, "{limit}", limit), name != anyField}
 			}

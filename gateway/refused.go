@@ -95,21 +95,21 @@ func pinBlocks(html []byte, of *route, dot map[string]any, given fields) []byte 
 // the page does not show join .Problem. If the page does not show that either, it gets a paragraph.
 //
 // A page shows a reason if it looks different without it. So a page may also show a text of its own.
-func (x *exchange) renderRefused(p *page, dot map[string]any, general []string, reasons map[string]reason) ([]byte, error) {
-	render := func(problem string, reasons map[string]string) ([]byte, error) {
-		dot["Problem"], dot["Errors"] = problem, reasons
+func (x *exchange) renderRefused(p *page, dot map[string]any, general []string, wrong map[string]reason) ([]byte, error) {
+	render := func(problem string, texts map[string]string) ([]byte, error) {
+		dot["Problem"], dot["Errors"] = problem, texts
 		return x.render(p, dot)
 	}
-	try := func(reasons map[string]string) []byte {
-		html, _ := render("", reasons) // only the page that is sent must work
+	try := func(texts map[string]string) []byte {
+		html, _ := render("", texts) // only the page that is sent must work
 		return html
 	}
 	noField := try(map[string]string{"": ""}) // not empty, for pages with {{if .Errors}}
 	byField := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(reasons)) {
-		byField[name] = reasons[name].text
+	for _, name := range slices.Sorted(maps.Keys(wrong)) {
+		byField[name] = wrong[name].text
 		if bytes.Equal(try(map[string]string{name: byField[name]}), noField) {
-			general = append(general, reasons[name].withName(name))
+			general = append(general, wrong[name].withName(name))
 		}
 	}
 	problem := joinReasons(general)

@@ -51,9 +51,9 @@ func (h *Handler) reload(ctx context.Context, d *development) {
 		h.logger.Error("the site has mistakes, and its last good version stays in service", "error", err)
 		return
 	}
-	if site.version != h.Site().version || !h.Site().isIn(h.dir) { // large static files are read from the folder
+	if site.Version() != h.Site().Version() || !h.Site().isIn(h.dir) { // large static files are read from the folder
 		h.serve(site)
-		h.logger.Info("a new version of the site is served", "site", site.name, "version", site.version[:12])
+		h.logger.Info("a new version of the site is served", "site", site.Name(), "version", site.Version()[:12])
 		h.serving.Load().createBuckets(ctx)
 	}
 }

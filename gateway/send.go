@@ -83,7 +83,7 @@ func (x *exchange) receive(rt *route) (wrong invalid, err error) {
 		return nil, err
 	}
 	x.warnOfCheckboxes(rt)
-	x.fields, wrong, err = rt.receive(x.r, x.user, x.upload)
+	x.fields, wrong, err = rt.receive(x.r, x.user.allFields(), x.upload)
 	if x.upload != nil {
 		x.restartTimer() // the guard has started it
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash"
+	"html/template"
 	"io"
 	"io/fs"
 	"net/http"
@@ -39,11 +40,16 @@ const maxFileBytes = 4 << 20
 
 // Site is a web application: a folder whose files were read and checked. It does not change.
 type Site struct {
+	def  definition
+	root *os.Root // closed by the garbage collector, because a replaced site may still serve requests
+}
+
+// definition is the checked content of a site's folder. Nobody may change it after it is loaded.
+type definition struct {
 	name     string
 	version  string
 	defaults defaults.Version // for the gateway's own behaviour; its client and the workers have their own
 	silence  string           // the codes of warnings, separated by commas
-	root     *os.Root         // closed by the garbage collector, as a site may still serve when another has its place
 
 	types      map[string]*eventType
 	pages      map[string]*page
@@ -66,10 +72,10 @@ type Site struct {
 }
 
 // Name returns the name in site.yaml. The default is the name of the set in types.yaml, or else "site".
-func (s *Site) Name() string { return s.name }
+func (s *Site) Name() string { return s.def.name }
 
 // Version returns the digest of the site's files.
-func (s *Site) Version() string { return s.version }
+func (s *Site) Version() string { return s.def.version }
 
 // Load reads the site in a folder. If files have mistakes, the error is Faults with all of them.
 func Load(dir string) (*Site, error) {
@@ -77,22 +83,22 @@ func Load(dir string) (*Site, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open site: %w", err)
 	}
-	site, err := load(root.FS())
-	if err != nil {
+	def, faults := load(root.FS(), pageFunctions, formatFunctions)
+	if len(faults) > 0 {
 		_ = root.Close() // it was only read
-		return nil, err
+		return nil, faultsOf(faults)
 	}
-	site.root = root
-	return site, nil
+	return &Site{def: *def, root: root}, nil
 }
 
-func load(files fs.FS) (*Site, error) {
-	l := &loader{site: &Site{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New()}
+// load returns the site in files, or else all of its faults. Its pages may call functions.
+func load(files fs.FS, functions ...template.FuncMap) (*definition, fileFaults) {
+	l := &loader{site: &definition{name: unnamed, origins: newOrigins()}, files: files, digest: sha256.New()}
 	l.loadTypes()
-	l.loadPages()
+	l.loadPages(functions)
 	l.loadSite()
-	if err := l.faults.err(); err != nil {
-		return nil, err
+	if len(l.faults) > 0 {
+		return nil, l.faults.sorted()
 	}
 	l.site.version = hex.EncodeToString(l.digest.Sum(nil))
 	return l.site, nil
@@ -100,11 +106,11 @@ func load(files fs.FS) (*Site, error) {
 
 // loader reads a site and notes its faults.
 type loader struct {
-	site   *Site
+	site   *definition
 	files  fs.FS
 	digest hash.Hash // of the names and contents of all files
 	kept   int64     // bytes of static files
-	faults Faults
+	faults fileFaults
 }
 
 // read returns a file, which counts for the site's version.
@@ -172,7 +178,7 @@ func (l *loader) loadSite() {
 		case "silence":
 			l.site.silence = strings.Join(r.texts(m), ",")
 		case "cors":
-			l.site.origins.parse(r, m)
+			l.parseOrigins(r, m)
 		case "buckets":
 			l.parseBuckets(r, m)
 		case "accounts":

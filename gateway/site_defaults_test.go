@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -10,23 +9,23 @@ import (
 
 func TestASiteDeclaresItsDefaults(t *testing.T) {
 	t.Parallel()
-	siteWith := func(line string) (*Site, error) {
+	siteWith := func(line string) (*definition, fileFaults) {
 		return load(fstest.MapFS{siteFile: {Data: []byte("routes: {POST /: {notify: signed}}\n" + line)}})
 	}
 	for line, want := range map[string]defaults.Version{
 		"": defaults.Undeclared, `defaults: "0.6"`: defaults.V06, `defaults: "0.7"`: defaults.V07, "defaults: 0.7": defaults.V07,
 	} {
-		site, err := siteWith(line)
-		if err != nil {
-			t.Fatal(err)
+		site, faults := siteWith(line)
+		if faults != nil {
+			t.Fatal(faults)
 		}
 		if site.defaults != want {
 			t.Errorf("%s: got %q, want %q", line, site.defaults, want)
 		}
 	}
 	for _, line := range []string{`defaults: "0.99"`, "defaults: 0.70", "defaults:"} {
-		if _, err := siteWith(line); err == nil || !strings.Contains(err.Error(), "site.yaml:2:") {
-			t.Errorf("%s: got %v, want a fault of that line", line, err)
+		if _, faults := siteWith(line); len(faults) == 0 || faults[0].File != "site.yaml" || faults[0].Line != 2 {
+			t.Errorf("%s: got %v, want a fault of that line", line, faults)
 		}
 	}
 }

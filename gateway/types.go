@@ -42,7 +42,7 @@ func (l *loader) loadTypes() {
 }
 
 // typeOf returns a type by its name, also one that types.yaml does not have.
-func (s *Site) typeOf(name string) *eventType {
+func (s *definition) typeOf(name string) *eventType {
 	if t := s.types[name]; t != nil {
 		return t
 	}

@@ -31,6 +31,8 @@ const (
 	paceBytes = 32 << 10
 	// maxNameBytes limits a file's name and its media type.
 	maxNameBytes = 255
+	// unnamedFile replaces a file name that is empty or has only dots.
+	unnamedFile = "file"
 	// defaultFileField gets a raw body, unless the type has exactly one field for objects.
 	defaultFileField = "file"
 	// maxFiles is how many files a request may have.
@@ -53,6 +55,14 @@ type upload struct {
 	// stream and key name the files in the cluster. See markFiles.
 	stream, key string
 }
+
+// newUpload returns an upload without files. expected is the announced size of the body, or 0.
+func newUpload(to *spool.Spool, expected int64) *upload {
+	return &upload{spool: to, expected: expected}
+}
+
+// size returns the bytes of all files. The upload must have a file.
+func (u *upload) size() int64 { return u.file.Size() }
 
 // parseMaxBody reads the option that lets a route take files.
 func (l *loader) parseMaxBody(r reader, made *route, m member) {
@@ -84,7 +94,7 @@ func (x *exchange) beginUpload(rt *route) error {
 	if x.r.ContentLength > rt.maxBody {
 		return event.TooLarge("body in bytes", x.r.ContentLength, rt.maxBody)
 	}
-	x.upload = &upload{spool: x.spool, expected: max(x.r.ContentLength, 0)}
+	x.upload = newUpload(x.spool, max(x.r.ContentLength, 0))
 	if x.r.Body != http.NoBody {
 		x.r = x.r.WithContext(x.r.Context()) // a copy: net/http needs its own body
 		x.r.Body = &pacedBody{ReadCloser: http.MaxBytesReader(x.w, x.r.Body, rt.maxBody), control: http.NewResponseController(x.w)}
@@ -320,7 +330,7 @@ func cleanName(name string) string {
 		name = name[size:]
 	}
 	if strings.Trim(name, ".") == "" {
-		return defaultFileField
+		return unnamedFile
 	}
 	return name
 }

@@ -29,7 +29,7 @@ func (u *upload) requestTime() time.Duration {
 	if !u.hasFiles() {
 		return laterTime
 	}
-	return min(laterTime+time.Duration(u.file.Size()/slowestRead)*time.Second, maxRequestTime)
+	return min(laterTime+time.Duration(u.size()/slowestRead)*time.Second, maxRequestTime)
 }
 
 // hasFiles reports whether any file has come. The upload may be nil.

@@ -25,7 +25,7 @@ type webhookRoute struct {
 
 // isWebhook reports whether a route has the option webhook. Such a route has options of its own.
 func isWebhook(m member) bool {
-	silent := reader{faults: new(Faults)}
+	silent := reader{faults: new(fileFaults)}
 	return slices.ContainsFunc(silent.members(m.value), func(option member) bool { return option.name == "webhook" })
 }
 

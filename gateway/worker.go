@@ -58,7 +58,7 @@ func (r reader) texts(m member) (list []string) {
 }
 
 // manager returns the manager that runs the worker in the site's folder.
-func (h *Handler) manager(site *Site, w worker) (*managers.Manager, error) {
+func (h *Handler) manager(site *definition, w worker) (*managers.Manager, error) {
 	m, err := managers.New(site.name+"."+w.name, managers.Config{Logger: h.logger, Start: managers.Start{First: true}})
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ type development struct {
 }
 
 // follow has the cluster and the workers follow a version of the site.
-func (d *development) follow(ctx context.Context, h *Handler, site *Site) error {
+func (d *development) follow(ctx context.Context, h *Handler, site *definition) error {
 	if len(site.typesText) > 0 && !bytes.Equal(site.typesText, d.types) {
 		if err := h.applyTypes(ctx, site.typesText); err != nil {
 			return err

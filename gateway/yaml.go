@@ -14,7 +14,7 @@ import (
 // reader reads the values of a YAML file and notes the faults that it finds.
 type reader struct {
 	file   string
-	faults *Faults
+	faults *fileFaults
 }
 
 // member is a name of an object with its value.
