@@ -9,17 +9,19 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/live"
 )
 
 // loginRetryPause is the time between two checks of a login while the cluster does not answer.
 const loginRetryPause = time.Second
 
-var errLoginEnded = refusal{http.StatusForbidden, "the login has ended, or its user has changed"}
+var errLoginEnded = problems.Refusal{Status: http.StatusForbidden, Detail: "the login has ended, or its user has changed"}
 
 // watchLogin makes the request's context end with the user's login. It is for event streams, live blocks
 // and WebSockets, also on open routes. Call stop when the answer is complete.
-func (x *exchange) watchLogin(rt *route) (stop func(), err error) {
+func (x *exchange) watchLogin(rt *sitedef.Route) (stop func(), err error) {
 	hub, err := x.following()
 	if err != nil {
 		return nil, err
@@ -35,7 +37,7 @@ func (x *exchange) watchLogin(rt *route) (stop func(), err error) {
 	changed, stopNotify := hub.Notify(keys...)
 	ctx, end := context.WithCancelCause(x.r.Context())
 	x.r = x.r.WithContext(ctx)
-	if !rt.takesWebSocket() {
+	if !rt.TakesWebSocket() {
 		x.w = keptConnection{x.w}
 	}
 	var watcher sync.WaitGroup
@@ -50,15 +52,15 @@ func (x *exchange) watchLogin(rt *route) (stop func(), err error) {
 
 // awaitLoginEnd checks the login until it has ended, or the request has. The first check finds a logout
 // that came before the watch began. The timer is for a gateway whose role may not read the bucket's stream.
-func (x *exchange) awaitLoginEnd(rt *route, changed <-chan struct{}) error {
+func (x *exchange) awaitLoginEnd(rt *sitedef.Route, changed <-chan struct{}) error {
 	for {
 		again, pause := &exchange{served: x.served, r: x.r}, x.recheckInterval
 		err := again.identify()
 		again.end()
 		switch {
-		case err != nil && problemOf(err).mayPass():
+		case err != nil && problems.Of(err).MayPass():
 			pause = loginRetryPause
-		case again.user == nil || !bytes.Equal(rt.encodedOwn(again), rt.encodedOwn(x)):
+		case again.user == nil || !bytes.Equal(encodedOwn(rt, again), encodedOwn(rt, x)):
 			return errLoginEnded
 		}
 		select {

@@ -1,13 +1,17 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"html/template"
 	"net/http"
+	"sync"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
+	"github.com/edri-io/edri/managers"
 )
 
 // mistakes tell a developer why the newest version of the site is not served.
@@ -38,12 +42,12 @@ func (m *mistakes) show(w http.ResponseWriter) {
 
 // applyTypes applies types.yaml. Breaking changes are allowed during development.
 func (h *Handler) applyTypes(ctx context.Context, file []byte) error {
-	_, err := h.client.ApplyTypes(ctx, file, client.ApplyTypesOptions{Name: typesFile, Break: "the site is being developed"})
+	_, err := h.client.ApplyTypes(ctx, file, client.ApplyTypesOptions{Name: sitedef.TypesFile, Break: "the site is being developed"})
 	if event.CodeOf(err) != event.CodeInvalid {
 		return err
 	}
-	var faults fileFaults
-	faults.addFrom(typesFile, event.AsError(err).Message)
+	var faults sitedef.Faults
+	faults.AddFrom(sitedef.TypesFile, event.AsError(err).Message)
 	return faultsOf(faults)
 }
 
@@ -71,4 +75,52 @@ func (h *Handler) develop(ctx context.Context, d *development, site *Site, loade
 	if hub != nil {
 		hub.Reload()
 	}
+}
+
+// manager returns the manager that runs the worker in the site's folder.
+func (h *Handler) manager(site *sitedef.Site, w sitedef.Worker) (*managers.Manager, error) {
+	m, err := managers.New(site.Name+"."+w.Name, managers.Config{Logger: h.logger, Start: managers.Start{First: true}})
+	if err != nil {
+		return nil, err
+	}
+	m.HandleProcess(managers.Process{Command: w.Command, Dir: h.dir}, w.Types...)
+	return m, nil
+}
+
+// development is the part of a site outside of the gateway: its event types and workers.
+type development struct {
+	types   []byte // that were applied last
+	stop    context.CancelFunc
+	running sync.WaitGroup
+}
+
+// follow has the cluster and the workers follow a version of the site.
+func (d *development) follow(ctx context.Context, h *Handler, site *sitedef.Site) error {
+	if len(site.TypesText) > 0 && !bytes.Equal(site.TypesText, d.types) {
+		if err := h.applyTypes(ctx, site.TypesText); err != nil {
+			return err
+		}
+		d.types = site.TypesText
+	}
+	d.end()
+	ctx, d.stop = context.WithCancel(ctx)
+	for _, w := range site.Workers {
+		m, err := h.manager(site, w)
+		if err != nil {
+			return err
+		}
+		d.running.Go(func() {
+			if err := m.Run(ctx, h.client); err != nil && ctx.Err() == nil {
+				h.logger.Error("worker ended", "worker", w.Name, "error", err)
+			}
+		})
+	}
+	return nil
+}
+
+func (d *development) end() {
+	if d.stop != nil {
+		d.stop()
+	}
+	d.running.Wait()
 }

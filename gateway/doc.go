@@ -10,30 +10,41 @@
 // [Load] checks the whole folder and reports every mistake with its file and line. A [Handler] serves a
 // site. It has caches and the files of open requests, but no other state, so any number of gateways can serve one site.
 //
+// # Folders
+//
+// The packages under internal/ have one job each. Only accounts calls the cluster.
+//
+//	sitedef      loads and checks a site's folder
+//	templates    parses pages
+//	static       serves static files
+//	openapi      describes the routes
+//	cors         checks origins
+//	ratelimit    limits the requests of an address
+//	receive      reads the fields and files of a request
+//	spool        holds uploaded files
+//	eventdata    converts fields to the data of an event
+//	reasons      words the errors of fields for visitors
+//	problems     maps errors to statuses
+//	accounts     stores passwords and sessions
+//	ws           speaks WebSocket
+//	tunnelwire   encodes the messages of tunnels
+//	headers      reads and names HTTP headers
+//	limits       has the sizes and timeouts of a request
+//
+// This package carries out the routes. That code uses [User], [Entry], [Happened] and [ShownRun], so it cannot
+// be in a package below. The values and functions of pages are here because template errors name their Go types.
+//
 // A request takes these steps:
 //
-//	limits, origin, rate   handler.go, origin.go, rate.go, prefix.go, method.go
-//	guard                  guard.go, cookie.go, account*.go
-//	fields                 body.go, query.go, params.go, data.go, convert.go
-//	event or request       send.go, once.go, trace.go, buckets.go
-//	answer                 reply.go, answer.go, later.go, message.go
-//	errors                 problem.go, errorpage.go, refused.go, reason.go
-//	page                   cache.go, page.go, functions*.go, number.go, live.go
-//	data under with        read.go, list.go, paging.go, json.go
-//
-// Some routes then keep the connection (guarded.go), or take files:
-//
-//	socket                 socket*.go, internal/ws
-//	tunnel                 tunnel*.go, tunnel.js
-//	max_body               upload*.go, internal/spool
+//	limits, origin, rate   handler.go, prefix.go, form_method.go
+//	guard                  guard.go, account*.go
+//	event or request       send.go, idempotency.go, upload.go
+//	answer                 answer*.go, form_refused.go
+//	page                   page*.go, live.go
+//	data under with        read*.go
+//	open connection        connection.go, socket*.go, tunnel*.go
 //
 // A webhook's route has neither guard nor fields. It checks a signature, and stores the body unchanged (webhook*.go).
-//
-// # Data
-//
-// The fields of the path, the query and the body become the data of an event. The type's schema converts
-// them, and package schema/check validates the result. So a client gets all errors at once, before the
-// gateway sends anything to the cluster.
 //
 // # Names that clients choose
 //

@@ -5,20 +5,15 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 
 	"github.com/edri-io/edri/client"
-)
-
-// Values of headers that many answers share. Nobody may change their elements. They are assigned by
-// the header's canonical name, which saves the allocation of Header.Set.
-var (
-	noSniff        = []string{"nosniff"}
-	noStore        = []string{"no-store"}
-	noCache        = []string{"no-cache"}
-	privateNoCache = []string{"private, no-cache"}
-	typeHTML       = []string{contentHTML}
-	typeJSON       = []string{contentJSON}
-	gzipped        = []string{"gzip"}
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/receive"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 )
 
 // exchange is a client's request and its answer. It belongs to one goroutine.
@@ -27,12 +22,12 @@ type exchange struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	id     string
-	prefix string // see prefixOf
-	user   *User  // nil: anonymous
-	route  *route // nil: not known yet, or there is none
-	fields fields
-	once   *client.Once // nil: the client sent no idempotency key
-	upload *upload      // nil: the route takes no files, or offerFiles has them
+	prefix string         // see prefixOf
+	user   *User          // nil: anonymous
+	route  *sitedef.Route // nil: not known yet, or there is none
+	fields eventdata.Fields
+	once   *client.Once    // nil: the client sent no idempotency key
+	upload *receive.Upload // nil: the route takes no files, or offerFiles has them
 	// showsMessage: the page has the message of a redirect.
 	showsMessage bool
 	// uncached: the guard must be asked, even if its answer is known.
@@ -43,21 +38,21 @@ type exchange struct {
 }
 
 func (s *served) newExchange(w http.ResponseWriter, r *http.Request) *exchange {
-	return &exchange{served: s, w: w, r: r, id: w.Header().Get(requestID), prefix: prefixOf(r)}
+	return &exchange{served: s, w: w, r: r, id: w.Header().Get(headers.RequestID), prefix: prefixOf(r)}
 }
 
-// context returns the context for calls to the cluster. It ends answerTime after its first use, or
+// context returns the context for calls to the cluster. It ends limits.AnswerTime after its first use, or
 // when the client leaves. Answers from memory never call it, and so need no timer.
 func (x *exchange) context() context.Context {
 	if x.ctx == nil {
-		x.ctx, x.cancel = context.WithTimeout(x.r.Context(), answerTime)
+		x.ctx, x.cancel = context.WithTimeout(x.r.Context(), limits.AnswerTime)
 	}
 	return x.ctx
 }
 
 // end releases the context and the spool.
 func (x *exchange) end() {
-	x.upload.close()
+	x.upload.Close()
 	if x.cancel != nil {
 		x.cancel()
 	}
@@ -65,8 +60,8 @@ func (x *exchange) end() {
 
 // fail answers with an error. It logs the details that clients must not see, except in development mode.
 func (x *exchange) fail(err error) {
-	p := problemOf(err)
-	if rt := x.routeOf(x.r); rt != nil && rt.webhook != nil {
+	p := problems.Of(err)
+	if rt := x.routeOf(x.r); rt != nil && rt.Webhook != nil {
 		x.noteRefusedWebhook(rt, p.Status, err)
 	} else if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
 		level := slog.LevelWarn
@@ -81,14 +76,29 @@ func (x *exchange) fail(err error) {
 	}
 	if x.develops && p.Status >= http.StatusInternalServerError {
 		p.Detail = err.Error()
-		if isRead(x.r) {
+		if headers.IsRead(x.r) {
 			x.w.Header().Set("Refresh", "1") // until the developer has mended the site
 		}
 	}
 	x.setProblemHeaders(err)
-	if prefersHTML(x.r) {
+	if headers.PrefersHTML(x.r) {
 		x.showProblem(p, err)
 		return
 	}
-	p.write(x.w, false)
+	p.Write(x.w, false)
+}
+
+// varyByAccept tells caches that the answer depends on the header Accept.
+func (x *exchange) varyByAccept() {
+	if h := x.w.Header(); !slices.Contains(h["Vary"], "Accept") {
+		h["Vary"] = append(h["Vary"], "Accept")
+	}
+}
+
+// restartTimer gives the next calls to the cluster a full limits.AnswerTime.
+func (x *exchange) restartTimer() {
+	if x.cancel != nil {
+		x.cancel()
+	}
+	x.ctx, x.cancel = nil, nil
 }

@@ -5,14 +5,18 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"reflect"
 	"strings"
 	"testing"
 	"testing/fstest"
-	"unicode/utf8"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/openapi"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/receive"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema/check"
@@ -49,30 +53,30 @@ func FuzzFields(f *testing.F) {
 	f.Add("application/x-www-form-urlencoded", "", "items=1&tree=1&tree=2")
 	f.Add("application/x-www-form-urlencoded", "a=%&a;b&count=1", "count=01.0e1&price=-.5&gift=0&gift=1")
 	f.Add("text/plain", "%", "\x00")
-	file, err := check.Parse(typesFile, []byte(fuzzedTypes))
+	file, err := check.Parse(sitedef.TypesFile, []byte(fuzzedTypes))
 	if err != nil {
 		f.Fatal(err)
 	}
-	typed := newEventType(file.Types[0])
-	rt := &route{method: "POST", path: "/orders/{id}", wildcards: []string{"id"}}
+	typed := eventdata.NewType(file.Types[0])
+	rt := &sitedef.Route{Method: "POST", Path: "/orders/{id}", Wildcards: []string{"id"}}
 	f.Fuzz(func(t *testing.T, media, query, body string) {
 		r := httptest.NewRequest(http.MethodPost, "/orders/7", strings.NewReader(body))
 		r.SetPathValue("id", "7")
 		r.URL.RawQuery = query
 		r.Header.Set("Content-Type", media)
-		fields, wrong, err := rt.receive(r, nil, nil)
-		for _, of := range []*eventType{typed, {name: "any", open: true}} {
+		fields, wrong, err := receive.Fields(rt, r, nil, nil)
+		for _, of := range []*eventdata.Type{typed, {Name: "any", Open: true}} {
 			var data json.RawMessage
 			if err == nil {
-				data, err = fields.dataOf(of, rt.ownNames(), wrong, isForm(r))
+				data, err = fields.DataOf(of, rt.OwnNames(), wrong, headers.IsForm(r))
 			}
 			if err == nil {
-				if !json.Valid(data) || of.checkData(data) != nil {
+				if !json.Valid(data) || of.CheckData(data) != nil {
 					t.Fatalf("%s was taken", data)
 				}
 				continue
 			}
-			if p := problemOf(err); p.Status < 400 || p.Status > 499 || !json.Valid(encoded(p)) {
+			if p := problems.Of(err); p.Status < 400 || p.Status > 499 || !json.Valid(eventdata.JSON(p)) {
 				t.Fatalf("refused with %+v by %v", p, err)
 			}
 			err = nil
@@ -93,32 +97,15 @@ func FuzzSite(f *testing.F) {
 		"set: a\ntypes: {g: {kind: request, recorded: false}}", "")
 	f.Add("routes: &a {GET /: *a}", "{", "{{")
 	f.Fuzz(func(t *testing.T, routes, types, page string) {
-		site, faults := load(fstest.MapFS{
-			siteFile: {Data: []byte(routes)}, typesFile: {Data: []byte(types)}, "pages/a.html": {Data: []byte(page)}, "static/a.css": {},
+		site, faults := sitedef.Load(fstest.MapFS{
+			sitedef.SiteFile: {Data: []byte(routes)}, sitedef.TypesFile: {Data: []byte(types)}, "pages/a.html": {Data: []byte(page)}, "static/a.css": {},
 		}, pageFunctions, formatFunctions)
 		if faults != nil {
 			return
 		}
 		(&Handler{tasks: newTasks(), logger: slog.New(slog.DiscardHandler)}).serve(&Site{def: *site})
-		if _, err := json.Marshal(site.openAPI()); err != nil {
+		if _, err := json.Marshal(openapi.Describe(site)); err != nil {
 			t.Error(err)
-		}
-	})
-}
-
-// eachMember agrees with the standard library.
-func FuzzMembers(f *testing.F) {
-	f.Add(`{ }`)
-	f.Add(`{ "a\"" : [1, {"b": "}\\"}] , "":null,"\u00e4:":"," ,"":{}}`)
-	f.Fuzz(func(t *testing.T, text string) {
-		var want map[string]json.RawMessage
-		if json.Unmarshal([]byte(text), &want) != nil || text[0] != '{' || !utf8.ValidString(text) {
-			return
-		}
-		got := map[string]json.RawMessage{}
-		eachMember([]byte(text), func(name string, value []byte) { got[name] = value })
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("got %s, want %s", got, want)
 		}
 	})
 }
@@ -127,13 +114,13 @@ func FuzzHeaders(f *testing.F) {
 	f.Add("text/html;q=NaN, */*", "a=b; c")
 	f.Add("00-0123456789abcdef0123456789abcdef-1122334455667788-01", "a=\xff")
 	f.Fuzz(func(t *testing.T, first, second string) {
-		if q := quality(first, "text/html"); !(q >= 0 && q <= 1) {
+		if q := headers.Quality(first, "text/html"); !(q >= 0 && q <= 1) {
 			t.Errorf("got quality %v", q)
 		}
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header = http.Header{"Traceparent": {first}, "Tracestate": {second}, "Cookie": {second}, "Edri-User": {first}}
 		q := newQuestion(r)
-		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: encoded(q)}
+		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: eventdata.JSON(q)}
 		spans.OfHeader(r.Header).Set(&e)
 		if _, err := event.AppendValid(nil, &e); err != nil || len(q.Headers) > 1 { // only host
 			t.Errorf("the guard gets %s: %v", e.Data, err)
@@ -145,16 +132,16 @@ func FuzzHeaders(f *testing.F) {
 func FuzzLatePath(f *testing.F) {
 	f.Add("/a/b%20c/d/e%2Ff/g")
 	f.Add("/%61/%25/d/")
-	rt := &route{method: http.MethodPost, path: "/a/{id}/d/{rest...}"}
+	rt := &sitedef.Route{Method: http.MethodPost, Path: "/a/{id}/d/{rest...}"}
 	f.Fuzz(func(t *testing.T, path string) {
 		mux := http.NewServeMux()
-		mux.HandleFunc(rt.pattern(), func(_ http.ResponseWriter, r *http.Request) {
-			late := rt.asMade(httptest.NewRequest(http.MethodGet, laterPath, nil), r.URL.EscapedPath())
+		mux.HandleFunc(rt.Pattern(), func(_ http.ResponseWriter, r *http.Request) {
+			late := asMade(rt, httptest.NewRequest(http.MethodGet, laterPath, nil), r.URL.EscapedPath())
 			if late.URL.Path != r.URL.Path || late.PathValue("id") != r.PathValue("id") || late.PathValue("rest") != r.PathValue("rest") {
 				t.Errorf("got path %q, id %q, rest %q", late.URL.Path, late.PathValue("id"), late.PathValue("rest"))
 			}
 		})
-		if r, err := http.NewRequest(rt.method, path, nil); err == nil {
+		if r, err := http.NewRequest(rt.Method, path, nil); err == nil {
 			mux.ServeHTTP(httptest.NewRecorder(), r)
 		}
 	})
@@ -168,15 +155,15 @@ func FuzzResponses(f *testing.F) {
 		if user, err := newUser([]byte(data)); err == nil {
 			_ = user.view().String()
 		}
-		fieldsOf([]byte(data)).texts()
+		eventdata.FieldsOf([]byte(data)).Texts()
 		a := &event.Recorded{Event: event.Event{
-			DataContentType: contentProblem, Data: []byte(data), Extensions: map[string]event.Value{managers.ReplyAttribute: event.String(attribute)},
+			DataContentType: headers.ContentProblem, Data: []byte(data), Extensions: map[string]event.Value{managers.ReplyAttribute: event.String(attribute)},
 		}}
-		if p := problemOf(client.AsProblem(a)); p.Status < 400 || p.Status > 599 {
+		if p := problems.Of(client.AsProblem(a)); p.Status < 400 || p.Status > 599 {
 			t.Errorf("a problem has the status %d", p.Status)
 		}
 		w := httptest.NewRecorder()
-		if err := (&exchange{w: w}).answer(&route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(requestID) != "") {
+		if err := (&exchange{w: w}).answer(&sitedef.Route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(headers.RequestID) != "") {
 			t.Errorf("got status %d and headers %v", w.Code, w.Header())
 		}
 	})

@@ -13,6 +13,9 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 )
@@ -38,7 +41,7 @@ func newUser(data []byte) (*User, error) {
 	if err := json.Unmarshal(data, &u.fields); err != nil {
 		return nil, event.Errorf(event.CodeInternal, "the guard's response must be a JSON object: %v", err)
 	}
-	u.name = textOf(u.fields["user"])
+	u.name = eventdata.TextOf(u.fields["user"])
 	return u, nil
 }
 
@@ -75,7 +78,7 @@ func (u *User) view() shownUser {
 		return shown
 	}
 	for name, value := range u.fields {
-		shown[name] = valueOf(contentJSON, value)
+		shown[name] = valueOf(headers.ContentJSON, value)
 	}
 	return shown
 }
@@ -91,11 +94,11 @@ type question struct {
 }
 
 func newQuestion(r *http.Request) question {
-	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: cookiesOf(r)}
+	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: headers.CookiesOf(r)}
 	q.Headers["host"] = r.Host // net/http removes it from the headers
 	for name, values := range r.Header {
 		// A trace differs with each request, so no answer could be cached. The event's attributes carry it.
-		if name != "Cookie" && name != spans.ParentHeader && name != spans.StateHeader && !isOwnHeader(name) {
+		if name != "Cookie" && name != spans.ParentHeader && name != spans.StateHeader && !headers.IsOwn(name) {
 			q.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
 		}
 	}
@@ -104,12 +107,12 @@ func newQuestion(r *http.Request) question {
 
 // pass asks the guard who the client is, and then whether the route is allowed. False: the client has
 // an answer already.
-func (x *exchange) pass(open bool, allow *eventType) (passed bool, err error) {
-	if x.site.accounts != nil {
+func (x *exchange) pass(open bool, allow *eventdata.Type) (passed bool, err error) {
+	if x.site.Accounts != nil {
 		if passed, err = x.passAccount(open); !passed {
 			return false, err
 		}
-	} else if guard := x.site.guard; guard != nil && !open {
+	} else if guard := x.site.Guard; guard != nil && !open {
 		if x.user, passed, err = x.askGuard(guard, nil, false); err != nil || !passed {
 			return false, err
 		}
@@ -122,16 +125,16 @@ func (x *exchange) pass(open bool, allow *eventType) (passed bool, err error) {
 	return true, nil
 }
 
-func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, passed bool, err error) {
+func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *User, passed bool, err error) {
 	q := newQuestion(x.r)
 	if user != nil {
-		q.User = encoded(user.fields)
+		q.User = eventdata.JSON(user.fields)
 	}
-	key := sha256.Sum256(encoded([]any{t.name, q, isAllow}))
+	key := sha256.Sum256(eventdata.JSON([]any{t.Name, q, isAllow}))
 	if known := x.guards.get(key, time.Now()); known != nil && !x.uncached {
 		return known, true, nil
 	}
-	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, encoded(q)))
+	answer, err := x.call(x.context(), t, "", x.event(rand.Text(), t, eventdata.JSON(q)))
 	if refused, ok := errors.AsType[*client.Problem](err); ok && refused.Status == 0 {
 		refused.Status = http.StatusForbidden
 	}
@@ -156,10 +159,10 @@ func (x *exchange) askGuard(t *eventType, user *User, isAllow bool) (_ *User, pa
 	switch {
 	case known.fields != nil:
 	case isAllow && len(answer.Data) == 0: // such a handler has no user to describe
-		x.reporter.Once("empty", t.name).Warn(warnings.GuardWithoutObject, "an allow handler responded without data, which lets the client in: respond with {} to admit, and with a problem to refuse", "type", t.name)
+		x.reporter.Once("empty", t.Name).Warn(warnings.GuardWithoutObject, "an allow handler responded without data, which lets the client in: respond with {} to admit, and with a problem to refuse", "type", t.Name)
 	default: // typically the result of looking up an unknown session
-		x.reporter.Once("null", t.name).Warn(warnings.GuardWithoutObject, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.name)
-		return nil, false, refusal{http.StatusForbidden, "access is denied"}
+		x.reporter.Once("null", t.Name).Warn(warnings.GuardWithoutObject, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.Name)
+		return nil, false, problems.Refusal{Status: http.StatusForbidden, Detail: "access is denied"}
 	}
 	x.setGuardCookies(reply.cookies)
 	if len(reply.cookies) == 0 { // otherwise the next client with the same headers would be this user, without the cookies
@@ -197,4 +200,60 @@ func (a *answers) put(key [sha256.Size]byte, user *User, now time.Time) {
 		clear(a.known) // each is asked for again
 	}
 	a.known[key] = answer{user, now.Add(keepAnswer)}
+}
+
+func (x *exchange) setCookies(cookies []string) {
+	for _, cookie := range cookies {
+		x.w.Header().Add("Set-Cookie", cookie)
+	}
+}
+
+// setGuardCookies adds a guard's cookies to an answer that is still to be made. That answer may be a static file, or
+// a response that its handler has marked as public. A cache would then give the cookies to other clients.
+func (x *exchange) setGuardCookies(cookies []string) {
+	if len(cookies) > 0 {
+		x.setCookies(cookies)
+		x.w = unstored{x.w}
+		forbidStoring(x.w.Header()) // for an answer that writes nothing
+	}
+}
+
+// staticRequest returns the request for a static file. If the answer has a guard's cookies, the request loses the
+// conditions that lead to 304: a cache adds the headers of a 304 to the copy that it already shares.
+func (x *exchange) staticRequest() *http.Request {
+	if _, hasCookies := x.w.(unstored); !hasCookies {
+		return x.r
+	}
+	r := x.r.Clone(x.r.Context())
+	r.Header.Del("If-None-Match")
+	r.Header.Del("If-Modified-Since")
+	return r
+}
+
+// unstored keeps an answer out of all caches, whatever headers the answer has set.
+type unstored struct{ http.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter.
+func (w unstored) WriteHeader(status int) {
+	forbidStoring(w.Header())
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (w unstored) Write(p []byte) (int, error) {
+	forbidStoring(w.Header())
+	return w.ResponseWriter.Write(p)
+}
+
+// Unwrap lets http.ResponseController flush, set deadlines and take the connection over.
+func (w unstored) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// forbidStoring also removes the headers that proxies prefer to Cache-Control, such as CDN-Cache-Control.
+func forbidStoring(h http.Header) {
+	for name := range h {
+		if strings.HasSuffix(name, "-Cache-Control") || name == "Surrogate-Control" || name == "X-Accel-Expires" {
+			delete(h, name)
+		}
+	}
+	h["Cache-Control"] = headers.NoStore
 }

@@ -15,6 +15,14 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/accounts"
+	"github.com/edri-io/edri/gateway/internal/cors"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/ratelimit"
+	"github.com/edri-io/edri/gateway/internal/receive"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/spool"
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/base/linger"
@@ -23,23 +31,6 @@ import (
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 )
-
-// Limits of a request.
-const (
-	maxHeader  = 64 << 10
-	headerTime = 5 * time.Second // to receive the headers
-	maxBody    = event.MaxDataBytes
-	bodyTime   = 30 * time.Second // to receive the body
-	answerTime = 30 * time.Second // to answer
-	sendTime   = 2 * time.Minute  // from the headers of the request to the end of the answer
-	idleTime   = 2 * time.Minute  // between two requests
-	// minCompressed is the size from which an answer is compressed.
-	minCompressed = 1 << 10
-)
-
-// requestID is the header of each answer with the ID of its request. The event that the request makes
-// has the same ID.
-const requestID = "Edri-Request-Id"
 
 // Options configure a Handler. The zero value is the default.
 type Options struct {
@@ -72,7 +63,7 @@ type Handler struct {
 	dir     string
 	client  *client.Client
 	logger  *slog.Logger
-	rate    *rate
+	rate    *ratelimit.Limiter
 	logins  *accounts.Limiter
 	serving atomic.Pointer[served]
 	// mistakes replace the whole site in development mode.
@@ -99,9 +90,9 @@ type Handler struct {
 type served struct {
 	*Handler
 	loaded *Site
-	site   *definition // of loaded
+	site   *sitedef.Site // of loaded
 	mux    *http.ServeMux
-	routes map[string]*route // by pattern
+	routes map[string]*sitedef.Route // by pattern
 	rules  rules
 	guards answers
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
@@ -114,7 +105,7 @@ type served struct {
 // Open returns a handler for the site in a folder. The caller owns the client, and closes it after the
 // handler. If files have mistakes, the error is Faults.
 func Open(c *client.Client, dir string, o Options) (*Handler, error) {
-	rate, err := newRate(o.Rate, o.TrustedProxies)
+	rate, err := ratelimit.New(o.Rate, o.TrustedProxies)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +122,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 		webhookAlarms: newWebhookAlarms(o.Alarms), credential: new(credentialWatch),
 	}
 	if err != nil {
-		site = &Site{def: definition{origins: newOrigins()}}
+		site = &Site{def: sitedef.Site{Origins: cors.New()}}
 		h.mistakes.Store(&mistakes{err})
 	}
 	h.serve(site)
@@ -146,23 +137,23 @@ func (h *Handler) serve(loaded *Site) {
 	site := &loaded.def
 	s := &served{Handler: h, loaded: loaded, site: site, mux: http.NewServeMux(), guards: newAnswers()}
 	// Each version has its own logger, so that it repeats the warnings that are logged only once.
-	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.silence, Defaults: site.defaults}
+	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.Silence, Defaults: site.Defaults}
 	var retire func()
 	s.rules, retire = h.rulesFor(site, h.serving.Load())
 	defer retire()
-	s.routes = map[string]*route{}
-	for _, rt := range site.routes {
-		s.routes[rt.pattern()] = rt
-		s.handle(rt.pattern(), rt.open, rt.allow, rt.isEndless, func(x *exchange) error { return x.follow(rt) })
+	s.routes = map[string]*sitedef.Route{}
+	for _, rt := range site.Routes {
+		s.routes[rt.Pattern()] = rt
+		s.handle(rt.Pattern(), rt.Open, rt.Allow, rt.IsEndless, func(x *exchange) error { return x.follow(rt) })
 	}
-	for _, a := range site.assets {
-		s.handle(a.pattern(), a.open, nil, a.isKept, func(x *exchange) error { return a.serve(x.w, x.staticRequest()) })
+	for _, a := range site.Assets {
+		s.handle(a.Pattern(), a.Open, nil, a.IsKept, func(x *exchange) error { return a.Serve(x.w, x.staticRequest()) })
 	}
 	s.handle("GET "+laterPath+"{position}/{ticket}", true, nil, never, (*exchange).later)
 	s.mux.HandleFunc("GET "+scriptPath, live.ServeScript)
 	s.mux.HandleFunc("GET "+tunnelScriptPath, s.serveTunnelScript)
 	s.mux.HandleFunc(anyPattern, s.refuse)
-	if site.docs {
+	if site.Docs {
 		s.handleDocs()
 	}
 	s.checkSecrets()
@@ -175,7 +166,7 @@ const anyPattern = "/"
 // refuse answers a request that no route takes.
 func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 	var allowed []string
-	for _, method := range append([]string{http.MethodHead}, methods...) {
+	for _, method := range append([]string{http.MethodHead}, sitedef.Methods...) {
 		other := *r
 		other.Method = method
 		if _, pattern := s.mux.Handler(&other); pattern != anyPattern {
@@ -188,7 +179,7 @@ func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", "))
-	x.fail(refusal{http.StatusMethodNotAllowed, "this path allows only " + strings.Join(allowed, ", ")})
+	x.fail(problems.Refusal{Status: http.StatusMethodNotAllowed, Detail: "this path allows only " + strings.Join(allowed, ", ")})
 }
 
 // Close ends the event streams and WebSockets that browsers have open, and gives handlers 5 s to read uploaded
@@ -210,7 +201,7 @@ func never(*http.Request) bool { return false }
 
 // handle adds a pattern. Its requests pass the guard, unless it is open, and then allow. direct reports
 // whether an answer must not be compressed here: it is an event stream, or is compressed already.
-func (s *served) handle(pattern string, open bool, allow *eventType, direct func(*http.Request) bool, f func(*exchange) error) {
+func (s *served) handle(pattern string, open bool, allow *eventdata.Type, direct func(*http.Request) bool, f func(*exchange) error) {
 	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if spans.On() {
 			nameSpan(r, pattern)
@@ -225,9 +216,9 @@ func (s *served) handle(pattern string, open bool, allow *eventType, direct func
 			x.fail(err)
 		}
 	})
-	wrap, _ := gzhttp.NewWrapper(gzhttp.MinSize(minCompressed)) // its options are valid
+	wrap, _ := gzhttp.NewWrapper(gzhttp.MinSize(limits.MinCompressed)) // its options are valid
 	compressed := wrap(answer)
-	_ = addPattern(s.mux, pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // Load has tried it
+	_ = sitedef.AddPattern(s.mux, pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // Load has tried it
 		switch {
 		case len(r.Header["Accept-Encoding"]) == 0 || direct(r):
 			answer(w, r)
@@ -246,13 +237,13 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { linger.Ser
 
 func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
-	header[requestID] = []string{rand.Text()}
-	header["X-Content-Type-Options"] = noSniff
+	header[headers.RequestID] = []string{rand.Text()}
+	header["X-Content-Type-Options"] = headers.NoSniff
 	s := h.serving.Load()
 	limit := s.bodyLimit(r)
 	if r.Body != http.NoBody {
 		// This comes before any refusal, because net/http reads the rest of a body before it answers.
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTime)) // not every writer has deadlines
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limits.BodyTime)) // not every writer has deadlines
 		r.Body = http.MaxBytesReader(w, r.Body, limit)
 	}
 	if spans.On() {
@@ -264,12 +255,12 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 		m.show(w)
 		return
 	}
-	s.site.origins.share(header, r) // errors too
+	s.site.Origins.Share(header, r) // errors too
 	switch err := s.admit(r, limit); {
 	case err != nil:
 		s.newExchange(w, r).fail(err)
-	case isPreflight(r):
-		answerPreflight(w, r)
+	case cors.IsPreflight(r):
+		cors.AnswerPreflight(w, r)
 	default:
 		s.dispatch(w, r)
 	}
@@ -279,16 +270,16 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 func (s *served) admit(r *http.Request, bodyLimit int64) error {
 	switch {
 	case strings.ContainsFunc(r.URL.Path, unicode.IsControl) || hasDots(r.URL.Path):
-		return refusal{http.StatusBadRequest, `the path must not contain a control character or the segments "." and ".."`}
+		return problems.Refusal{Status: http.StatusBadRequest, Detail: `the path must not contain a control character or the segments "." and ".."`}
 	case r.Header.Get("Content-Encoding") != "":
-		return errMedia
+		return receive.ErrMedia
 	case r.ContentLength > bodyLimit:
 		return event.TooLarge("body in bytes", r.ContentLength, bodyLimit)
-	case !s.site.origins.allow(r):
-		return originRefusal(r)
-	case isWebSocket(r) && !s.routeOf(r).takesWebSocket():
-		return refusal{http.StatusBadRequest, "this path takes no WebSocket: its route has neither socket nor tunnel"}
-	case !s.rate.allows(r):
+	case !s.site.Origins.Allow(r):
+		return cors.Refusal(r)
+	case headers.IsWebSocket(r) && !s.routeOf(r).TakesWebSocket():
+		return problems.Refusal{Status: http.StatusBadRequest, Detail: "this path takes no WebSocket: its route has neither socket nor tunnel"}
+	case !s.rate.Allows(r):
 		s.warnOfUnnamedProxy(r, "one rate")
 		return errRate
 	}
@@ -297,7 +288,7 @@ func (s *served) admit(r *http.Request, bodyLimit int64) error {
 
 // warnOfUnnamedProxy warns if a request comes from a proxy whose clients the gateway cannot tell apart.
 func (s *served) warnOfUnnamedProxy(r *http.Request, shared string) {
-	if len(s.rate.proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
+	if len(s.rate.Proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
 		s.reporter.Once(shared).Warn(warnings.UntrustedProxy, "all clients of a proxy share "+shared+": name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
 	}
 }
@@ -309,4 +300,15 @@ func hasDots(path string) bool {
 		}
 	}
 	return false
+}
+
+var (
+	errRate        = problems.Refusal{Status: http.StatusTooManyRequests, Detail: "too many requests from this address; try again in a second"}
+	errConnections = problems.Refusal{Status: http.StatusTooManyRequests, Detail: "too many connections from this address; close some of them"}
+)
+
+// routeOf returns the route that matches a request, or nil.
+func (s *served) routeOf(r *http.Request) *sitedef.Route {
+	_, pattern := s.mux.Handler(r)
+	return s.routes[pattern]
 }

@@ -15,40 +15,29 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
 // scriptPath is the URL of the script that updates live blocks.
-const scriptPath = ownPath + "edri.js"
+const scriptPath = sitedef.OwnPath + "edri.js"
 
 // scriptMark is the placeholder for the script's element. It is random, so users cannot forge it.
 var scriptMark = "edri:" + rand.Text()
 
-// isEndless reports whether the answer to a request is a stream of events: of a route with events or output, or of
-// the live blocks of a page.
-func (rt *route) isEndless(r *http.Request) bool {
-	return rt.events != nil || rt.output != nil || rt.takesWebSocket() || rt.isLive() && isEventSource(r)
-}
-
-func isEventSource(r *http.Request) bool {
-	return isRead(r) && strings.HasPrefix(r.Header.Get("Accept"), sse.MediaType)
-}
-
 // comesBack answers an EventSource whose request failed with a status that may pass, and reports whether
 // it did. A browser gives up for good at any status but 200. So it gets a stream that ends at once.
 func (x *exchange) comesBack(status int) bool {
-	if status < http.StatusInternalServerError && status != http.StatusTooManyRequests || !isEventSource(x.r) {
+	if status < http.StatusInternalServerError && status != http.StatusTooManyRequests || !headers.IsEventSource(x.r) {
 		return false
 	}
 	sse.Postpone(x.w)
 	return true
-}
-
-// isLive reports whether the route's page has live blocks. A page that answers a request is never live.
-func (rt *route) isLive() bool {
-	return rt.method == http.MethodGet && rt.request == nil && rt.page != nil && rt.page.blocks.Any()
 }
 
 // hubLog applies the current site's silence to the log of the hub, which outlives the versions of the site.
@@ -80,16 +69,16 @@ func (h *Handler) following() (*live.Hub, error) {
 }
 
 // streamOptions makes clients reconnect each minute if a guard must check them again.
-func (s *served) streamOptions(rt *route) live.Options {
-	if s.site.guard == nil && rt.allow == nil {
+func (s *served) streamOptions(rt *sitedef.Route) live.Options {
+	if s.site.Guard == nil && rt.Allow == nil {
 		return live.Options{}
 	}
 	return live.Options{Lasts: keepAnswer}
 }
 
 // sendEvents sends the events of a stream as they happen.
-func (x *exchange) sendEvents(rt *route) error {
-	stream, err := rt.events.fill(x.fields.part)
+func (x *exchange) sendEvents(rt *sitedef.Route) error {
+	stream, err := rt.Events.Fill(x.fields.Part)
 	if err != nil {
 		return err
 	}
@@ -101,8 +90,8 @@ func (x *exchange) sendEvents(rt *route) error {
 }
 
 // sendOutput sends the output of a run until the run ends.
-func (x *exchange) sendOutput(rt *route) error {
-	run, err := rt.output.fill(x.fields.part)
+func (x *exchange) sendOutput(rt *sitedef.Route) error {
+	run, err := rt.Output.Fill(x.fields.Part)
 	if err != nil {
 		return err
 	}
@@ -114,8 +103,8 @@ func (x *exchange) sendOutput(rt *route) error {
 }
 
 // scriptFor returns the elements for tunnels and for the live blocks of a page, whose data is read afterwards.
-func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
-	if !rt.isLive() || !isRead(x.r) {
+func (x *exchange) scriptFor(rt *sitedef.Route) (template.HTML, error) {
+	if !rt.IsLive() || !headers.IsRead(x.r) {
 		return x.tunnelScriptTag(), nil
 	}
 	hub, err := x.following()
@@ -128,13 +117,13 @@ func (x *exchange) scriptFor(rt *route) (template.HTML, error) {
 
 // sendBlocks sends the live blocks of a page whenever they change. They are made once for all clients
 // who see the same.
-func (x *exchange) sendBlocks(rt *route) error {
+func (x *exchange) sendBlocks(rt *sitedef.Route) error {
 	maker := &exchange{served: x.served, r: withoutPlace(x.r), prefix: x.prefix, user: x.user}
 	if _, err := maker.receive(rt); err != nil {
 		return err
 	}
 	given := maker.givenTo(rt)
-	channels, err := rt.channels(given)
+	channels, err := channelsOf(rt, given)
 	if err != nil {
 		return err
 	}
@@ -167,30 +156,30 @@ func withoutPlace(r *http.Request) *http.Request {
 // noteAnswered tells the script of live blocks that a form with an idempotency key has its answer. A script has no
 // other way to notice an answer that leaves the page open, such as 204 or a download.
 func (x *exchange) noteAnswered() {
-	if x.once != nil && prefersHTML(x.r) {
+	if x.once != nil && headers.PrefersHTML(x.r) {
 		http.SetCookie(x.w, &http.Cookie{Name: "edri-answered", Value: rand.Text(), Path: "/", MaxAge: 60, SameSite: http.SameSiteLaxMode})
 	}
 }
 
 // nameOf returns a name for a page. Two clients get the same name only if they see the same page.
-func (x *exchange) nameOf(rt *route, given fields) string {
-	b := appendSized(make([]byte, 0, 256), x.site.version)
+func (x *exchange) nameOf(rt *sitedef.Route, given eventdata.Fields) string {
+	b := appendSized(make([]byte, 0, 256), x.site.Version)
 	b = appendSized(b, x.prefix)
 	var user []byte
-	if rt.page.personal && x.user != nil {
-		user = encoded(x.user.fields)
+	if rt.Page.Personal && x.user != nil {
+		user = eventdata.JSON(x.user.fields)
 	}
 	b = appendSized(b, user)
-	for _, name := range given.names() {
+	for _, name := range given.Names() {
 		f := given[name]
-		b = appendSized(appendSized(b, name), f.value)
-		b = binary.AppendUvarint(b, uint64(len(f.texts)))
-		for _, text := range f.texts {
+		b = appendSized(appendSized(b, name), f.Value)
+		b = binary.AppendUvarint(b, uint64(len(f.Texts)))
+		for _, text := range f.Texts {
 			b = appendSized(b, text)
 		}
 	}
 	digest := sha256.Sum256(b) // the name is logged, and fields may be cookies
-	return rt.path + " " + hex.EncodeToString(digest[:])
+	return rt.Path + " " + hex.EncodeToString(digest[:])
 }
 
 func appendSized[T ~string | ~[]byte](b []byte, text T) []byte {
@@ -198,19 +187,19 @@ func appendSized[T ~string | ~[]byte](b []byte, text T) []byte {
 }
 
 // blocks makes the live blocks of a page. All reads are linearizable, and so show the last change.
-func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[string]string, error) {
+func (x *exchange) blocks(ctx context.Context, rt *sitedef.Route, given eventdata.Fields) (map[string]string, error) {
 	now := *x
 	now.r = x.r.WithContext(ctx)
 	now.r.Header = nil // the blocks are for all clients, and belong to no client's trace
 	defer now.end()
 	dot, err := now.dot(rt, given)
-	if refused, ok := errors.AsType[*client.Problem](err); ok && answeredProblem(refused).isClientError() {
+	if refused, ok := errors.AsType[*client.Problem](err); ok && problems.OfHandler(refused).IsClientError() {
 		return nil, event.Errorf(event.CodeNotFound, "%v", err) // the browser reloads the page, which shows the problem
 	}
 	if err != nil {
 		return nil, err
 	}
-	blocks, err := rt.page.blocks.Render(dot)
+	blocks, err := rt.Page.Blocks.Render(dot)
 	if err != nil && x.develops {
 		return nil, event.Errorf(event.CodeNotFound, "%v", err) // the browser reloads the page, which shows the error
 	}
@@ -221,24 +210,24 @@ func (x *exchange) blocks(ctx context.Context, rt *route, given fields) (map[str
 	return blocks, err
 }
 
-// channels returns the channels on which the route's page depends.
-func (rt *route) channels(given fields) ([]live.Channel, error) {
+// channelsOf returns the channels on which the route's page depends.
+func channelsOf(rt *sitedef.Route, given eventdata.Fields) ([]live.Channel, error) {
 	var list []live.Channel
-	hasOptionalRequest := slices.ContainsFunc(rt.with, func(r read) bool { return r.kind == "request" && r.optional })
-	for i, r := range slices.Concat(rt.with, rt.changes) {
-		at, err := r.at.fill(given.part)
-		isChange := i >= len(rt.with)
-		if (r.optional || isChange && hasOptionalRequest) && rt.lacksCookies(r, err, given) {
+	hasOptionalRequest := slices.ContainsFunc(rt.With, func(r sitedef.Read) bool { return r.Kind == "request" && r.Optional })
+	for i, r := range slices.Concat(rt.With, rt.Changes) {
+		at, err := r.At.Fill(given.Part)
+		isChange := i >= len(rt.With)
+		if (r.Optional || isChange && hasOptionalRequest) && rt.LacksCookies(r, err, given) {
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		switch r.kind {
+		switch r.Kind {
 		case "key":
-			list = append(list, live.Key(r.bucket, at))
+			list = append(list, live.Key(r.Bucket, at))
 		case "keys":
-			list = append(list, live.Keys(r.bucket, at))
+			list = append(list, live.Keys(r.Bucket, at))
 		case "events":
 			list = append(list, live.Stream(at))
 		case "run":

@@ -10,22 +10,28 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/receive"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/schema/check"
 )
 
 // follow carries out a route's action.
-func (x *exchange) follow(rt *route) error {
+func (x *exchange) follow(rt *sitedef.Route) error {
 	x.route = rt
 	x.varyByAccept()
-	if rt.isEndless(x.r) && !connlimit.Assign(x.r) {
+	if rt.IsEndless(x.r) && !connlimit.Assign(x.r) {
 		return errConnections
 	}
-	if rt.framesOf != nil {
-		return x.postFrame(rt.framesOf)
+	if rt.FramesOf != nil {
+		return x.postFrame(rt.FramesOf)
 	}
-	if rt.webhook != nil {
+	if rt.Webhook != nil {
 		return x.receiveWebhook(rt)
 	}
 	wrong, err := x.receive(rt)
@@ -35,13 +41,13 @@ func (x *exchange) follow(rt *route) error {
 	if err := x.takeMethod(rt); err != nil {
 		return err
 	}
-	if rt.account != "" {
-		return x.showForm(rt.form, x.serveAccount(rt, wrong))
+	if rt.Account != "" {
+		return x.showForm(rt.Form, x.serveAccount(rt, wrong))
 	}
 	if x.once, err = x.takeKey(rt); err != nil {
 		return err
 	}
-	if x.hasLogin() && isRead(x.r) && rt.isEndless(x.r) {
+	if x.hasLogin() && headers.IsRead(x.r) && rt.IsEndless(x.r) {
 		stop, err := x.watchLogin(rt)
 		if err != nil {
 			return err
@@ -49,23 +55,23 @@ func (x *exchange) follow(rt *route) error {
 		defer stop()
 	}
 	switch {
-	case rt.request != nil:
-		err = x.send(rt, rt.request, wrong, x.request)
-	case rt.notify != nil:
-		err = x.send(rt, rt.notify, wrong, x.notify)
-	case rt.tunnel != nil:
+	case rt.Request != nil:
+		err = x.send(rt, rt.Request, wrong, x.request)
+	case rt.Notify != nil:
+		err = x.send(rt, rt.Notify, wrong, x.notify)
+	case rt.Tunnel != nil:
 		return x.serveTunnel(rt, wrong)
 	case len(wrong) > 0:
 		return wrong
-	case rt.socket != nil:
+	case rt.Socket != nil:
 		return x.serveSocket(rt)
-	case rt.events != nil:
+	case rt.Events != nil:
 		return x.sendEvents(rt)
-	case rt.output != nil:
+	case rt.Output != nil:
 		return x.sendOutput(rt)
-	case rt.page == nil:
+	case rt.Page == nil:
 		return x.sendData(rt)
-	case rt.isEndless(x.r):
+	case rt.IsEndless(x.r):
 		return x.sendBlocks(rt)
 	default:
 		html, err := x.pageFor(rt, x.fields)
@@ -74,16 +80,16 @@ func (x *exchange) follow(rt *route) error {
 		}
 		return err
 	}
-	return x.showForm(rt.form, err)
+	return x.showForm(rt.Form, err)
 }
 
 // receive reads the request's fields, and its files if the route takes any.
-func (x *exchange) receive(rt *route) (wrong invalid, err error) {
+func (x *exchange) receive(rt *sitedef.Route) (wrong eventdata.Invalid, err error) {
 	if err := x.beginUpload(rt); err != nil {
 		return nil, err
 	}
 	x.warnOfCheckboxes(rt)
-	x.fields, wrong, err = rt.receive(x.r, x.user.allFields(), x.upload)
+	x.fields, wrong, err = receive.Fields(rt, x.r, x.user.allFields(), x.upload)
 	if x.upload != nil {
 		x.restartTimer() // the guard has started it
 	}
@@ -91,18 +97,18 @@ func (x *exchange) receive(rt *route) (wrong invalid, err error) {
 }
 
 // send makes an event of the fields, and passes it on with its stream.
-func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, string, event.Event) error) error {
-	data, err := x.fields.dataOf(t, rt.ownNames(), wrong, isForm(x.r))
+func (x *exchange) send(rt *sitedef.Route, t *eventdata.Type, wrong eventdata.Invalid, by func(*sitedef.Route, string, event.Event) error) error {
+	data, err := x.fields.DataOf(t, rt.OwnNames(), wrong, headers.IsForm(x.r))
 	if err != nil {
 		return err
 	}
 	stream := ""
-	if rt.stream != nil {
-		if stream, err = rt.stream.fill(x.fields.part); err != nil {
+	if rt.Stream != nil {
+		if stream, err = rt.Stream.Fill(x.fields.Part); err != nil {
 			return err
 		}
 	}
-	if rt.method != http.MethodGet { // the handler of an unrecorded request may write by a client of its own
+	if rt.Method != http.MethodGet { // the handler of an unrecorded request may write by a client of its own
 		x.createBuckets(x.r.Context())
 		x.noteWrite()
 	}
@@ -110,8 +116,8 @@ func (x *exchange) send(rt *route, t *eventType, wrong invalid, by func(*route, 
 }
 
 // event returns an event that belongs to the client's trace.
-func (x *exchange) event(id string, t *eventType, data json.RawMessage) event.Event {
-	e := event.Event{ID: id, Source: "/" + url.PathEscape(x.site.name), Type: t.name, DataContentType: contentJSON, Data: data}
+func (x *exchange) event(id string, t *eventdata.Type, data json.RawMessage) event.Event {
+	e := event.Event{ID: id, Source: "/" + url.PathEscape(x.site.Name), Type: t.Name, DataContentType: headers.ContentJSON, Data: data}
 	if !spans.On() { // else package client gives it the request's span
 		spans.OfHeader(x.r.Header).Set(&e)
 	}
@@ -119,32 +125,32 @@ func (x *exchange) event(id string, t *eventType, data json.RawMessage) event.Ev
 }
 
 // call makes a request that is not recorded, and returns its response.
-func (s *served) call(ctx context.Context, t *eventType, stream string, e event.Event) (event.Recorded, error) {
+func (s *served) call(ctx context.Context, t *eventdata.Type, stream string, e event.Event) (event.Recorded, error) {
 	if err := s.checkApplied(ctx, t); err != nil {
 		return event.Recorded{}, err
 	}
-	return s.client.Call(ctx, stream, e, client.CallOptions{Timeout: answerTime})
+	return s.client.Call(ctx, stream, e, client.CallOptions{Timeout: limits.AnswerTime})
 }
 
 // checkApplied returns an error unless the cluster also has the type with recorded: false. Otherwise a
 // guard's cookies and the requests of GET routes would enter the history.
-func (s *served) checkApplied(ctx context.Context, t *eventType) error {
-	if at, ok := s.applied.Load(t.name); ok && time.Since(at.(time.Time)) < keepAnswer {
+func (s *served) checkApplied(ctx context.Context, t *eventdata.Type) error {
+	if at, ok := s.applied.Load(t.Name); ok && time.Since(at.(time.Time)) < keepAnswer {
 		return nil
 	}
-	registered, err := s.client.EventType(ctx, t.name, 0)
+	registered, err := s.client.EventType(ctx, t.Name, 0)
 	if err != nil && event.CodeOf(err) != event.CodeNotFound {
 		return err
 	}
 	is, err := check.Decode([]byte(registered.Definition))
 	if err != nil || is.Recorded() {
-		return event.Errorf(event.CodeInternal, "the cluster does not have %s with recorded: false: use 'edri types apply %s'", t.name, typesFile)
+		return event.Errorf(event.CodeInternal, "the cluster does not have %s with recorded: false: use 'edri types apply %s'", t.Name, sitedef.TypesFile)
 	}
-	s.applied.Store(t.name, time.Now())
+	s.applied.Store(t.Name, time.Now())
 	return nil
 }
 
-func (x *exchange) notify(rt *route, stream string, e event.Event) error {
+func (x *exchange) notify(rt *sitedef.Route, stream string, e event.Event) error {
 	ops := []client.Op{client.AppendOp(stream, event.ExpectAny, e)}
 	if x.once != nil {
 		x.once.Digest = digestOf(e.Type, stream, e.Data)
@@ -152,34 +158,34 @@ func (x *exchange) notify(rt *route, stream string, e event.Event) error {
 	}
 	_, err := x.client.Commit(x.context(), ops...)
 	if _, used := client.UsedAt(err); used {
-		x.w.Header().Set(replayed, "true")
+		x.w.Header().Set(headers.Replayed, "true")
 	} else if err != nil {
 		return err
 	}
 	status := http.StatusAccepted
-	if rt.then != nil && x.goOn(rt, nil) {
+	if rt.Then != nil && x.goOn(rt, nil) {
 		status = http.StatusSeeOther
 	}
 	x.w.WriteHeader(status)
 	return nil
 }
 
-func (x *exchange) request(rt *route, stream string, e event.Event) error {
-	if x.upload.hasFiles() {
+func (x *exchange) request(rt *sitedef.Route, stream string, e event.Event) error {
+	if x.upload.HasFiles() {
 		x.markFiles(stream, &e)
 	}
 	switch {
-	case rt.request.isUnrecorded() && x.upload.hasFiles():
-		if err := x.checkApplied(x.context(), rt.request); err != nil {
+	case rt.Request.IsUnrecorded() && x.upload.HasFiles():
+		if err := x.checkApplied(x.context(), rt.Request); err != nil {
 			return err
 		}
-	case rt.request.isUnrecorded():
-		answer, err := x.call(x.context(), rt.request, stream, e)
+	case rt.Request.IsUnrecorded():
+		answer, err := x.call(x.context(), rt.Request, stream, e)
 		if err != nil {
 			return err
 		}
 		return x.answer(rt, &answer)
-	case rt.wait > 0:
+	case rt.Wait > 0:
 		return x.requestLater(rt, stream, e)
 	}
 	outcome, err := x.callOutcome(stream, e)
@@ -187,7 +193,7 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 		return err
 	}
 	if outcome.Replayed {
-		x.w.Header().Set(replayed, "true")
+		x.w.Header().Set(headers.Replayed, "true")
 	}
 	if len(outcome.Responses) == 0 {
 		return event.Errorf(event.CodeDeadlineExceeded, "request %d had no response in time", outcome.Request)
@@ -200,9 +206,19 @@ func (x *exchange) request(rt *route, stream string, e event.Event) error {
 }
 
 func (x *exchange) callOutcome(stream string, e event.Event) (client.Outcome, error) {
-	if x.upload.hasFiles() {
+	if x.upload.HasFiles() {
 		return x.callWithFiles(stream, e)
 	}
 	// The call has its own timer.
-	return x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: answerTime, Once: x.once})
+	return x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: limits.AnswerTime, Once: x.once})
+}
+
+// warnOfCheckboxes logs the query parameters that the gateway accepts although they may set an unchecked box.
+func (x *exchange) warnOfCheckboxes(rt *sitedef.Route) {
+	for _, name := range rt.Checkboxes.Possible {
+		if !slices.Contains(rt.Checkboxes.Certain, name) && headers.InheritsQuery(x.r) && x.r.URL.Query().Has(name) {
+			x.reporter.Once(rt.Pattern(), name).Warn(warnings.QuerySetsCheckbox, "a query parameter of a page may set an unchecked checkbox: give the checkbox's form an action without a query",
+				"route", rt.Pattern(), "field", name)
+		}
+	}
 }

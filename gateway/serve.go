@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/gateway/internal/limits"
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/oslimit"
@@ -65,7 +66,7 @@ func (s Service) Serve(ctx context.Context, c *client.Client) error {
 	}
 	port = connlimit.New(connlimit.Config{
 		Name: "gateway", User: oslimit.Visitor, Most: s.MaxConnections, MostOfOne: s.MaxConnectionsPerAddress,
-		Proxies: h.rate.proxies, Refused: connlimit.Refusals(ctx), Logger: s.Logger,
+		Proxies: h.rate.Proxies, Refused: connlimit.Refusals(ctx), Logger: s.Logger,
 	}).Listener(port)
 	serving.ConnContext = connlimit.ConnContext
 	if s.Ready != nil {
@@ -99,7 +100,7 @@ func (s Service) Serve(ctx context.Context, c *client.Client) error {
 // Server returns an HTTP server with size limits and timeouts for untrusted clients.
 func Server(h http.Handler, logger *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler: h, MaxHeaderBytes: maxHeader, ReadHeaderTimeout: headerTime, WriteTimeout: sendTime, IdleTimeout: idleTime,
+		Handler: h, MaxHeaderBytes: limits.MaxHeader, ReadHeaderTimeout: limits.HeaderTime, WriteTimeout: limits.SendTime, IdleTimeout: limits.IdleTime,
 		ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
 	}
 }

@@ -16,13 +16,18 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/ws"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
 const (
 	// maxMessage leaves room for the members beside a message's data.
-	maxMessage = maxBody + 4<<10
+	maxMessage = limits.MaxBody + 4<<10
 	// maxMessageID is the size of a message's id in JSON.
 	maxMessageID = 255
 	// maxUnanswered is how many messages of a socket are handled at a time. Further messages stay unread.
@@ -54,14 +59,14 @@ type socketAnswer struct {
 type socket struct {
 	*guardedConn
 	x     *exchange
-	route *route
+	route *sitedef.Route
 	conn  *ws.Conn
 	slots chan struct{} // one for each unanswered message
 }
 
 // serveSocket upgrades the request, and serves the WebSocket until it ends.
-func (x *exchange) serveSocket(rt *route) error {
-	if !isWebSocket(x.r) {
+func (x *exchange) serveSocket(rt *sitedef.Route) error {
+	if !headers.IsWebSocket(x.r) {
 		return x.needUpgrade()
 	}
 	serveEvents, err := x.socketEvents(rt)
@@ -95,7 +100,7 @@ func (x *exchange) serveSocket(rt *route) error {
 
 func (x *exchange) needUpgrade() error {
 	x.w.Header().Set("Upgrade", "websocket")
-	return refusal{http.StatusUpgradeRequired, "the request must upgrade to WebSocket; a proxy must pass on the headers Upgrade and Connection"}
+	return problems.Refusal{Status: http.StatusUpgradeRequired, Detail: "the request must upgrade to WebSocket; a proxy must pass on the headers Upgrade and Connection"}
 }
 
 // read handles the client's messages until the session ends. Notifications are recorded in the client's
@@ -118,10 +123,10 @@ func (s *socket) read(work context.Context) error {
 			<-s.slots
 			return nil
 		}
-		m, rt, err := s.route.parseMessage(text)
+		m, rt, err := parseMessage(s.route, text)
 		handle := func() {
 			defer func() { <-s.slots }()
-			if err == nil && s.x.site.accounts != nil && s.x.user != nil { // a logout holds at once, as for HTTP
+			if err == nil && s.x.site.Accounts != nil && s.x.user != nil { // a logout holds at once, as for HTTP
 				if err = s.x.admitAgain(work, s.route); err != nil {
 					s.end(err)
 				}
@@ -130,7 +135,7 @@ func (s *socket) read(work context.Context) error {
 				s.end(errClientLeft)
 			}
 		}
-		if err == nil && rt.request != nil {
+		if err == nil && rt.Request != nil {
 			s.workers.Go(handle)
 		} else {
 			handle()
@@ -151,7 +156,7 @@ func (s *socket) drain() {
 }
 
 // parseMessage returns a message and the route of its type. With an error, the message may still have its id.
-func (rt *route) parseMessage(text []byte) (m message, _ *route, _ error) {
+func parseMessage(rt *sitedef.Route, text []byte) (m message, _ *sitedef.Route, _ error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	err := d.Decode(&m)
@@ -161,37 +166,37 @@ func (rt *route) parseMessage(text []byte) (m message, _ *route, _ error) {
 	if err != nil || len(bytes.TrimSpace(text[d.InputOffset():])) > 0 {
 		return m, nil, event.Errorf(event.CodeInvalid, "a message must be a JSON object with the members id, type, data and key; type and key are strings")
 	}
-	if len(m.Data) > maxBody {
-		return m, nil, event.TooLarge("data in bytes", int64(len(m.Data)), maxBody)
+	if len(m.Data) > limits.MaxBody {
+		return m, nil, event.TooLarge("data in bytes", int64(len(m.Data)), limits.MaxBody)
 	}
-	if rt.socket[m.Type] == nil {
-		names := strings.Join(slices.Sorted(maps.Keys(rt.socket)), ", ")
-		return m, nil, refusal{http.StatusNotFound, fmt.Sprintf("this socket does not take the type %.100q; it takes [%s]", m.Type, names)}
+	if rt.Socket[m.Type] == nil {
+		names := strings.Join(slices.Sorted(maps.Keys(rt.Socket)), ", ")
+		return m, nil, problems.Refusal{Status: http.StatusNotFound, Detail: fmt.Sprintf("this socket does not take the type %.100q; it takes [%s]", m.Type, names)}
 	}
-	return m, rt.socket[m.Type], nil
+	return m, rt.Socket[m.Type], nil
 }
 
 // answerMessage handles a message as a POST to the route of its type, unless it is wrong.
-func (x *exchange) answerMessage(ctx context.Context, m message, rt *route, wrong error) []byte {
+func (x *exchange) answerMessage(ctx context.Context, m message, rt *sitedef.Route, wrong error) []byte {
 	var span spans.Span
 	if spans.On() {
 		ctx, span = startMessageSpan(ctx, m, rt)
 	}
 	r := x.r.Clone(ctx)
 	r.Method, r.Body = http.MethodPost, http.NoBody
-	if len(m.Data) > 0 && !bytes.Equal(m.Data, jsonNull) {
+	if len(m.Data) > 0 && !bytes.Equal(m.Data, eventdata.Null) {
 		r.Body = io.NopCloser(bytes.NewReader(m.Data))
 	}
-	r.Header["Content-Type"], r.Header["Accept"], r.Header[keyField] = typeJSON, typeJSON, []string{m.Key}
+	r.Header["Content-Type"], r.Header["Accept"], r.Header[headers.IdempotencyKey] = headers.TypeJSON, headers.TypeJSON, []string{m.Key}
 	if rt != nil {
-		r.URL.RawQuery = rt.ownQuery(x.r)
+		r.URL.RawQuery = rt.OwnQuery(x.r)
 	}
 	w := newRecorder()
 	posted := &exchange{served: x.served, w: w, r: r, id: rand.Text(), prefix: x.prefix, user: x.user}
 	defer posted.end()
 	err := wrong
 	switch {
-	case !x.rate.allows(r):
+	case !x.rate.Allows(r):
 		err = errRate
 	case err == nil:
 		err = posted.follow(rt)
@@ -202,17 +207,17 @@ func (x *exchange) answerMessage(ctx context.Context, m message, rt *route, wron
 	if span != nil {
 		endWithStatus(span, w.status)
 	}
-	return encoded(w.socketAnswer(m.ID))
+	return eventdata.JSON(w.socketAnswer(m.ID))
 }
 
 func (r *recorder) socketAnswer(id json.RawMessage) socketAnswer {
-	a := socketAnswer{ID: id, Status: r.status, Replayed: r.header.Get(replayed) != ""}
+	a := socketAnswer{ID: id, Status: r.status, Replayed: r.header.Get(headers.Replayed) != ""}
 	switch media, _, _ := mime.ParseMediaType(r.header.Get("Content-Type")); {
 	case !utf8.Valid(r.body):
 		a.DataBase64 = r.body
 	case !event.IsJSONType(media) || !json.Valid(r.body):
 		a.Text = string(r.body)
-	case media == contentProblem:
+	case media == headers.ContentProblem:
 		a.Problem = r.body
 	default:
 		a.Data = r.body

@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/ws"
 	"github.com/edri-io/edri/gateway/live"
 )
@@ -18,11 +19,11 @@ var errNoEvents = event.Errorf(event.CodeUnavailable, "the gateway cannot follow
 type eventServer func(ctx context.Context, conn *ws.Conn, following func()) error
 
 // socketEvents checks the request for a socket's events. It returns nil if the route has none.
-func (x *exchange) socketEvents(rt *route) (eventServer, error) {
-	if rt.events == nil {
+func (x *exchange) socketEvents(rt *sitedef.Route) (eventServer, error) {
+	if rt.Events == nil {
 		return nil, nil
 	}
-	stream, err := rt.events.fill(x.fields.part)
+	stream, err := rt.Events.Fill(x.fields.Part)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/base/remote"
 	"github.com/edri-io/edri/internal/format/spans"
 )
@@ -28,14 +30,14 @@ type tracedKey struct{}
 // startSpan begins the span of a request. Call end on the writer when the request is answered.
 func (s *served) startSpan(w http.ResponseWriter, r *http.Request) (*traced, *http.Request) {
 	name, method, scheme := r.Method, r.Method, "http"
-	if !slices.Contains(methods, method) && method != http.MethodHead && method != http.MethodOptions {
+	if !slices.Contains(sitedef.Methods, method) && method != http.MethodHead && method != http.MethodOptions {
 		name, method = "HTTP", "_OTHER"
 	}
 	if r.TLS != nil {
 		scheme = "https"
 	}
 	o := spans.Options{Name: name, Kind: spans.Server, Attributes: []slog.Attr{
-		slog.String("http.request.method", method), slog.String("url.scheme", scheme), slog.String("edri.request.id", w.Header().Get(requestID)),
+		slog.String("http.request.method", method), slog.String("url.scheme", scheme), slog.String("edri.request.id", w.Header().Get(headers.RequestID)),
 	}}
 	switch caller := spans.OfHeader(r.Header); {
 	case !spans.Current(r.Context()).IsZero(): // the program that mounts the handler has decided
@@ -53,7 +55,7 @@ func (s *served) startSpan(w http.ResponseWriter, r *http.Request) (*traced, *ht
 // may, and so may a program on this machine.
 func (s *served) trustsTrace(r *http.Request) bool {
 	peer := remote.Address(r.RemoteAddr)
-	return s.rate.proxies.Has(peer) || peer.IsLoopback() && len(r.Header[remote.ForwardedFor]) == 0
+	return s.rate.Proxies.Has(peer) || peer.IsLoopback() && len(r.Header[remote.ForwardedFor]) == 0
 }
 
 // nameSpan names a request's span after the pattern that takes the request.
@@ -68,7 +70,7 @@ func (t *traced) end() { endWithStatus(t.span, t.status, slog.String("http.route
 
 // startMessageSpan begins a trace for a message of a socket, since a socket may stay open for days.
 // rt is nil if the socket does not take the message's type.
-func startMessageSpan(ctx context.Context, m message, rt *route) (context.Context, spans.Span) {
+func startMessageSpan(ctx context.Context, m message, rt *sitedef.Route) (context.Context, spans.Span) {
 	name := "message"
 	if rt != nil {
 		name += " " + m.Type

@@ -13,12 +13,16 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/cors"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
+	"github.com/edri-io/edri/gateway/internal/tunnelwire"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/schema"
 )
-
-// lastField is the parameter with the number of the last message that a client has.
-const lastField = "last"
 
 // tunnel is the gateway's end of a tunnel. The gateway is the caller, on behalf of its client.
 type tunnel = client.Tunnel[schema.Message, schema.Message]
@@ -30,16 +34,16 @@ type tunnelCall struct {
 	resumes bool                 // the client has all messages up to options.After
 }
 
-var errNeedsKey = invalid{{pointerTo(keyField), "is missing; it names the tunnel for later requests"}}
+var errNeedsKey = eventdata.Invalid{{Pointer: eventdata.PointerTo(headers.IdempotencyKey), Detail: "is missing; it names the tunnel for later requests"}}
 
 // serveTunnel answers the GET of a route with the option tunnel: by WebSocket, by an event stream, or as a download.
-func (x *exchange) serveTunnel(rt *route, wrong invalid) error {
+func (x *exchange) serveTunnel(rt *sitedef.Route, wrong eventdata.Invalid) error {
 	write := *x.r
 	write.Method = http.MethodPost
-	if !x.site.origins.allow(&write) { // any site can make a browser send a GET
-		return originRefusal(x.r)
+	if !x.site.Origins.Allow(&write) { // any site can make a browser send a GET
+		return cors.Refusal(x.r)
 	}
-	if !isWebSocket(x.r) && x.r.Header.Get("Sec-WebSocket-Key") != "" {
+	if !headers.IsWebSocket(x.r) && x.r.Header.Get("Sec-WebSocket-Key") != "" {
 		return x.needUpgrade()
 	}
 	call, err := x.tunnelCall(rt, wrong)
@@ -47,29 +51,29 @@ func (x *exchange) serveTunnel(rt *route, wrong invalid) error {
 	case err != nil:
 		return err
 	case x.r.Method == http.MethodHead: // opens no tunnel
-		x.w.Header()["Cache-Control"] = noStore
+		x.w.Header()["Cache-Control"] = headers.NoStore
 		return nil
-	case isWebSocket(x.r):
+	case headers.IsWebSocket(x.r):
 		return x.tunnelBySocket(rt, call)
-	case isEventSource(x.r):
+	case headers.IsEventSource(x.r):
 		return x.tunnelByEvents(rt, call)
 	}
 	return x.download(call)
 }
 
 // tunnelCall makes the opening event of the request's fields.
-func (x *exchange) tunnelCall(rt *route, wrong invalid) (call tunnelCall, err error) {
+func (x *exchange) tunnelCall(rt *sitedef.Route, wrong eventdata.Invalid) (call tunnelCall, err error) {
 	if call.options.Key, err = x.tunnelKey(rt); err != nil {
 		return call, err
 	}
-	if last := x.r.URL.Query().Get(lastField); last != "" {
+	if last := x.r.URL.Query().Get(tunnelwire.LastField); last != "" {
 		if err := call.resumeAfter(last); err != nil {
 			return call, err
 		}
 	}
-	delete(x.fields, lastField)
-	call.options.Kept = rt.tunnel.checks != nil && rt.tunnel.checks.Kept() // the cluster may not know the site's types
-	err = x.send(rt, rt.tunnel, wrong, func(_ *route, stream string, e event.Event) error {
+	delete(x.fields, tunnelwire.LastField)
+	call.options.Kept = rt.Tunnel.Checks != nil && rt.Tunnel.Checks.Kept() // the cluster may not know the site's types
+	err = x.send(rt, rt.Tunnel, wrong, func(_ *sitedef.Route, stream string, e event.Event) error {
 		call.event, call.options.Stream = e, stream
 		return nil
 	})
@@ -78,7 +82,7 @@ func (x *exchange) tunnelCall(rt *route, wrong invalid) (call tunnelCall, err er
 
 func (c *tunnelCall) resumeAfter(last string) (err error) {
 	if c.options.After, err = strconv.ParseUint(last, 10, 64); err != nil {
-		return invalid{{pointerTo(lastField), "must be the number of a message"}}
+		return eventdata.Invalid{{Pointer: eventdata.PointerTo(tunnelwire.LastField), Detail: "must be the number of a message"}}
 	}
 	c.resumes = true
 	if c.options.Key == "" {
@@ -89,23 +93,23 @@ func (c *tunnelCall) resumeAfter(last string) (err error) {
 
 // tunnelKey returns the tunnel's key, or "" if the client has sent none. It covers the user and the URL, so
 // a client cannot reach a tunnel at a URL other than the one that the guard has seen.
-func (x *exchange) tunnelKey(rt *route) (string, error) {
+func (x *exchange) tunnelKey(rt *sitedef.Route) (string, error) {
 	query := x.r.URL.Query()
-	key := x.r.Header.Get(keyField)
+	key := x.r.Header.Get(headers.IdempotencyKey)
 	if key == "" {
-		key = query.Get(keyField)
+		key = query.Get(headers.IdempotencyKey)
 	}
 	if key == "" {
 		return "", nil
 	}
 	if len(key) > maxKey || x.user.id() == "" && len(key) < minKey {
-		return "", invalid{{pointerTo(keyField), fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
+		return "", eventdata.Invalid{{Pointer: eventdata.PointerTo(headers.IdempotencyKey), Detail: fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
 	}
-	query.Del(keyField)
-	query.Del(lastField)
+	query.Del(headers.IdempotencyKey)
+	query.Del(tunnelwire.LastField)
 	// Encoding as JSON would make all invalid bytes alike.
-	parts := fmt.Sprintf("%q", []string{rt.path, x.user.id(), key, x.r.URL.EscapedPath(), query.Encode()})
-	return "gateway/" + hex.EncodeToString(digestOf(x.site.keyScope(rt), parts)), nil
+	parts := fmt.Sprintf("%q", []string{rt.Path, x.user.id(), key, x.r.URL.EscapedPath(), query.Encode()})
+	return "gateway/" + hex.EncodeToString(digestOf(keyScope(x.site, rt), parts)), nil
 }
 
 // openTunnel opens the tunnel, or attaches to it. ctx limits only this call. The caller must call detach,
@@ -115,7 +119,7 @@ func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, 
 	// The site decides whether a handler finishes (see letsFinish). So Close must abort, whatever the client declares.
 	life, cancel := context.WithCancel(defaults.Without(context.WithoutCancel(ctx), x.client))
 	defer context.AfterFunc(ctx, cancel)()
-	defer time.AfterFunc(answerTime, cancel).Stop()
+	defer time.AfterFunc(limits.AnswerTime, cancel).Stop()
 	if call.resumes {
 		t, err = client.AttachTunnel(life, x.client, schema.Tunnel[schema.Message, schema.Message](call.event.Type), call.options.Key, call.options)
 	} else {
@@ -131,21 +135,16 @@ func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, 
 	return t, func() { t.Detach(); cancel() }, nil
 }
 
-// restartJSON tells a client to discard its last messages, because the handler's answer starts again.
-type restartJSON struct {
-	Count int `json:"count"`
-}
-
 // outputOf returns a function that reads the tunnel's messages. A client that resumes gets no gap: a live
 // tunnel no longer has the messages that were lost with the client's connection.
 //
 // That function passes each restart to tell, with the restart's number. If tell is nil, it fails instead.
-func outputOf(t *tunnel, call tunnelCall, tell func(uint64, restartJSON)) func() (schema.Message, error) {
+func outputOf(t *tunnel, call tunnelCall, tell func(uint64, tunnelwire.Restart)) func() (schema.Message, error) {
 	last, known := call.options.After, call.resumes
 	if tell != nil {
 		t.OnRestart(func(count int) {
 			last++
-			tell(last, restartJSON{count})
+			tell(last, tunnelwire.Restart{Count: count})
 		})
 	}
 	return func() (schema.Message, error) {
@@ -162,7 +161,7 @@ func outputOf(t *tunnel, call tunnelCall, tell func(uint64, restartJSON)) func()
 }
 
 // letsFinish reports whether the handler finishes the stored messages of a client that has left.
-func (x *exchange) letsFinish(t *tunnel) bool { return t.Kept() && x.site.defaults >= defaults.V07 }
+func (x *exchange) letsFinish(t *tunnel) bool { return t.Kept() && x.site.Defaults >= defaults.V07 }
 
 // mayResume reports whether a client should connect again after an error.
 func mayResume(err error) bool {
@@ -178,12 +177,12 @@ func mayResume(err error) bool {
 
 // tunnelProblem returns the problem with which a tunnel has ended, in JSON. It logs the site's own faults.
 func (x *exchange) tunnelProblem(err error) []byte {
-	p := problemOf(err)
+	p := problems.Of(err)
 	if p.Status == http.StatusInternalServerError {
 		x.logger.Error("tunnel failed", "request", x.id, "route", x.r.Pattern, "error", err)
 	}
-	if own := encoded(json.RawMessage(p.body)); len(p.body) > 0 && own != nil && utf8.Valid(own) {
+	if own := eventdata.JSON(json.RawMessage(p.Body)); len(p.Body) > 0 && own != nil && utf8.Valid(own) {
 		return own
 	}
-	return encoded(p)
+	return eventdata.JSON(p)
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -87,27 +89,27 @@ func copyOutput(t *tunnel, size int64, write func([]byte) error) error {
 // setDownloadHeader describes the file. Its content may come from a stranger, so a browser must never show
 // it as a page of the site: it is an attachment, and is in a sandbox if a browser shows it anyway.
 func setDownloadHeader(h http.Header, file schema.File) {
-	h["Cache-Control"] = noStore
+	h["Cache-Control"] = headers.NoStore
 	h.Set("X-Accel-Buffering", "no") // nginx would hold the output back
 	h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
-	h.Set("Content-Type", contentBytes)
-	if media, parameters, err := mime.ParseMediaType(file.Type); err == nil && cleanType(media) == media {
+	h.Set("Content-Type", headers.ContentBytes)
+	if media, parameters, err := mime.ParseMediaType(file.Type); err == nil && headers.CleanType(media) == media {
 		h.Set("Content-Type", mime.FormatMediaType(media, parameters))
 	}
 	h.Set("Content-Disposition", "attachment")
 	if file.Name != "" {
-		h.Set("Content-Disposition", attachment(cleanName(file.Name)))
+		h.Set("Content-Disposition", headers.Attachment(headers.CleanName(file.Name)))
 	}
 	if file.Size > 0 {
 		h.Set("Content-Length", strconv.FormatInt(file.Size, 10))
 	}
-	if len(h[exposeHeaders]) > 0 {
-		h.Add(exposeHeaders, "Content-Disposition")
+	if len(h[headers.Expose]) > 0 {
+		h.Add(headers.Expose, "Content-Disposition")
 	}
 }
 
-// patientWriter writes an answer that has no time limit as a whole. The client must take paceBytes within
-// each bodyTime.
+// patientWriter writes an answer that has no time limit as a whole. The client must take limits.PaceBytes within
+// each limits.BodyTime.
 type patientWriter struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
@@ -121,12 +123,12 @@ func newPatientWriter(w http.ResponseWriter) patientWriter {
 
 func (p patientWriter) write(data []byte) error {
 	defer func() { _ = p.control.SetWriteDeadline(time.Time{}) }()
-	_ = p.control.SetWriteDeadline(time.Now().Add(bodyTime))
-	for piece := range slices.Chunk(data, paceBytes) {
+	_ = p.control.SetWriteDeadline(time.Now().Add(limits.BodyTime))
+	for piece := range slices.Chunk(data, limits.PaceBytes) {
 		if _, err := p.w.Write(piece); err != nil {
 			return err
 		}
-		_ = p.control.SetWriteDeadline(time.Now().Add(bodyTime))
+		_ = p.control.SetWriteDeadline(time.Now().Add(limits.BodyTime))
 	}
 	return p.control.Flush()
 }

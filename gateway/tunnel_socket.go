@@ -8,6 +8,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
+	"github.com/edri-io/edri/gateway/internal/tunnelwire"
 	"github.com/edri-io/edri/gateway/internal/ws"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/schema"
@@ -27,15 +31,15 @@ type tunnelSocket struct {
 
 // tunnelBySocket upgrades the request, and serves the WebSocket until it ends. The tunnel opens after the
 // upgrade, because a browser hides the reason for a failed upgrade from its page.
-func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
-	restarts := offers(x.r, restartProtocol)
-	numbered := restarts || offers(x.r, tunnelProtocol)
-	limit := int64(maxBody)
+func (x *exchange) tunnelBySocket(rt *sitedef.Route, call tunnelCall) error {
+	restarts := headers.Offers(x.r, tunnelwire.RestartProtocol)
+	numbered := restarts || headers.Offers(x.r, tunnelwire.Protocol)
+	limit := int64(limits.MaxBody)
 	switch {
 	case numbered && call.options.Key == "":
 		return errNeedsKey
 	case numbered:
-		limit, call.options.Confirm = maxNumberedMessage, true
+		limit, call.options.Confirm = tunnelwire.MaxNumberedMessage, true
 	default:
 		call.options.Key, call.options.After, call.resumes = "", 0, false
 	}
@@ -44,7 +48,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 		return err
 	}
 	defer session.close()
-	conn := ws.Accept(x.w, x.r, limit, restartProtocol, tunnelProtocol)
+	conn := ws.Accept(x.w, x.r, limit, tunnelwire.RestartProtocol, tunnelwire.Protocol)
 	if conn == nil {
 		return nil
 	}
@@ -54,7 +58,7 @@ func (x *exchange) tunnelBySocket(rt *route, call tunnelCall) error {
 		s.end(err)
 	} else {
 		defer detach()
-		var tell func(uint64, restartJSON)
+		var tell func(uint64, tunnelwire.Restart)
 		if restarts {
 			tell = s.writeRestart
 		}
@@ -87,7 +91,7 @@ func (s *tunnelSocket) servePlain() {
 // if the client has said that it is complete.
 func (s *tunnelSocket) leave(complete bool) {
 	defer s.tunnel.Detach()
-	defer time.AfterFunc(answerTime, s.tunnel.Detach).Stop()
+	defer time.AfterFunc(limits.AnswerTime, s.tunnel.Detach).Stop()
 	if complete {
 		_ = s.tunnel.CloseSend() // fails only if the tunnel has ended
 	}

@@ -2,76 +2,37 @@ package gateway
 
 import (
 	"cmp"
-	"crypto/sha256"
+	"context"
+	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
-	"maps"
-	"mime"
-	"mime/multipart"
 	"net/http"
-	"net/url"
 	"os"
-	"slices"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/receive"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/spool"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	contentBytes = "application/octet-stream"
-	// paceBytes of an upload must arrive within each bodyTime.
-	paceBytes = 32 << 10
-	// maxNameBytes limits a file's name and its media type.
-	maxNameBytes = 255
-	// unnamedFile replaces a file name that is empty or has only dots.
-	unnamedFile = "file"
-	// defaultFileField gets a raw body, unless the type has exactly one field for objects.
-	defaultFileField = "file"
-	// maxFiles is how many files a request may have.
-	maxFiles = 100
-
 	defaultSpoolBytes = 10 << 30
 	// diskTempDir is the default spool, because /tmp is often in memory.
 	diskTempDir = "/var/tmp"
 )
 
-// upload holds the files of a request in the spool.
-type upload struct {
-	spool   *spool.Spool
-	file    *spool.File                  // nil: no file has come
-	byField map[string][]managers.File   // in the client's order
-	content map[string]*io.SectionReader // by SHA-256
-	// expected is the announced size of the body, or 0.
-	expected int64
-	count    int // of files
-	// stream and key name the files in the cluster. See markFiles.
-	stream, key string
-}
-
-// newUpload returns an upload without files. expected is the announced size of the body, or 0.
-func newUpload(to *spool.Spool, expected int64) *upload {
-	return &upload{spool: to, expected: expected}
-}
-
-// size returns the bytes of all files. The upload must have a file.
-func (u *upload) size() int64 { return u.file.Size() }
-
-// parseMaxBody reads the option that lets a route take files.
-func (l *loader) parseMaxBody(r reader, made *route, m member) {
-	size, err := event.ParseSize(r.text(m))
-	if err != nil || size <= 0 {
-		r.fault(m.line, "max_body must be a size, such as 20MiB or 5GiB")
-	}
-	made.maxBody, l.site.takesFiles = size, true
-}
+const (
+	// slowestRead is the pace, in bytes a second, at which a handler can read all files before the request expires.
+	slowestRead = 64 << 10
+	// maxRequestTime is the longest time for which a request with files stays open.
+	maxRequestTime = 7 * 24 * time.Hour
+)
 
 // newSpool returns the spool that the options describe.
 func newSpool(o Options) *spool.Spool {
@@ -87,17 +48,17 @@ func newSpool(o Options) *spool.Spool {
 
 // beginUpload prepares the request if its route takes files. The client may send for as long as it keeps
 // the pace.
-func (x *exchange) beginUpload(rt *route) error {
-	if rt.maxBody == 0 {
+func (x *exchange) beginUpload(rt *sitedef.Route) error {
+	if rt.MaxBody == 0 {
 		return nil
 	}
-	if x.r.ContentLength > rt.maxBody {
-		return event.TooLarge("body in bytes", x.r.ContentLength, rt.maxBody)
+	if x.r.ContentLength > rt.MaxBody {
+		return event.TooLarge("body in bytes", x.r.ContentLength, rt.MaxBody)
 	}
-	x.upload = newUpload(x.spool, max(x.r.ContentLength, 0))
+	x.upload = receive.NewUpload(x.spool, max(x.r.ContentLength, 0))
 	if x.r.Body != http.NoBody {
 		x.r = x.r.WithContext(x.r.Context()) // a copy: net/http needs its own body
-		x.r.Body = &pacedBody{ReadCloser: http.MaxBytesReader(x.w, x.r.Body, rt.maxBody), control: http.NewResponseController(x.w)}
+		x.r.Body = &pacedBody{ReadCloser: http.MaxBytesReader(x.w, x.r.Body, rt.MaxBody), control: http.NewResponseController(x.w)}
 	}
 	return nil
 }
@@ -113,233 +74,151 @@ type pacedBody struct {
 // Read implements io.Reader.
 func (b *pacedBody) Read(p []byte) (int, error) {
 	if b.due <= 0 && !b.ended { // after the end, a read deadline would cancel the request
-		b.due = paceBytes
-		_ = b.control.SetReadDeadline(time.Now().Add(bodyTime)) // not every writer has deadlines
-		_ = b.control.SetWriteDeadline(time.Now().Add(sendTime))
+		b.due = limits.PaceBytes
+		_ = b.control.SetReadDeadline(time.Now().Add(limits.BodyTime)) // not every writer has deadlines
+		_ = b.control.SetWriteDeadline(time.Now().Add(limits.SendTime))
 	}
 	n, err := b.ReadCloser.Read(p)
 	b.due, b.ended = b.due-n, b.ended || err != nil
 	return n, err
 }
 
-var errSlowBody = refusal{http.StatusRequestTimeout, "the body arrived too slowly"}
+// requestTime returns how long a request stays open: laterTime, and the time to read its files. The
+// cluster cannot move a deadline, so the gateway itself gives up if nobody reads. The upload may be nil.
+func requestTime(u *receive.Upload) time.Duration {
+	if !u.HasFiles() {
+		return laterTime
+	}
+	return min(laterTime+time.Duration(u.Size()/slowestRead)*time.Second, maxRequestTime)
+}
 
-// close frees the spool. The upload may be nil.
-func (u *upload) close() {
-	if u != nil && u.file != nil {
-		u.file.Close()
+// markFiles gives the event the key by which its handler finds the files. A retry with an idempotency
+// key gets the same key for its files at every gateway, and so continues the first request.
+func (x *exchange) markFiles(stream string, e *event.Event) {
+	x.upload.Stream, x.upload.Key = cmp.Or(stream, e.Source), rand.Text()
+	if x.once != nil {
+		x.upload.Key = hex.EncodeToString(digestOf("files", x.once.Key))
+	}
+	if e.Extensions == nil {
+		e.Extensions = map[string]event.Value{}
+	}
+	e.Extensions[managers.FilesAttribute] = event.String(x.upload.Key)
+}
+
+// offerFiles lets handlers read the files while await runs, and then frees the spool. That may be long
+// after the client has left, because the request stays open. The result of await goes to the channel.
+// The context of await ends if no handler reads for unreadTime.
+//
+// The channel reading gets a value whenever a handler reads.
+func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan error, reading <-chan struct{}) {
+	ended, read := make(chan error, 1), make(chan struct{}, 1)
+	if err := x.tasks.begin(); err != nil {
+		ended <- err
+		return ended, read
+	}
+	u, s, id := x.upload, x.served, x.id
+	x.upload = nil
+	ctx, cancel := context.WithCancel(context.WithoutCancel(s.tasks.ctx))
+	unread := time.AfterFunc(s.unreadTime, cancel)
+	files := map[string]io.ReaderAt{}
+	for digest, content := range u.Content {
+		files[digest] = watchedFile{content, func() {
+			unread.Reset(s.unreadTime)
+			wakeup.Send(read)
+		}}
+	}
+	go func() {
+		defer cancel()
+		defer context.AfterFunc(s.tasks.ctx, func() { time.AfterFunc(drainTime, cancel) })()
+		err := await(ctx)
+		if err != nil && ctx.Err() != nil {
+			s.logger.Warn("dropped the files of an unanswered upload: delivery attempts fail until the client resends them with the same idempotency key", "request", id, "stream", u.Stream)
+		}
+		ended <- err
+	}()
+	go func() {
+		defer s.tasks.done()
+		defer u.Close()
+		defer unread.Stop()
+		if err := s.client.OfferFiles(ctx, u.Stream, u.Key, files); err != nil {
+			s.logger.Error("handlers cannot read the uploaded files", "request", id, "error", err)
+			cancel()
+		}
+	}()
+	return ended, read
+}
+
+// watchedFile reports that it is being read.
+type watchedFile struct {
+	content io.ReaderAt
+	report  func()
+}
+
+// ReadAt implements io.ReaderAt.
+func (f watchedFile) ReadAt(p []byte, offset int64) (int, error) {
+	f.report()
+	return f.content.ReadAt(p, offset)
+}
+
+// callWithFiles makes a request that has files. The client waits as long as a handler reads, and limits.AnswerTime more.
+// A recorded request stays open afterwards, so that the client can send the files to another gateway.
+func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, error) {
+	var outcome client.Outcome
+	c, options := x.client, client.CallOptions{Timeout: requestTime(x.upload), Once: x.once}
+	waiting, leave := context.WithCancel(x.r.Context())
+	defer leave()
+	unrecorded := x.route.Request.IsUnrecorded()
+	result, reading := x.offerFiles(func(ctx context.Context) (err error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		if unrecorded { // nobody can continue it
+			context.AfterFunc(waiting, cancel)
+		}
+		outcome, err = c.CallOutcome(ctx, stream, e, options)
+		return err
+	})
+	control := http.NewResponseController(x.w)
+	_ = control.SetWriteDeadline(time.Time{}) // not every writer has deadlines
+	defer func() { _ = control.SetWriteDeadline(time.Now().Add(limits.SendTime)) }()
+	x.restartTimer()
+	for idle := time.NewTimer(limits.AnswerTime); ; idle.Reset(limits.AnswerTime) {
+		select {
+		case err := <-result:
+			return outcome, err
+		case <-reading:
+		case <-idle.C:
+			return client.Outcome{}, context.DeadlineExceeded
+		case <-x.r.Context().Done():
+			return client.Outcome{}, context.DeadlineExceeded
+		}
 	}
 }
 
-// add spools a file of a field.
-func (u *upload) add(field, name, media string, content io.Reader) (err error) {
-	u.count++
-	if u.count > maxFiles {
-		return invalid{{Detail: fmt.Sprintf("has more than %d files", maxFiles)}}
-	}
-	if u.file == nil {
-		if u.file, err = u.spool.Create(u.expected); err != nil {
-			return spoolError(err)
-		}
-		u.byField, u.content = map[string][]managers.File{}, map[string]*io.SectionReader{}
-	}
-	start, digest, buffer := u.file.Size(), sha256.New(), make([]byte, 64<<10)
-	for ended := false; !ended; {
-		n := 0
-		for n < len(buffer) && !ended { // a part comes in pieces of 4 KiB
-			more, err := content.Read(buffer[n:])
-			n, ended = n+more, err == io.EOF
-			if err != nil && !ended {
-				return bodyError(err)
-			}
-		}
-		digest.Write(buffer[:n])
-		if _, err := u.file.Write(buffer[:n]); err != nil {
-			return spoolError(err)
-		}
-	}
-	f := managers.File{Name: cleanName(name), Type: cleanType(media), Size: u.file.Size() - start, SHA256: hex.EncodeToString(digest.Sum(nil))}
-	u.byField[field] = append(u.byField[field], f)
-	u.content[f.SHA256] = io.NewSectionReader(u.file, start, f.Size)
-	return nil
-}
-
-func spoolError(err error) error {
-	if errors.Is(err, spool.ErrFull) {
-		return event.Errorf(event.CodeNoSpace, "%v", err)
-	}
-	return err
-}
-
-// bodyError explains why the body of an upload could not be read.
-func bodyError(err error) error {
-	var large *http.MaxBytesError
-	switch {
-	case errors.As(err, &large):
-		return event.TooLarge("body in bytes", large.Limit+1, large.Limit)
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		return errSlowBody
-	}
-	return event.Errorf(event.CodeInvalid, "the body is incomplete or malformed: %v", err)
-}
-
-// addUpload reads the body of a route that takes files: a multipart form, a raw file, or ordinary fields.
-func (g *received) addUpload(r *http.Request, u *upload) error {
-	media, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	disposition := r.Header.Get("Content-Disposition")
-	isFile := g.route.raw || disposition != ""
-	var err error
-	switch {
-	case !isFile && r.ContentLength == 0: // neither fields nor a file
-	case !isFile && media == contentParts:
-		// Package multipart takes the end of the body within a part's header for the end of the form.
-		body := io.MultiReader(r.Body, strings.NewReader("\r\n"), noFinalBoundary{})
-		err = g.spoolParts(multipart.NewReader(body, parameters["boundary"]), u)
-		if err == nil { // net/http notices a client that leaves only after the end of the body
-			if _, err = io.Copy(io.Discard, r.Body); err != nil {
-				err = bodyError(err)
-			}
-		}
-	case !isFile && (media == contentForm || media != "" && event.IsJSONType(media)):
-		err = g.addBody(r)
-		g.refuseForgedFiles()
-	default:
-		_, named, _ := mime.ParseMediaType(disposition)
-		err = u.add(g.route.request.rawField(), named["filename"], media, r.Body)
-	}
-	for _, name := range slices.Sorted(maps.Keys(u.byField)) {
-		files := u.byField[name]
-		if kinds := g.route.request.shapeOf(name).kinds; len(files) > 1 || kinds.has(kindArray) && !kinds.has(kindObject) {
-			g.add(name, field{value: encoded(files)})
-		} else {
-			g.add(name, field{value: encoded(files[0])})
-		}
-	}
-	return err
-}
-
-// noFinalBoundary follows the body of a form. A complete form ends before it.
-type noFinalBoundary struct{}
-
-// Read implements io.Reader.
-func (noFinalBoundary) Read([]byte) (int, error) {
-	return 0, errors.New("the form's last boundary is missing")
-}
-
-// spoolParts reads a form. Its files go to the spool, and its other fields may have maxBody bytes together.
-func (g *received) spoolParts(parts *multipart.Reader, u *upload) error {
-	values, size := url.Values{}, 0
-	for range maxFields + 1 {
-		part, err := parts.NextPart()
-		if err == io.EOF {
-			g.addAll(values)
-			return nil
-		}
-		if err != nil {
-			return bodyError(err)
-		}
-		name := part.FormName()
-		if name == "" {
-			return event.Errorf(event.CodeInvalid, "form: a part has no valid Content-Disposition with a name")
-		}
-		var text []byte
-		_, disposition, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
-		if fileName, isFile := disposition["filename"]; isFile {
-			err = u.addPart(name, fileName, part)
-		} else if text, err = io.ReadAll(io.LimitReader(part, int64(maxBody-size+1))); err != nil {
-			err = bodyError(err)
-		} else {
-			values.Add(name, string(text))
-		}
-		if err != nil {
+// offerUntilAnswered offers the files, if any, of a request whose client may not wait.
+func (x *exchange) offerUntilAnswered(request event.Position) {
+	c := x.client
+	if x.upload.HasFiles() {
+		x.offerFiles(func(ctx context.Context) error {
+			_, err := c.Attach(ctx, request)
 			return err
-		}
-		size += len(name) + len(text)
-		if size > maxBody {
-			return event.TooLarge("fields other than files, in bytes", int64(size), maxBody)
-		}
+		})
 	}
-	return invalid{{Detail: fmt.Sprintf("has more than %d fields", maxFields)}}
 }
 
-// formEscapes are how browsers write a quote and line breaks in the name of a file.
-var formEscapes = strings.NewReplacer("%22", `"`, "%0D", "\r", "%0A", "\n")
-
-// addPart spools the file of a form. An input without a chosen file has neither a name nor content.
-func (u *upload) addPart(field, name string, part *multipart.Part) error {
-	var first [1]byte
-	n, err := io.ReadFull(part, first[:])
-	if err != nil && err != io.EOF {
-		return bodyError(err)
+// bodyLimit returns the largest body that a request may have. A form may turn its POST into another method.
+func (s *served) bodyLimit(r *http.Request) int64 {
+	limit := int64(limits.MaxBody)
+	if !s.site.TakesFiles || r.Body == http.NoBody {
+		return limit
 	}
-	if n == 0 && name == "" {
-		return nil
-	}
-	return u.add(field, formEscapes.Replace(name), part.Header.Get("Content-Type"), io.MultiReader(strings.NewReader(string(first[:n])), part))
-}
-
-// refuseForgedFiles refuses values in JSON that look like the description of a file. Handlers must be
-// able to trust its size and digest. Decoders of Go ignore the case of names.
-func (g *received) refuseForgedFiles() {
-	for _, name := range g.fields.names() {
-		if g.fields[name].value == nil || slices.Contains(g.route.ownNames(), name) {
+	other := *r
+	for _, other.Method = range sitedef.Methods {
+		if other.Method != r.Method && (r.Method != http.MethodPost || !headers.IsForm(r)) {
 			continue
 		}
-		var items []json.RawMessage
-		if json.Unmarshal(g.fields[name].value, &items) != nil {
-			items = []json.RawMessage{g.fields[name].value}
-		}
-		if slices.ContainsFunc(items, func(item json.RawMessage) bool {
-			var file struct{ SHA256 json.RawMessage }
-			return json.Unmarshal(item, &file) == nil && file.SHA256 != nil
-		}) {
-			g.refuse(pointerTo(name), "must be sent as a file")
+		if rt := s.routeOf(&other); rt != nil {
+			limit = max(limit, rt.MaxBody)
 		}
 	}
-}
-
-// fileFields returns the fields of a type that can take files.
-func (t *eventType) fileFields() (names []string) {
-	for _, name := range slices.Sorted(maps.Keys(t.properties)) {
-		if s := t.properties[name]; s.kinds.has(kindObject) || s.items.has(kindObject) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// rawField returns the field that gets a raw body.
-func (t *eventType) rawField() string {
-	if names := t.fileFields(); len(names) == 1 {
-		return names[0]
-	}
-	return defaultFileField
-}
-
-// cleanName returns the last part of a path, without characters that control a terminal or reverse the
-// text. It keeps the end of a long name, which has the extension.
-func cleanName(name string) string {
-	name = strings.Map(func(c rune) rune {
-		if unicode.IsControl(c) || unicode.Is(unicode.Bidi_Control, c) {
-			return -1
-		}
-		return c
-	}, strings.ToValidUTF8(name[strings.LastIndexAny(name, `/\`)+1:], "\uFFFD"))
-	for len(name) > maxNameBytes {
-		_, size := utf8.DecodeRuneInString(name)
-		name = name[size:]
-	}
-	if strings.Trim(name, ".") == "" {
-		return unnamedFile
-	}
-	return name
-}
-
-// cleanType returns a media type in lowercase, without its parameters.
-func cleanType(text string) string {
-	media, _, _ := mime.ParseMediaType(text)
-	if len(media) > maxNameBytes || !strings.Contains(media, "/") {
-		media = ""
-	}
-	return cmp.Or(media, contentBytes)
+	return limit
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -23,7 +24,7 @@ func TestEachVersionOfASiteWarnsOnceUnlessItSilencesTheCode(t *testing.T) {
 	proxied := httptest.NewRequest("GET", "/", nil)
 	proxied.Header.Set("X-Forwarded-For", "127.0.0.1")
 	for text, want := range map[string]int{"name: shop": 2, "silence: [no-such-code]": 2, "silence: [untrusted-proxy, hidden-stream]": 0} {
-		if err := os.WriteFile(filepath.Join(dir, siteFile), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, sitedef.SiteFile), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		site, err := Load(dir)

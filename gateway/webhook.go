@@ -14,6 +14,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/eventdata"
+	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/limits"
+	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/receive"
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/format/webhook"
 )
 
@@ -21,44 +27,44 @@ import (
 const untyped = "event"
 
 // receiveWebhook stores a signed body as an event, once for each id of the sender.
-func (x *exchange) receiveWebhook(rt *route) error {
-	body, err := readBody(x.r)
+func (x *exchange) receiveWebhook(rt *sitedef.Route) error {
+	body, err := receive.Body(x.r)
 	if err != nil {
 		return err
 	}
-	keys, err := x.keysOf(rt.webhook)
+	keys, err := x.keysOf(rt.Webhook)
 	if err != nil {
 		return event.Errorf(event.CodeUnavailable, "%v", err)
 	}
-	m, err := webhook.Schemes[rt.webhook.sender].Verify(keys, x.r.Header, body, time.Now())
+	m, err := webhook.Schemes[rt.Webhook.Sender].Verify(keys, x.r.Header, body, time.Now())
 	if err != nil {
-		return refusal{http.StatusUnauthorized, err.Error()}
+		return problems.Refusal{Status: http.StatusUnauthorized, Detail: err.Error()}
 	}
 	if m.ID == "" {
-		return refusal{http.StatusBadRequest, "the webhook has no id, so a repeat could not be recognized"}
+		return problems.Refusal{Status: http.StatusBadRequest, Detail: "the webhook has no id, so a repeat could not be recognized"}
 	}
-	e := x.event(m.ID, &eventType{name: fillName(rt.webhook.typ, m)}, body)
-	e.Source += (&url.URL{Path: rt.describedPath()}).EscapedPath()
-	e.DataContentType = contentBytes
-	if !rt.raw {
+	e := x.event(m.ID, &eventdata.Type{Name: fillName(rt.Webhook.Type, m)}, body)
+	e.Source += (&url.URL{Path: rt.DescribedPath()}).EscapedPath()
+	e.DataContentType = headers.ContentBytes
+	if !rt.Raw {
 		e.DataContentType = mediaOfWebhook(x.r.Header, body)
 	}
-	if checks := x.site.typeOf(e.Type).checks; checks != nil {
+	if checks := x.site.TypeOf(e.Type).Checks; checks != nil {
 		if err := checks.CheckData(e.DataContentType, body); err != nil {
-			return refusal{http.StatusUnprocessableEntity, err.Error()}
+			return problems.Refusal{Status: http.StatusUnprocessableEntity, Detail: err.Error()}
 		}
 	}
-	if err := x.storeWebhook(fillName(rt.webhook.stream, m), e, rt.webhook.remember); err != nil {
+	if err := x.storeWebhook(fillName(rt.Webhook.Stream, m), e, rt.Webhook.Remember); err != nil {
 		return err
 	}
-	x.webhookAlarms.accepted(rt.pattern())
+	x.webhookAlarms.accepted(rt.Pattern())
 	x.w.WriteHeader(http.StatusAccepted)
 	return nil
 }
 
 func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Duration) error {
 	// The commit goes on if the sender stops waiting, because some senders never retry.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), answerTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), limits.AnswerTime)
 	defer cancel()
 	x.createBuckets(ctx)
 	// The key has no digest of the body, because a sender may render a retry anew.
@@ -69,7 +75,7 @@ func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Dura
 	}
 	// After the key's time, the deduplication window may still know the id.
 	if code := event.CodeOf(err); code == event.CodeExists || code == event.CodeIDConflict {
-		x.w.Header().Set(replayed, "true")
+		x.w.Header().Set(headers.Replayed, "true")
 	} else if err != nil {
 		return fmt.Errorf("store webhook %q: %w", e.ID, err)
 	}
@@ -77,47 +83,47 @@ func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Dura
 }
 
 // fillName returns a webhook's type or stream. It escapes the sender's values, so that they add no slash.
-func fillName(name blanks, m webhook.Message) string {
+func fillName(name sitedef.Placeholders, m webhook.Message) string {
 	values := map[string]string{"id": m.ID, "type": cmp.Or(m.Type, untyped)}
-	filled, _ := name.fill(func(field string) (string, error) { return url.PathEscape(values[field]), nil })
+	filled, _ := name.Fill(func(field string) (string, error) { return url.PathEscape(values[field]), nil })
 	return filled
 }
 
 // mediaOfWebhook lets the body decide whether it is JSON, because no signature covers Content-Type.
 func mediaOfWebhook(header http.Header, body []byte) string {
 	if json.Valid(body) && utf8.Valid(body) {
-		return contentJSON
+		return headers.ContentJSON
 	}
-	if media := cleanType(header.Get("Content-Type")); !event.IsJSONType(media) {
+	if media := headers.CleanType(header.Get("Content-Type")); !event.IsJSONType(media) {
 		return media
 	}
-	return contentBytes
+	return headers.ContentBytes
 }
 
 // keysOf reads a route's secret for each request, so that a new key takes effect at once.
-func (h *Handler) keysOf(w *webhookRoute) (webhook.Keys, error) {
+func (h *Handler) keysOf(w *sitedef.Webhook) (webhook.Keys, error) {
 	if h.secrets == "" {
 		return nil, errors.New("the gateway has no secrets directory; give --secrets, or Options.Secrets in Go")
 	}
-	secret, err := h.secrets.Read(w.secret)
+	secret, err := h.secrets.Read(w.Secret)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := webhook.Schemes[w.sender].Keys(secret)
+	keys, err := webhook.Schemes[w.Sender].Keys(secret)
 	if err != nil {
-		return nil, fmt.Errorf("secret %s: %w", w.secret, err)
+		return nil, fmt.Errorf("secret %s: %w", w.Secret, err)
 	}
 	return keys, nil
 }
 
 // checkSecrets tells the operator of missing secrets before the first webhook comes.
 func (s *served) checkSecrets() {
-	for _, rt := range s.site.routes {
-		if rt.webhook == nil {
+	for _, rt := range s.site.Routes {
+		if rt.Webhook == nil {
 			continue
 		}
-		if _, err := s.keysOf(rt.webhook); err != nil {
-			s.logger.Error("a route refuses all webhooks until its secret can be read", "route", rt.pattern(), "error", err)
+		if _, err := s.keysOf(rt.Webhook); err != nil {
+			s.logger.Error("a route refuses all webhooks until its secret can be read", "route", rt.Pattern(), "error", err)
 		}
 	}
 }

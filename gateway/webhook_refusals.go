@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/format/webhook"
 )
 
@@ -29,15 +30,15 @@ type Alarms interface {
 }
 
 // noteRefusedWebhook also logs the sender's mistakes, because no person sees the answer to a webhook.
-func (x *exchange) noteRefusedWebhook(rt *route, status int, err error) {
-	topic := fmt.Sprint(rt.pattern(), " ", status)
+func (x *exchange) noteRefusedWebhook(rt *sitedef.Route, status int, err error) {
+	topic := fmt.Sprint(rt.Pattern(), " ", status)
 	last, ok := x.refusals.Load(topic)
 	if !ok || time.Since(last.(time.Time)) >= refusalInterval || status >= http.StatusInternalServerError {
 		x.refusals.Store(topic, time.Now())
-		x.logger.Warn("a webhook was not accepted", "request", x.id, "route", rt.pattern(), "status", status, "error", err)
+		x.logger.Warn("a webhook was not accepted", "request", x.id, "route", rt.Pattern(), "status", status, "error", err)
 	}
-	if webhook.Schemes[rt.webhook.sender].Recognizes(x.r.Header) {
-		x.webhookAlarms.refused(rt.pattern(), status)
+	if webhook.Schemes[rt.Webhook.Sender].Recognizes(x.r.Header) {
+		x.webhookAlarms.refused(rt.Pattern(), status)
 	}
 }
 

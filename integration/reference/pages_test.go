@@ -23,20 +23,20 @@ func TestReferenceOfErrorCodes(t *testing.T) {
 
 // siteParts names the section for the keys that each file of the gateway parses.
 var siteParts = map[string]string{
-	"gateway/site.go":          "top level",
-	"gateway/route.go":         "route",
-	"gateway/webhook_route.go": "webhook",
-	"gateway/paging.go":        "list",
-	"gateway/static.go":        "static",
-	"gateway/buckets.go":       "bucket",
-	"gateway/account_site.go":  "accounts",
-	"gateway/worker.go":        "worker",
+	"gateway/internal/sitedef/site.go":     "top level",
+	"gateway/internal/sitedef/route.go":    "route",
+	"gateway/internal/sitedef/webhook.go":  "webhook",
+	"gateway/internal/sitedef/pager.go":    "list",
+	"gateway/internal/sitedef/static.go":   "static",
+	"gateway/internal/sitedef/buckets.go":  "bucket",
+	"gateway/internal/sitedef/accounts.go": "accounts",
+	"gateway/internal/sitedef/worker.go":   "worker",
 }
 
 func TestReferenceOfTheSiteFile(t *testing.T) {
 	t.Parallel()
-	keys := map[string][]string{"route": slices.Collect(maps.Keys(mapEntries(t, "gateway/route.go", "routeOptions")))}
-	inspect(t, "gateway/*.go", ".members(", func(file string, call *ast.CallExpr) {
+	keys := map[string][]string{"route": slices.Collect(maps.Keys(mapEntries(t, "gateway/internal/sitedef/route.go", "routeOptions")))}
+	inspect(t, "gateway/internal/sitedef/*.go", ".members(", func(file string, call *ast.CallExpr) {
 		if !strings.HasSuffix(callee(call), ".members") || call.Ellipsis.IsValid() {
 			return
 		}

@@ -157,6 +157,21 @@ var layers = map[string]string{
 	"server/internal/lockouts": "BASE core client",
 	"server/internal/restorer": "STATE consensus/backup",
 
+	// The parts of the gateway. None imports the gateway itself.
+	"gateway/internal/limits":     "FORMATS",
+	"gateway/internal/headers":    "FORMATS",
+	"gateway/internal/ratelimit":  "FORMATS",
+	"gateway/internal/reasons":    "FORMATS",
+	"gateway/internal/eventdata":  "FORMATS schema/check " + inGateway("headers"),
+	"gateway/internal/problems":   "FORMATS client " + inGateway("eventdata headers"),
+	"gateway/internal/cors":       "FORMATS " + inGateway("headers problems"),
+	"gateway/internal/static":     "FORMATS " + inGateway("headers limits problems"),
+	"gateway/internal/templates":  "FORMATS gateway/live",
+	"gateway/internal/tunnelwire": "FORMATS schema " + inGateway("eventdata limits"),
+	"gateway/internal/sitedef":    "FORMATS client schema/check " + inGateway("cors eventdata headers reasons static templates"),
+	"gateway/internal/openapi":    "FORMATS " + inGateway("eventdata headers sitedef tunnelwire"),
+	"gateway/internal/receive":    "FORMATS managers schema/check " + inGateway("eventdata headers limits problems sitedef spool"),
+
 	// Programs.
 	"cmd/...":             "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
 	"cmd/internal/...":    "BASE client cmd/internal/cli",
@@ -239,12 +254,12 @@ var external = map[string][]string{
 	"github.com/parquet-go/parquet-go":       {"cmd/edri/internal/export"},
 	"github.com/robfig/cron/v3":              {"cron", "internal/format/crontab"},
 	"github.com/tidwall/btree":               {"store", "log"},
-	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "cmd/edri/internal/importer"},
+	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "gateway/internal/static", "cmd/edri/internal/importer"},
 	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/worker/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
 	"golang.org/x/oauth2":                    {"server/login"},
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
-	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway", "server", "cmd/..."},
+	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway/internal/sitedef", "server", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
 	"github.com/ncruces/go-sqlite3":          {"cmd/edri/internal/sqldb"},
 	"github.com/google/jsonschema-go":        {"schema/check"},
@@ -321,6 +336,12 @@ func violations(f goFile) []string {
 		}
 	}
 	return found
+}
+
+// inGateway returns the folders of some packages of the gateway.
+func inGateway(names string) string {
+	const folder = "gateway/internal/"
+	return folder + strings.ReplaceAll(names, " ", " "+folder)
 }
 
 // folders returns the folders of a list, with those of its groups.

@@ -364,4 +364,4 @@
   after: Each value keeps its index. An empty input before a value becomes `null`, or the form is rejected.
   check: Allow `null` as an item if users may skip a row. Remove an empty hidden input that precedes a group of checkboxes.
   tests:
-    - gateway/data_test.go TestDefaultsOfEmptyInputsInAnArray
+    - gateway/internal/receive/data_test.go TestDefaultsOfEmptyInputsInAnArray

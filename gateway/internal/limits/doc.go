@@ -1,0 +1,2 @@
+// Package limits has the sizes and timeouts that bound every request to a gateway.
+package limits

@@ -1,0 +1,2 @@
+// Package ratelimit limits the requests per second from each client address. A [Limiter] is safe for concurrent use.
+package ratelimit
