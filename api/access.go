@@ -13,14 +13,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-func init() {
-	changeAccess(edriv1connect.AccessSetRoleProcedure, "edri.role.set", func(ctx context.Context, s *service, m *edriv1.Role) error {
+func addAccess(t *table) {
+	changeAccess(t, edriv1connect.AccessSetRoleProcedure, "edri.role.set", func(ctx context.Context, s *service, m *edriv1.Role) error {
 		return access.SetRole(ctx, s.cfg.Node, roleOf(m))
 	})
-	changeAccess(edriv1connect.AccessDeleteRoleProcedure, "edri.role.deleted", func(ctx context.Context, s *service, m *edriv1.DeleteRoleRequest) error {
+	changeAccess(t, edriv1connect.AccessDeleteRoleProcedure, "edri.role.deleted", func(ctx context.Context, s *service, m *edriv1.DeleteRoleRequest) error {
 		return access.DeleteRole(ctx, s.cfg.Node, m.Name)
 	})
-	changeAccess(edriv1connect.AccessBindRoleProcedure, "edri.role.bound", func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
+	changeAccess(t, edriv1connect.AccessBindRoleProcedure, "edri.role.bound", func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
 		if err := s.checkRole(ctx, m.Role); err != nil {
 			return err
 		}
@@ -31,10 +31,10 @@ func init() {
 		}
 		return access.Bind(ctx, s.cfg.Node, m.Principal, m.Role)
 	})
-	changeAccess(edriv1connect.AccessUnbindRoleProcedure, "edri.role.unbound", func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
+	changeAccess(t, edriv1connect.AccessUnbindRoleProcedure, "edri.role.unbound", func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
 		return access.Unbind(ctx, s.cfg.Node, m.Principal, m.Role)
 	})
-	changeAccess(edriv1connect.AccessAddTokenProcedure, "edri.token.created", func(ctx context.Context, s *service, m *edriv1.AccessToken) error {
+	changeAccess(t, edriv1connect.AccessAddTokenProcedure, "edri.token.created", func(ctx context.Context, s *service, m *edriv1.AccessToken) error {
 		return withHash(m.Hash, func(hash access.Key) error {
 			t := access.Token{Hash: hash, Name: m.Name}
 			if m.Ends != 0 {
@@ -43,21 +43,21 @@ func init() {
 			return access.AddToken(ctx, s.cfg.Node, t)
 		})
 	})
-	changeAccess(edriv1connect.AccessDeleteTokenProcedure, "edri.token.deleted", func(ctx context.Context, s *service, m *edriv1.DeleteTokenRequest) error {
+	changeAccess(t, edriv1connect.AccessDeleteTokenProcedure, "edri.token.deleted", func(ctx context.Context, s *service, m *edriv1.DeleteTokenRequest) error {
 		return withHash(m.Hash, func(hash access.Key) error { return access.DeleteToken(ctx, s.cfg.Node, hash) })
 	})
-	changeAccess(edriv1connect.AccessRevokeKeyProcedure, "edri.key.revoked", func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
+	changeAccess(t, edriv1connect.AccessRevokeKeyProcedure, "edri.key.revoked", func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Revoke(ctx, s.cfg.Node, key, m.Name) })
 	})
-	changeAccess(edriv1connect.AccessRestoreKeyProcedure, "edri.key.restored", func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
+	changeAccess(t, edriv1connect.AccessRestoreKeyProcedure, "edri.key.restored", func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Restore(ctx, s.cfg.Node, key) })
 	})
-	unary(edriv1connect.AccessListProcedure, decoded((*service).listAccess), part(core.Read, core.PartAccess).unaudited(onlyReads))
+	unary(t, edriv1connect.AccessListProcedure, decoded((*service).listAccess), part(core.Read, core.PartAccess).unaudited(onlyReads))
 }
 
 // changeAccess adds the row of a procedure that changes roles, tokens or revoked keys.
-func changeAccess[Req any](name, auditType string, change func(context.Context, *service, *Req) error) {
-	unary(name, decoded(func(s *service, ctx context.Context, request *Req) (*edriv1.AccessChanged, error) {
+func changeAccess[Req any](t *table, name, auditType string, change func(context.Context, *service, *Req) error) {
+	unary(t, name, decoded(func(s *service, ctx context.Context, request *Req) (*edriv1.AccessChanged, error) {
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
 		if err := change(ctx, s, request); err != nil {

@@ -11,10 +11,10 @@ import (
 )
 
 // Set and Resume both decide which backups are deleted, so they need the right to retention.
-func init() {
-	unaryAtLeader(edriv1connect.ArchiveStatusProcedure, decoded((*service).archiveStatus), part(core.Read, core.PartStatus).unaudited(onlyReads))
-	unary(edriv1connect.ArchiveSetProcedure, decoded((*service).setArchive), part(core.Control, core.PartRetention).audited("edri.cluster.archive.set"))
-	unaryAtLeader(edriv1connect.ArchiveResumeProcedure, decoded((*service).resumeArchive), part(core.Control, core.PartRetention).audited("edri.cluster.archive.resumed"))
+func addArchive(t *table) {
+	unaryAtLeader(t, edriv1connect.ArchiveStatusProcedure, decoded((*service).archiveStatus), part(core.Read, core.PartStatus).unaudited(onlyReads))
+	unary(t, edriv1connect.ArchiveSetProcedure, decoded((*service).setArchive), part(core.Control, core.PartRetention).audited("edri.cluster.archive.set"))
+	unaryAtLeader(t, edriv1connect.ArchiveResumeProcedure, decoded((*service).resumeArchive), part(core.Control, core.PartRetention).audited("edri.cluster.archive.resumed"))
 }
 
 // archivingNode is a Node that can have an archive.

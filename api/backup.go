@@ -19,8 +19,8 @@ import (
 // backupPiece is how many bytes of a backup go into one message.
 const backupPiece = 256 << 10
 
-func init() {
-	serverStream(edriv1connect.AdminBackupProcedure, (*service).backup, part(core.Read, core.PartBackup).audited(typeBackupStarted))
+func addBackup(t *table) {
+	serverStream(t, edriv1connect.AdminBackupProcedure, (*service).backup, part(core.Read, core.PartBackup).audited(typeBackupStarted))
 }
 
 func (s *service) backup(ctx context.Context, r *connect.Request[wire.Frame[edriv1.BackupRequest]], stream *connect.ServerStream[edriv1.BackupResponse]) error {

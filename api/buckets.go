@@ -10,15 +10,15 @@ import (
 	"github.com/edri-io/edri/managers/kv"
 )
 
-func init() {
-	unary(edriv1connect.KeysCreateBucketProcedure, namedOp(ops.CreateBucket, (*edriv1.CreateBucket).GetName, (*service).changeBucket), byCommit.unaudited(inOwnStream))
-	unary(edriv1connect.KeysUpdateBucketProcedure, namedOp(ops.UpdateBucket, (*edriv1.UpdateBucket).GetName, (*service).changeBucket), byCommit.unaudited(inOwnStream))
-	unary(edriv1connect.KeysDeleteBucketProcedure, opWithoutResult[edriv1.DeleteBucket, edriv1.DeleteBucketResponse](ops.DeleteBucket), byCommit.unaudited(inOwnStream))
-	unary(edriv1connect.KeysGetBucketProcedure, decoded((*service).getBucket),
+func addBuckets(t *table) {
+	unary(t, edriv1connect.KeysCreateBucketProcedure, namedOp(ops.CreateBucket, (*edriv1.CreateBucket).GetName, (*service).changeBucket), byCommit.unaudited(inOwnStream))
+	unary(t, edriv1connect.KeysUpdateBucketProcedure, namedOp(ops.UpdateBucket, (*edriv1.UpdateBucket).GetName, (*service).changeBucket), byCommit.unaudited(inOwnStream))
+	unary(t, edriv1connect.KeysDeleteBucketProcedure, opWithoutResult[edriv1.DeleteBucket, edriv1.DeleteBucketResponse](ops.DeleteBucket), byCommit.unaudited(inOwnStream))
+	unary(t, edriv1connect.KeysGetBucketProcedure, decoded((*service).getBucket),
 		on(core.Read, core.Keys, func(r *edriv1.GetBucketRequest) string {
 			return r.Name + "/*"
 		}).unaudited(onlyReads))
-	unary(edriv1connect.KeysListBucketsProcedure, decoded((*service).listBuckets), filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.KeysListBucketsProcedure, decoded((*service).listBuckets), filtered.unaudited(onlyReads))
 }
 
 // changeBucket executes an operation and returns how the bucket is then.

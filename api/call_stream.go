@@ -36,8 +36,8 @@ type callStream struct {
 	cancel map[uint64]context.CancelFunc
 }
 
-func init() {
-	twoWayStream(edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit.unaudited(dailyWork), anyCommitSize)
+func addCallStream(t *table) {
+	twoWayStream(t, edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit.unaudited(dailyWork), anyCommitSize)
 }
 
 func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[callFrame, callResultFrame]) error {

@@ -53,19 +53,24 @@ type caller struct {
 	principal string
 	token     string            // with which it came, if any
 	cert      *x509.Certificate // else, if any
-	rights    Rights            // nil: everybody may do everything
+	rights    authRights        // nil: everybody may do everything
 
-	path     string    // of the request
-	refusals *Refusals // may be nil
-	rechecks *rechecks // set if rights is set
+	path     string        // of the request
+	refusals *authRefusals // may be nil
+	rechecks *rechecks     // set if rights is set
 }
 
 // refused counts and logs an error if it says that the caller lacks a right.
 func (c caller) refused(err *event.Error) {
-	c.refusals.saw(cmp.Or(c.principal, Anonymous), c.path, err)
+	c.refusals.saw(cmp.Or(c.principal, authAnonymous), c.path, err)
 }
 
 type callerKey struct{}
+
+// withCaller returns a context in which callerOf finds c.
+func withCaller(ctx context.Context, c caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
+}
 
 func callerOf(ctx context.Context) caller {
 	c, _ := ctx.Value(callerKey{}).(caller)
@@ -89,7 +94,7 @@ func (c caller) submits() consensus.Caller {
 		return consensus.Caller{}
 	}
 	principal := c.principal
-	if principal == Anonymous {
+	if principal == authAnonymous {
 		principal = ""
 	}
 	return consensus.Caller{Principal: principal, InsteadOfAppend: rightToOutput, Lacked: c.lackedIn, Grants: func() (consensus.Grants, uint64) {
@@ -131,7 +136,7 @@ func (c caller) needs(rights ...core.Right) error {
 	}
 	for _, r := range rights {
 		if !g.Allows(r) {
-			return r.LackedBy(cmp.Or(c.principal, Anonymous), g.Allows)
+			return r.LackedBy(cmp.Or(c.principal, authAnonymous), g.Allows)
 		}
 	}
 	return nil
@@ -158,7 +163,7 @@ func (c caller) hides(verb core.Verb, object core.Object) func(name string) bool
 }
 
 // unchecked reports whether the caller has all rights, and cannot lose them.
-func (c caller) unchecked() bool { return c.rights == nil || c.principal == Local }
+func (c caller) unchecked() bool { return c.rights == nil || c.principal == authLocal }
 
 // stillNeeds is needs for a call that has waited: its credential or its last role may be gone.
 func (c caller) stillNeeds(rights ...core.Right) error {
@@ -184,6 +189,14 @@ func errToken() *event.Error {
 // Identify finds out who sends each request, for the handlers behind it. The first credential
 // decides; a wrong one is refused, and not taken for none.
 func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler {
+	if refusals == nil {
+		return identifyCallers(rights, nil, next)
+	}
+	return identifyCallers(rights, refusals.counted, next)
+}
+
+// identifyCallers puts the caller of each request into the request's context, or refuses the request. refusals may be nil.
+func identifyCallers(rights authRights, refusals *authRefusals, next http.Handler) http.Handler {
 	refuse, rechecks := refusal(), &rechecks{}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := admit(rights, r)
@@ -193,7 +206,7 @@ func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler
 		}
 		if err == nil {
 			ctx := consensus.AskedBy(r.Context(), c.submits().Principal)
-			next.ServeHTTP(w, r.WithContext(context.WithValue(ctx, callerKey{}, c)))
+			next.ServeHTTP(w, r.WithContext(withCaller(ctx, c)))
 			return
 		}
 		c.refused(err)
@@ -208,26 +221,26 @@ func isHealth(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Pat
 // mayCall refuses a caller who may do nothing, and says how to change that.
 func (c caller) mayCall() *event.Error {
 	switch g := c.grants(); {
-	case c.principal != Local && c.rights.Outdated():
+	case c.principal != authLocal && c.rights.Outdated():
 		return event.Errorf(event.CodeUnavailable, "this node has lost contact with the leader and cannot check rights; try another node")
-	case g == nil || !nothing(g), c.principal != Anonymous && c.path == edriv1connect.InspectWhoAmIProcedure:
+	case g == nil || !nothing(g), c.principal != authAnonymous && c.path == edriv1connect.InspectWhoAmIProcedure:
 		return nil
 	case c.person().GetLocked():
 		return event.Errorf(event.CodeDenied, "%s is locked out; an administrator ends the lock with '%s'", c.principal, shell.Edri("people unlock", c.principal))
-	case c.principal == Anonymous:
+	case c.principal == authAnonymous:
 		return event.Errorf(event.CodeUnauthenticated, "this cluster serves only callers with a token, or a certificate of an authority that this node trusts; "+
 			"'edri certs client' and 'edri tokens create' make them")
 	}
 	return event.Errorf(event.CodeDenied, "%s has no role; an administrator gives it one with '%s'", c.principal, shell.Edri("roles bind", c.principal, "ROLE"))
 }
 
-func identify(rights Rights, r *http.Request) (caller, *event.Error) {
+func identify(rights authRights, r *http.Request) (caller, *event.Error) {
 	as := func(principal string) caller { return caller{principal: principal, rights: rights} }
 	switch originOf(r) {
 	case fromMember:
-		return as(cmp.Or(r.Header.Get(principalHeader), Anonymous)), nil
+		return as(cmp.Or(r.Header.Get(principalHeader), authAnonymous)), nil
 	case overSocket:
-		return as(Local), nil
+		return as(authLocal), nil
 	}
 	if r.Header.Get("Authorization") != "" {
 		if token := bearerToken(r); token != "" {
@@ -242,7 +255,7 @@ func identify(rights Rights, r *http.Request) (caller, *event.Error) {
 		c.cert = r.TLS.PeerCertificates[0]
 		return c, nil
 	}
-	return as(Anonymous), nil
+	return as(authAnonymous), nil
 }
 
 // bearerToken returns the token of a request, empty if it has none.
@@ -278,7 +291,7 @@ func HiddenFrom(r *http.Request, object core.Object) func(name string) bool {
 // IsAnonymous reports whether a request has come over the network without any credential.
 func IsAnonymous(r *http.Request) bool {
 	c := callerOf(r.Context())
-	return c.rights == nil || c.principal == Anonymous
+	return c.rights == nil || c.principal == authAnonymous
 }
 
 // holderOf returns the principal of a certificate, which the connection has checked.
@@ -289,3 +302,17 @@ func holderOf(state *tls.ConnectionState) string {
 	}
 	return "cert/" + pki.ForeignName(cert, func(name string) bool { return event.CheckName("principal", "cert/"+name) == nil })
 }
+
+// authRights has the methods of api.Rights, which documents them.
+type authRights interface {
+	HolderOf(token string) (principal string, ok bool)
+	GrantsOf(principal string) (consensus.Grants, uint64)
+	Revoked(key [sha256.Size]byte) bool
+	Outdated() bool
+}
+
+// The principals api.Anonymous and api.Local.
+const (
+	authAnonymous = "anonymous"
+	authLocal     = "local"
+)

@@ -32,7 +32,7 @@ type replicated interface {
 }
 
 // admit identifies the caller of a request, and refuses one who may do nothing.
-func admit(rights Rights, r *http.Request) (caller, *event.Error) {
+func admit(rights authRights, r *http.Request) (caller, *event.Error) {
 	replica, lags := rights.(replicated)
 	if !lags {
 		return judge(rights, r)
@@ -54,7 +54,7 @@ func admit(rights Rights, r *http.Request) (caller, *event.Error) {
 }
 
 // judge is admit by the rights that this node knows now.
-func judge(rights Rights, r *http.Request) (caller, *event.Error) {
+func judge(rights authRights, r *http.Request) (caller, *event.Error) {
 	c, err := identify(rights, r)
 	c.path = r.URL.Path
 	if err != nil || isHealth(r) {
@@ -73,7 +73,7 @@ func judge(rights Rights, r *http.Request) (caller, *event.Error) {
 // everything, so over TLS the caller needs a credential.
 func (c caller) servedWhileBehind(r *http.Request) bool {
 	aboutNode := r.URL.Path == edriv1connect.ClusterStatusProcedure || r.URL.Path == "/metrics"
-	return c.principal == Local || isHealth(r) || aboutNode && (c.principal != Anonymous || r.TLS == nil)
+	return c.principal == authLocal || isHealth(r) || aboutNode && (c.principal != authAnonymous || r.TLS == nil)
 }
 
 // isTail reports whether a request follows the history.
@@ -103,4 +103,14 @@ func (c caller) needsFresh(ctx context.Context, rights ...core.Right) error {
 		return err
 	}
 	return c.stillNeeds(rights...)
+}
+
+// awaitFirstRole catches up with the leader if the caller has no role, because its first role may be on its way.
+func (c caller) awaitFirstRole(ctx context.Context) error {
+	if replica, lags := c.rights.(replicated); lags && nothing(c.grants()) {
+		if err := catchUp(ctx, replica, ""); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -18,7 +18,7 @@ func (e *encodingError) Error() string { return e.refused.Error() }
 func (e *encodingError) Unwrap() error { return e.refused }
 
 // readBody returns the body of a request, decoded. Neither form may be larger than a message.
-func (s *service) readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+func (s *eventRoutes) readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	limit := int64(s.maxMessage())
 	body := io.Reader(http.MaxBytesReader(w, r.Body, limit))
 	switch encoding := strings.ToLower(strings.Join(r.Header.Values("Content-Encoding"), ", ")); encoding {

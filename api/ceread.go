@@ -51,7 +51,7 @@ func parameters(r *http.Request, names ...string) (url.Values, error) {
 }
 
 // getEvent answers with the event at a position, in structured mode.
-func (s *service) getEvent(w http.ResponseWriter, r *http.Request) error {
+func (s *eventRoutes) getEvent(w http.ResponseWriter, r *http.Request) error {
 	query, err := parameters(r, "consistency", "min_position")
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s *service) getEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	record, err := s.recordAt(r.Context(), event.Position(position), fresh)
+	record, err := s.service.recordAt(r.Context(), event.Position(position), fresh)
 	if err = cmp.Or(callerOf(r.Context()).stillNeeds(), err); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s *service) getEvent(w http.ResponseWriter, r *http.Request) error {
 
 // getEvents answers with the events that match: one a line, or as a batch or server-sent events
 // if the caller accepts those. With `follow` it does not end.
-func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
+func (s *eventRoutes) getEvents(w http.ResponseWriter, r *http.Request) error {
 	query, err := parameters(r, readParameters...)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	case batch && request.Limit > maxBatch:
 		return event.Errorf(event.CodeInvalid, "limit %d: at most %d events in a batch", request.Limit, maxBatch)
 	}
-	scan, err := s.beginScan(r.Context(), callerOf(r.Context()), request, follow)
+	scan, err := s.service.beginScan(r.Context(), callerOf(r.Context()), request, follow)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (s *service) getEvents(w http.ResponseWriter, r *http.Request) error {
 	return s.writeLines(w, r, scan, cursors)
 }
 
-func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *scan) error {
+func (s *eventRoutes) writeBatch(ctx context.Context, w http.ResponseWriter, scan *scan) error {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	body := []byte{'['}
@@ -131,7 +131,7 @@ func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *s
 		if err := ctx.Err(); err != nil {
 			return s.whyEnded(err)
 		}
-		events, _, err := s.batch(ctx, scan, func(r *log.Record) (n int, err error) {
+		events, _, err := s.service.batch(ctx, scan, func(r *log.Record) (n int, err error) {
 			if len(body) > 1 {
 				body = append(body, ',')
 			}

@@ -21,7 +21,7 @@ const (
 
 // mountCloudEvents mounts the CloudEvents HTTP binding, version 1.0.2, and its
 // counterpart for reading.
-func (s *service) mountCloudEvents(mux *http.ServeMux) {
+func (s *eventRoutes) mountCloudEvents(mux *http.ServeMux) {
 	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"POST /v1/events":           s.postEvents,
 		"GET /v1/events":            s.getEvents,
@@ -55,7 +55,7 @@ type posted struct {
 
 // postEvents appends one event, or a batch as one commit. The query may have
 // `stream` and `expected`. An empty batch is an empty success.
-func (s *service) postEvents(w http.ResponseWriter, r *http.Request) error {
+func (s *eventRoutes) postEvents(w http.ResponseWriter, r *http.Request) error {
 	p, err := s.readPosted(w, r)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ type appendedResult struct {
 	Duplicate bool `json:"duplicate"`
 }
 
-func (s *service) readPosted(w http.ResponseWriter, r *http.Request) (posted, error) {
+func (s *eventRoutes) readPosted(w http.ResponseWriter, r *http.Request) (posted, error) {
 	p := posted{expected: event.ExpectAny}
 	query, err := parameters(r, "stream", "expected")
 	if err != nil {
@@ -154,4 +154,20 @@ func decodePosted(header http.Header, body []byte) ([]event.Event, error) {
 	}
 	return nil, event.Errorf(event.CodeInvalid,
 		"content type %q without header ce-specversion: want %s, %s, or an event in binary mode", contentType, mediaEvent, mediaBatch)
+}
+
+// eventRoutes serves the routes under /v1/events.
+type eventRoutes struct {
+	*service
+	parking parking
+}
+
+// wait returns when all parked streams have ended.
+func (s *eventRoutes) wait() { s.parking.wait() }
+
+// parked returns the number of parked streams.
+func (s *eventRoutes) parked() int {
+	s.parking.mu.Lock()
+	defer s.parking.mu.Unlock()
+	return len(s.parking.streams)
 }

@@ -368,6 +368,7 @@ func TestFollowOverHTTP(t *testing.T) {
 }
 
 func FuzzDecodePosted(f *testing.F) {
+	const ceEvent = `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"order/1","data":{"total":7}}`
 	f.Add(mediaEvent, "", []byte(ceEvent))
 	f.Add(mediaBatch, "", []byte("["+ceEvent+"]"))
 	f.Add("text/plain", "1", []byte("hello"))

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-func init() {
-	unary(edriv1connect.EventsCommitProcedure, (*service).commit, byCommit.unaudited(perOperation))
+func addCommit(t *table) {
+	unary(t, edriv1connect.EventsCommitProcedure, (*service).commit, byCommit.unaudited(perOperation))
 }
 
 // commit executes one commit and answers with its result, or with the error

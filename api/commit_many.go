@@ -11,8 +11,8 @@ import (
 // maxManyCommits bounds a call of CommitMany. A session keeps no more results than this for a retry.
 const maxManyCommits = 256
 
-func init() {
-	unary(edriv1connect.CommitsCommitManyProcedure, (*service).commitMany, byCommit.unaudited(perOperation))
+func addCommitMany(t *table) {
+	unary(t, edriv1connect.CommitsCommitManyProcedure, (*service).commitMany, byCommit.unaudited(perOperation))
 }
 
 // commitMany executes consecutive commits of one session, and answers with their results in the same order.

@@ -38,8 +38,8 @@ type commitStream struct {
 	bytes    int // of the commits without a result
 }
 
-func init() {
-	twoWayStream(edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit.unaudited(perOperation), anyCommitSize)
+func addCommitStream(t *table) {
+	twoWayStream(t, edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit.unaudited(perOperation), anyCommitSize)
 }
 
 func (s *service) commitStream(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {

@@ -155,9 +155,9 @@ func TestCommitStreamAnswersEveryCommit(t *testing.T) {
 }
 
 // rawStream opens a CommitStream without the client.
-func rawStream(t *testing.T, f *fixture) *connect.BidiStreamForClient[commitsFrame, resultsFrame] {
+func rawStream(t *testing.T, f *fixture) *connect.BidiStreamForClient[wire.Frame[edriv1.CommitFrame], wire.Frame[edriv1.CommitResultFrame]] {
 	t.Helper()
-	c := connect.NewClient[commitsFrame, resultsFrame](http2Client(t), f.url+edriv1connect.EventsCommitStreamProcedure,
+	c := connect.NewClient[wire.Frame[edriv1.CommitFrame], wire.Frame[edriv1.CommitResultFrame]](http2Client(t), f.url+edriv1connect.EventsCommitStreamProcedure,
 		connect.WithCodec(wire.Binary{}))
 	s := c.CallBidiStream(testContext(t))
 	t.Cleanup(func() {
@@ -190,7 +190,7 @@ func TestCommitStreamRefusesWhatHasNoSession(t *testing.T) {
 		[]byte("\xff\xff"),
 	} {
 		s := rawStream(t, f)
-		if err := s.Send(&commitsFrame{Bytes: frame}); err != nil {
+		if err := s.Send(&wire.Frame[edriv1.CommitFrame]{Bytes: frame}); err != nil {
 			t.Fatalf("send: %v", err)
 		}
 		if _, err := s.Receive(); connect.CodeOf(err) != connect.CodeInvalidArgument {
@@ -206,7 +206,7 @@ func TestRefusedCommitsAreOpenResults(t *testing.T) {
 	s := rawStream(t, f)
 	frame := wire.AppendFrameCommit(nil, &wire.CommitHead{Session: session, Sequence: 1, Epoch: []byte("short")}, nil)
 	frame = wire.AppendFrameCommit(frame, &wire.CommitHead{Session: session, Sequence: 2}, nil)
-	if err := s.Send(&commitsFrame{Bytes: frame}); err != nil {
+	if err := s.Send(&wire.Frame[edriv1.CommitFrame]{Bytes: frame}); err != nil {
 		t.Fatalf("send: %v", err)
 	}
 	if err := s.CloseRequest(); err != nil {
@@ -253,7 +253,7 @@ func TestCommitStreamPushesBack(t *testing.T) {
 			for j := range uint64(size) {
 				frame = wire.AppendFrameCommit(frame, &wire.CommitHead{Session: session, Sequence: i*size + j + 1}, nil)
 			}
-			if err := s.Send(&commitsFrame{Bytes: frame}); err != nil {
+			if err := s.Send(&wire.Frame[edriv1.CommitFrame]{Bytes: frame}); err != nil {
 				sent <- err
 				return
 			}

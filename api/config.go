@@ -89,3 +89,54 @@ func (cfg Config) normalised() (Config, error) {
 	}
 	return cfg, nil
 }
+
+// backendConfig has the fields of api.Config, which documents them. All defaults are filled in.
+type backendConfig struct {
+	Node         backendNode
+	Router       *router.Router
+	TargetError  func(subscription string) string
+	BackupKeys   *encryption.Keys
+	WaitingLinks func(*core.View) ([]string, error)
+	Keys         bool
+	Schedules    *cron.Scheduler
+	Workflows    *engine.Engine
+	Access       *access.Access
+	Types        *registry.Registry
+	Links        backendLinks
+	Tunnels      *tunnels.Tunnels
+	Rates        func() []*edriv1.RateSample
+	Host         func(ctx context.Context, socket io.ReadWriteCloser, principal string)
+	Limits       event.Limits
+	Version      string
+	Metrics      http.Handler
+	Registerer   prometheus.Registerer
+	Lifetime     context.Context
+	Corrupt      func(error)
+	Logger       *slog.Logger
+}
+
+func (cfg Config) forBackend() backendConfig {
+	return backendConfig{
+		Node:         cfg.Node,
+		Router:       cfg.Router,
+		TargetError:  cfg.TargetError,
+		BackupKeys:   cfg.BackupKeys,
+		WaitingLinks: cfg.WaitingLinks,
+		Keys:         cfg.Keys,
+		Schedules:    cfg.Schedules,
+		Workflows:    cfg.Workflows,
+		Access:       cfg.Access,
+		Types:        cfg.Types,
+		Links:        cfg.Links,
+		Tunnels:      cfg.Tunnels,
+		Rates:        cfg.Rates,
+		Host:         cfg.Host,
+		Limits:       cfg.Limits,
+		Version:      cfg.Version,
+		Metrics:      cfg.Metrics,
+		Registerer:   cfg.Registerer,
+		Lifetime:     cfg.Lifetime,
+		Corrupt:      cfg.Corrupt,
+		Logger:       cfg.Logger,
+	}
+}

@@ -21,11 +21,11 @@ const (
 	maxDead     = 1000
 )
 
-func init() {
-	unary(edriv1connect.SubscriptionsListDeadProcedure, decoded((*service).listDead),
+func addDeadletters(t *table) {
+	unary(t, edriv1connect.SubscriptionsListDeadProcedure, decoded((*service).listDead),
 		on(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription).unaudited(onlyReads))
-	unary(edriv1connect.SubscriptionsRedriveProcedure, oneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), byCommit.audited("edri.control.redriven"))
-	unary(edriv1connect.SubscriptionsDismissProcedure, oneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), byCommit.audited("edri.control.dismissed"))
+	unary(t, edriv1connect.SubscriptionsRedriveProcedure, oneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), byCommit.audited("edri.control.redriven"))
+	unary(t, edriv1connect.SubscriptionsDismissProcedure, oneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), byCommit.audited("edri.control.dismissed"))
 }
 
 func (s *service) listDead(ctx context.Context, request *edriv1.ListDeadRequest) (*edriv1.ListDeadResponse, error) {

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/cron"
 )
 
-func init() {
-	unary(edriv1connect.DelayedListProcedure, decoded((*service).listLater), filtered.unaudited(onlyReads))
+func addDelayed(t *table) {
+	unary(t, edriv1connect.DelayedListProcedure, decoded((*service).listLater), filtered.unaudited(onlyReads))
 }
 
 func (s *service) listLater(ctx context.Context, request *edriv1.ListLaterRequest) (*edriv1.ListLaterResponse, error) {

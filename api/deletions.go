@@ -16,11 +16,11 @@ import (
 // maxLossesListed is how many readers a preview names.
 const maxLossesListed = 1000
 
-func init() {
+func addDeletions(t *table) {
 	previews := part(core.Control, core.PartRetention)
 	previews.changes = false
-	unary(edriv1connect.DeletionsPreviewProcedure, (*service).previewDeletion, previews.unaudited(onlyReads))
-	unary(edriv1connect.DeletionsLinkBacklogProcedure, (*service).linkBacklog, on(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName).unaudited(onlyReads))
+	unary(t, edriv1connect.DeletionsPreviewProcedure, (*service).previewDeletion, previews.unaudited(onlyReads))
+	unary(t, edriv1connect.DeletionsLinkBacklogProcedure, (*service).linkBacklog, on(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName).unaudited(onlyReads))
 }
 
 func (s *service) previewDeletion(ctx context.Context, f *wire.Frame[edriv1.PreviewDeletionRequest]) (*edriv1.DeletionPreview, error) {

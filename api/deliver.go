@@ -41,8 +41,8 @@ type deliverStream struct {
 	results []byte // fields of the DeliverResponse to send next
 }
 
-func init() {
-	twoWayStreamAtLeader(edriv1connect.SubscriptionsDeliverProcedure, (*service).deliver,
+func addDeliver(t *table) {
+	twoWayStreamAtLeader(t, edriv1connect.SubscriptionsDeliverProcedure, (*service).deliver,
 		on(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription).unaudited(dailyWork), anyCommitSize)
 }
 

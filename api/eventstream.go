@@ -37,7 +37,7 @@ func refuseRoute(w http.ResponseWriter, r *http.Request, p problem) {
 
 // writeEventStream follows the history as server-sent events. An error after the greeting just ends
 // the stream: the browser reconnects with its last id, and learns then if the error lasts.
-func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, request *edriv1.ReadRequest) error {
+func (s *eventRoutes) writeEventStream(w http.ResponseWriter, r *http.Request, request *edriv1.ReadRequest) error {
 	ctx := r.Context()
 	if request.Limit != 0 || request.To != 0 {
 		return event.Errorf(event.CodeInvalid, "limit and to: server-sent events have no end, since a browser would reconnect; leave both out")
@@ -92,9 +92,9 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 
 // tailAfter begins a tail after the id last, or as the request says if that is empty. If events after
 // the id cannot be had, the tail begins at the journal's end, and reset says why.
-func (s *service) tailAfter(ctx context.Context, request *edriv1.ReadRequest, last string) (tail *scan, reset event.Code, err error) {
+func (s *eventRoutes) tailAfter(ctx context.Context, request *edriv1.ReadRequest, last string) (tail *scan, reset event.Code, err error) {
 	if last == "" {
-		tail, err = s.beginScan(ctx, callerOf(ctx), request, true)
+		tail, err = s.service.beginScan(ctx, callerOf(ctx), request, true)
 		return tail, "", err
 	}
 	parsed, wrong := sse.ParseSearchID(last)
@@ -105,7 +105,7 @@ func (s *service) tailAfter(ctx context.Context, request *edriv1.ReadRequest, la
 	}
 	after := func(p event.Position) (*scan, error) {
 		request.Cursor, request.From = "", uint64(p)+1
-		tail, err := s.beginScan(ctx, callerOf(ctx), request, true)
+		tail, err := s.service.beginScan(ctx, callerOf(ctx), request, true)
 		if err != nil {
 			return nil, err
 		}

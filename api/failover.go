@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-func init() {
-	unary(edriv1connect.FailoverAwaitLossProcedure, decoded((*service).awaitLoss), need{why: "every client must find the nodes that work"}.unaudited(onlyReads))
+func addFailover(t *table) {
+	unary(t, edriv1connect.FailoverAwaitLossProcedure, decoded((*service).awaitLoss), need{why: "every client must find the nodes that work"}.unaudited(onlyReads))
 }
 
 const (

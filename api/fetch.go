@@ -21,10 +21,10 @@ const (
 	maxFetchWait = 5 * time.Minute
 )
 
-func init() {
-	unaryAtLeader(edriv1connect.SubscriptionsFetchProcedure, decoded((*service).fetch),
+func addFetch(t *table) {
+	unaryAtLeader(t, edriv1connect.SubscriptionsFetchProcedure, decoded((*service).fetch),
 		on(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription).unaudited(dailyWork))
-	unaryAtLeader(edriv1connect.SubscriptionsExtendProcedure, decoded((*service).extend),
+	unaryAtLeader(t, edriv1connect.SubscriptionsExtendProcedure, decoded((*service).extend),
 		on(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription).unaudited(dailyWork))
 }
 

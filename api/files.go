@@ -35,9 +35,9 @@ type (
 	pieceFrame   = wire.Frame[edriv1.ReadFileResponse]
 )
 
-func init() {
-	unaryAtLeader(edriv1connect.FilesOfferProcedure, (*service).offerFiles, on(core.Append, core.Streams, (*edriv1.OfferFilesRequest).GetStream).unaudited(dailyWork))
-	unaryAtLeader(edriv1connect.FilesReadProcedure, decoded((*service).readFile), on(core.Consume, core.Subscriptions, (*edriv1.ReadFileRequest).GetSubscription).unaudited(onlyReads))
+func addFiles(t *table) {
+	unaryAtLeader(t, edriv1connect.FilesOfferProcedure, (*service).offerFiles, on(core.Append, core.Streams, (*edriv1.OfferFilesRequest).GetStream).unaudited(dailyWork))
+	unaryAtLeader(t, edriv1connect.FilesReadProcedure, decoded((*service).readFile), on(core.Consume, core.Subscriptions, (*edriv1.ReadFileRequest).GetSubscription).unaudited(onlyReads))
 }
 
 func (s *service) offerFiles(ctx context.Context, f *wire.Frame[edriv1.OfferFilesRequest]) (*offeredFrame, error) {

@@ -13,7 +13,7 @@ import (
 )
 
 // relayingLeader has the methods of a Node that the relay of files needs.
-type relayingLeader struct{ Node }
+type relayingLeader struct{ backendNode }
 
 func (relayingLeader) Leader() (id, url string) { return "a", "" }
 func (relayingLeader) ServerID() string         { return "a" }
@@ -22,7 +22,7 @@ func TestALostUploadFailsAtOnceUntilItIsSentAgain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const dropped, unknown = "key of a dropped file", "key of an unknown file"
-		s := &service{cfg: Config{Node: relayingLeader{}, Lifetime: t.Context()}}
+		s := &service{cfg: backendConfig{Node: relayingLeader{}, Lifetime: t.Context()}}
 		offer := func() {
 			encoded, _ := proto.Marshal(&edriv1.OfferFilesRequest{Key: dropped})
 			if _, err := s.offerFiles(t.Context(), &wire.Frame[edriv1.OfferFilesRequest]{Bytes: encoded}); err != nil {

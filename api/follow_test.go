@@ -36,7 +36,7 @@ func TestACommitDoesNotWakeTheTailsOfOtherStreams(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.parking.wait)
+	t.Cleanup(s.events.wait)
 	s.progress = time.Hour
 	f.url = listen(t, s.handler())
 	const tails, commits = 20, 50

@@ -17,9 +17,9 @@ const (
 	maxListed      = 10_000
 )
 
-func init() {
-	unary(edriv1connect.EventsGetProcedure, decoded((*service).get), filtered.unaudited(onlyReads))
-	unary(edriv1connect.EventsListStreamsProcedure, (*service).listStreams, filtered.unaudited(onlyReads))
+func addGet(t *table) {
+	unary(t, edriv1connect.EventsGetProcedure, decoded((*service).get), filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.EventsListStreamsProcedure, (*service).listStreams, filtered.unaudited(onlyReads))
 }
 
 func (s *service) get(ctx context.Context, request *edriv1.GetRequest) (*recordedFrame, error) {

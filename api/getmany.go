@@ -25,9 +25,9 @@ const (
 	maxManyBytes = 1 << 20 // of the answer; the key with which it is reached still comes
 )
 
-func init() {
-	unary(edriv1connect.KeysGetManyProcedure, (*service).getManyKeys, inHandler.unaudited(onlyReads)) // for each key
-	twoWayStream(edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler.unaudited(onlyReads), anyCommitSize)
+func addGetmany(t *table) {
+	unary(t, edriv1connect.KeysGetManyProcedure, (*service).getManyKeys, inHandler.unaudited(onlyReads)) // for each key
+	twoWayStream(t, edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler.unaudited(onlyReads), anyCommitSize)
 }
 
 func (s *service) getManyKeys(ctx context.Context, f *getManyFrame) (*foundFrame, error) {

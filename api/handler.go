@@ -32,7 +32,7 @@ type (
 
 // service is the handlers' common state.
 type service struct {
-	cfg         Config
+	cfg         backendConfig
 	failures    failures
 	metrics     *metrics
 	leader      *http.Client // for calls that only the leader can answer
@@ -40,7 +40,6 @@ type service struct {
 	progress    time.Duration // progressInterval, but in tests
 	files       fileRelay
 	sleepers    *wake.Watcher // has the tails and watches that have read everything
-	parking     parking
 	searchSlots *searchSlots
 	readiness   atomic.Pointer[readiness]
 	epochText   atomic.Pointer[string]
@@ -57,24 +56,39 @@ func Handler(cfg Config) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	return awaitedHandler{s.handler(), &s.parking}, nil
+	return awaitedHandler{s.handler(), s.events}, nil
 }
 
 // awaitedHandler is a handler whose streams the HTTP server does not wait for.
 type awaitedHandler struct {
 	http.Handler
-	parking *parking
+	events *eventRoutes
 }
 
 // Wait returns when all parked streams have ended.
-func (h awaitedHandler) Wait() { h.parking.wait() }
+func (h awaitedHandler) Wait() { h.events.wait() }
 
-func newService(cfg Config) (*service, error) {
+// frontService has the state of one node's HTTP interface.
+type frontService struct {
+	*service
+	events *eventRoutes
+}
+
+func newService(cfg Config) (*frontService, error) {
 	cfg, err := cfg.normalised()
 	if err != nil {
 		return nil, err
 	}
-	s := &service{
+	s, err := newBackend(cfg.forBackend())
+	if err != nil {
+		return nil, err
+	}
+	return &frontService{s, &eventRoutes{service: s}}, nil
+}
+
+// newBackend returns the state for a node's handlers, and registers their metrics.
+func newBackend(cfg backendConfig) (s *service, err error) {
+	s = &service{
 		cfg:      cfg,
 		failures: failures{logger: cfg.Logger, corrupt: cfg.Corrupt},
 		leader:   newLeaderClient(cfg.Node),
@@ -87,17 +101,17 @@ func newService(cfg Config) (*service, error) {
 	return s, err
 }
 
-func (s *service) handler() http.Handler {
+func (s *frontService) handler() http.Handler {
 	mux := http.NewServeMux()
-	s.mountProcedures(mux)
-	s.mountCloudEvents(mux)
-	s.mountReflection(mux)
-	s.mountHealth(mux)
-	s.mountHost(mux)
+	s.service.mountProcedures(mux)
+	s.events.mountCloudEvents(mux)
+	s.service.mountReflection(mux)
+	s.service.mountHealth(mux)
+	s.service.mountHost(mux)
 	if s.cfg.Metrics != nil {
 		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.cfg.Metrics))
 	}
-	return s.held(s.bounded(mux))
+	return limitRates(s.cfg.Lifetime, s.metrics.limited, s.bounded(mux))
 }
 
 // endLine ends answers in JSON with a newline, so that a shell's prompt does not follow them on
@@ -118,11 +132,11 @@ func (s *service) maxMessage() int { return 2*s.cfg.Limits.Commit + 64<<10 }
 // bounded refuses a request that says beforehand that it is too large, so that
 // the error has both numbers, and gives handlers of streams a way to stop to
 // read.
-func (s *service) bounded(next http.Handler) http.Handler {
+func (s *frontService) bounded(next http.Handler) http.Handler {
 	writer := connect.NewErrorWriter()
 	limit, refuse := int64(s.maxMessage()), refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if e := s.checkLinkEpoch(r); e != nil {
+		if e := s.service.checkLinkEpoch(r); e != nil {
 			refuse(w, r, e)
 			return
 		}

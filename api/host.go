@@ -53,7 +53,7 @@ func (s *service) mountHost(mux *http.ServeMux) {
 		if f := flowOf(ctx); f != nil {
 			socket = heldSocket{socket, ctx, f}
 		}
-		s.cfg.Host(ctx, socket, cmp.Or(c.principal, Anonymous))
+		s.cfg.Host(ctx, socket, cmp.Or(c.principal, authAnonymous))
 	})
 }
 

@@ -13,22 +13,20 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-func init() {
-	unary(edriv1connect.InspectWhoAmIProcedure, decoded((*service).whoAmI), need{why: "callers learn only their own rights"}.unaudited(onlyReads))
-	unaryAtLeader(edriv1connect.InspectRatesProcedure, decoded((*service).rates), part(core.Read, core.PartStatus).unaudited(onlyReads))
-	unary(edriv1connect.InspectCountRunsProcedure, decoded((*service).countRuns), filtered.unaudited(onlyReads))
+func addInspect(t *table) {
+	unary(t, edriv1connect.InspectWhoAmIProcedure, decoded((*service).whoAmI), need{why: "callers learn only their own rights"}.unaudited(onlyReads))
+	unaryAtLeader(t, edriv1connect.InspectRatesProcedure, decoded((*service).rates), part(core.Read, core.PartStatus).unaudited(onlyReads))
+	unary(t, edriv1connect.InspectCountRunsProcedure, decoded((*service).countRuns), filtered.unaudited(onlyReads))
 }
 
 func (s *service) whoAmI(ctx context.Context, _ *edriv1.WhoAmIRequest) (*edriv1.Identity, error) {
 	c := callerOf(ctx)
-	identity := &edriv1.Identity{Principal: cmp.Or(c.principal, Anonymous), Everything: true}
+	identity := &edriv1.Identity{Principal: cmp.Or(c.principal, authAnonymous), Everything: true}
 	if c.rights == nil {
 		return identity, nil
 	}
-	if replica, lags := c.rights.(replicated); lags && nothing(c.grants()) { // its first role may be on its way
-		if err := catchUp(ctx, replica, ""); err != nil {
-			return nil, err
-		}
+	if err := c.awaitFirstRole(ctx); err != nil {
+		return nil, err
 	}
 	grants, _ := c.rights.GrantsOf(c.principal)
 	identity.Person = c.person()

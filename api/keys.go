@@ -20,19 +20,19 @@ const (
 	maxHistory  = kv.MaxHistory
 )
 
-func init() {
-	unary(edriv1connect.KeysPutProcedure, oneOp[edriv1.PutKey](ops.PutKey, (*edriv1.OpResult).GetKeyChanged), byCommit.unaudited(dailyWork))
-	unary(edriv1connect.KeysDeleteProcedure, oneOp[edriv1.DeleteKey](ops.DeleteKey, (*edriv1.OpResult).GetKeyChanged), byCommit.unaudited(dailyWork))
-	unary(edriv1connect.KeysTransactProcedure, oneOp[edriv1.KeyTransaction](ops.KeyTransaction, (*edriv1.OpResult).GetKeyTransactionDone), byCommit.unaudited(dailyWork))
-	unary(edriv1connect.KeysGetProcedure, (*service).getKey,
+func addKeys(t *table) {
+	unary(t, edriv1connect.KeysPutProcedure, oneOp[edriv1.PutKey](ops.PutKey, (*edriv1.OpResult).GetKeyChanged), byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.KeysDeleteProcedure, oneOp[edriv1.DeleteKey](ops.DeleteKey, (*edriv1.OpResult).GetKeyChanged), byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.KeysTransactProcedure, oneOp[edriv1.KeyTransaction](ops.KeyTransaction, (*edriv1.OpResult).GetKeyTransactionDone), byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.KeysGetProcedure, (*service).getKey,
 		on(core.Read, core.Keys, func(r *edriv1.GetKeyRequest) string {
 			return r.Bucket + "/" + r.Key
 		}).unaudited(onlyReads))
-	unary(edriv1connect.KeysListProcedure, decoded((*service).listKeys),
+	unary(t, edriv1connect.KeysListProcedure, decoded((*service).listKeys),
 		on(core.Read, core.Keys, func(r *edriv1.ListKeysRequest) string {
 			return r.Bucket + "/" + r.Prefix + "*"
 		}).unaudited(onlyReads))
-	unary(edriv1connect.KeysHistoryProcedure, decoded((*service).keyHistory),
+	unary(t, edriv1connect.KeysHistoryProcedure, decoded((*service).keyHistory),
 		on(core.Read, core.Keys, func(r *edriv1.KeyHistoryRequest) string {
 			return r.Bucket + "/" + r.Key
 		}).unaudited(onlyReads))

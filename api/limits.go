@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
@@ -25,6 +26,11 @@ type flow struct {
 }
 
 type flowKey struct{}
+
+// withFlow returns a context in which flowOf finds f.
+func withFlow(ctx context.Context, f *flow) context.Context {
+	return context.WithValue(ctx, flowKey{}, f)
+}
 
 func flowOf(ctx context.Context) *flow {
 	f, _ := ctx.Value(flowKey{}).(*flow)
@@ -47,8 +53,9 @@ func metersOf(r *http.Request) []*access.Meter {
 	return limited.Meters()
 }
 
-// held holds callers to the limits of their roles.
-func (s *service) held(next http.Handler) http.Handler {
+// limitRates enforces the rate limits of each caller's roles, and counts the refusals in limited.
+// When lifetime ends, it stops delaying streams.
+func limitRates(lifetime context.Context, limited *prometheus.CounterVec, next http.Handler) http.Handler {
 	refuse := refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		meters := metersOf(r)
@@ -58,7 +65,7 @@ func (s *service) held(next http.Handler) http.Handler {
 		}
 		for _, m := range meters {
 			if wait := m.Take(time.Now()); wait > 0 {
-				s.metrics.limited.WithLabelValues(m.Role).Inc()
+				limited.WithLabelValues(m.Role).Inc()
 				e := event.Errorf(event.CodeOverloaded, "the limit of role %q at this node is reached", m.Role)
 				e.RetryAfter = wait
 				refuse(w, r, e)
@@ -66,8 +73,8 @@ func (s *service) held(next http.Handler) http.Handler {
 			}
 		}
 		f := &flow{meters: meters, over: make(chan struct{})}
-		defer context.AfterFunc(s.cfg.Lifetime, f.end)()
-		r = r.WithContext(context.WithValue(r.Context(), flowKey{}, f))
+		defer context.AfterFunc(lifetime, f.end)()
+		r = r.WithContext(withFlow(r.Context(), f))
 		r.Body = countedBody{r.Body, f}
 		next.ServeHTTP(countedWriter{w, f}, r)
 	})

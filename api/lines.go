@@ -24,7 +24,7 @@ const markEndHeader = "Edri-Mark-End"
 
 // writeLines writes an event a line, and with cursors a line {"cursor":"…"} after each batch. An
 // error after the first line can only be told by breaking off, so that nobody takes a part for the whole.
-func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan, cursors bool) error {
+func (s *eventRoutes) writeLines(w http.ResponseWriter, r *http.Request, scan *scan, cursors bool) error {
 	w.Header().Set("Content-Type", mediaNDJSON)
 	w.Header().Set("Trailer", cursorHeader)
 	unbuffered(w.Header())
@@ -105,10 +105,10 @@ func (w *openLineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter 
 
 // writeText writes until the scan is over, the node stops or the caller's credential ends. A tail
 // without events writes its progress from time to time. begun: the header was sent.
-func (s *service) writeText(ctx context.Context, w http.ResponseWriter, scan *scan, format textFormat) (begun bool, err error) {
+func (s *eventRoutes) writeText(ctx context.Context, w http.ResponseWriter, scan *scan, format textFormat) (begun bool, err error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	t := &textRead{service: s, scan: scan, format: format, write: func(text []byte) error {
+	t := &textRead{routes: s, scan: scan, format: format, write: func(text []byte) error {
 		if _, err := w.Write(text); err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (s *service) writeText(ctx context.Context, w http.ResponseWriter, scan *sc
 		if err = t.catchUp(ctx); err != nil || scan.over() {
 			break
 		}
-		err = s.follow(ctx, scan, func() error { return t.send(ctx, nil) })
+		err = s.service.follow(ctx, scan, func() error { return t.send(ctx, nil) })
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
@@ -131,11 +131,11 @@ var textBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // textRead is a read that is written as text.
 type textRead struct {
-	service *service
-	scan    *scan
-	format  textFormat
-	write   func(text []byte) error
-	sent    time.Time // the last text; zero: none
+	routes *eventRoutes
+	scan   *scan
+	format textFormat
+	write  func(text []byte) error
+	sent   time.Time // the last text; zero: none
 }
 
 // catchUp writes until the scan is over, or a tail has looked at all events.
@@ -144,15 +144,15 @@ func (t *textRead) catchUp(ctx context.Context) error {
 	defer textBuffers.Put(buffer)
 	for {
 		text := (*buffer)[:0]
-		events, caughtUp, err := t.service.batch(ctx, t.scan, func(r *log.Record) (n int, err error) {
+		events, caughtUp, err := t.routes.service.batch(ctx, t.scan, func(r *log.Record) (n int, err error) {
 			before := len(text)
 			text, err = t.format.record(text, r)
 			return len(text) - before, err
 		})
 		*buffer = text
 		searching := t.scan.search != nil && !caughtUp || t.scan.hasWhereWarnings()
-		if err == nil && (events > 0 || searching || t.scan.over() || time.Since(t.sent) >= t.service.progress) {
-			t.service.metrics.eventsRead.Add(float64(events))
+		if err == nil && (events > 0 || searching || t.scan.over() || time.Since(t.sent) >= t.routes.progress) {
+			t.routes.metrics.eventsRead.Add(float64(events))
 			err = t.send(ctx, text)
 		}
 		switch {

@@ -38,41 +38,41 @@ const (
 	maxPushed = 64
 )
 
-func init() {
-	onLinks(edriv1connect.LinksCreateProcedure, changesInHandler.audited("edri.control.created"), Links.Create)
-	onLinks(edriv1connect.LinksUpdateProcedure, changesInHandler.audited("edri.control.changed"), Links.Update)
-	onLinks(edriv1connect.LinksGetProcedure, on(core.Read, core.Links, (*edriv1.LinkRequest).GetName).unaudited(onlyReads),
-		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
+func addLinks(t *table) {
+	onLinks(t, edriv1connect.LinksCreateProcedure, changesInHandler.audited("edri.control.created"), backendLinks.Create)
+	onLinks(t, edriv1connect.LinksUpdateProcedure, changesInHandler.audited("edri.control.changed"), backendLinks.Update)
+	onLinks(t, edriv1connect.LinksGetProcedure, on(core.Read, core.Links, (*edriv1.LinkRequest).GetName).unaudited(onlyReads),
+		func(l backendLinks, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
 			return l.Get(ctx, r.Name)
 		})
-	onLinks(edriv1connect.LinksListProcedure, filtered.unaudited(onlyReads),
-		func(l Links, ctx context.Context, c consensus.Caller, _ *edriv1.ListLinksRequest) (*edriv1.ListLinksResponse, error) {
+	onLinks(t, edriv1connect.LinksListProcedure, filtered.unaudited(onlyReads),
+		func(l backendLinks, ctx context.Context, c consensus.Caller, _ *edriv1.ListLinksRequest) (*edriv1.ListLinksResponse, error) {
 			return l.List(ctx, c)
 		})
-	onLinks(edriv1connect.LinksPauseProcedure, on(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName).audited("edri.control.paused"),
-		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.PauseLinkRequest) (*edriv1.Link, error) {
+	onLinks(t, edriv1connect.LinksPauseProcedure, on(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName).audited("edri.control.paused"),
+		func(l backendLinks, ctx context.Context, _ consensus.Caller, r *edriv1.PauseLinkRequest) (*edriv1.Link, error) {
 			return l.Pause(ctx, r.Name, r.Note)
 		})
-	onLinks(edriv1connect.LinksResumeProcedure, on(core.Control, core.Links, (*edriv1.LinkRequest).GetName).audited("edri.control.resumed"),
-		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
+	onLinks(t, edriv1connect.LinksResumeProcedure, on(core.Control, core.Links, (*edriv1.LinkRequest).GetName).audited("edri.control.resumed"),
+		func(l backendLinks, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
 			return l.Resume(ctx, r.Name)
 		})
-	onLinks(edriv1connect.LinksSkipProcedure, on(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName).audited("edri.control.skipped"),
-		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.SkipLinkEventRequest) (*edriv1.Link, error) {
+	onLinks(t, edriv1connect.LinksSkipProcedure, on(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName).audited("edri.control.skipped"),
+		func(l backendLinks, ctx context.Context, _ consensus.Caller, r *edriv1.SkipLinkEventRequest) (*edriv1.Link, error) {
 			return l.Skip(ctx, r.Name, r.Position)
 		})
-	onLinks(edriv1connect.LinksDeleteProcedure, changesInHandler.audited("edri.control.deleted"),
-		func(l Links, ctx context.Context, c consensus.Caller, r *edriv1.LinkRequest) (*edriv1.DeleteLinkResponse, error) {
+	onLinks(t, edriv1connect.LinksDeleteProcedure, changesInHandler.audited("edri.control.deleted"),
+		func(l backendLinks, ctx context.Context, c consensus.Caller, r *edriv1.LinkRequest) (*edriv1.DeleteLinkResponse, error) {
 			return &edriv1.DeleteLinkResponse{}, l.Delete(ctx, c, r.Name)
 		})
-	unaryAtLeader(edriv1connect.LinksGreetProcedure, (*service).greetLink, changesInHandler.audited("edri.control.accepted"))
-	serverStream(edriv1connect.LinksPullProcedure, (*service).pullLink, on(core.Connect, core.Links, (*edriv1.LinkPull).GetName).unaudited(dailyWork))
-	twoWayStreamAtLeader(edriv1connect.LinksPushProcedure, (*service).pushLink, on(core.Connect, core.Links, (*edriv1.LinkPush).GetName).unaudited(dailyWork))
+	unaryAtLeader(t, edriv1connect.LinksGreetProcedure, (*service).greetLink, changesInHandler.audited("edri.control.accepted"))
+	serverStream(t, edriv1connect.LinksPullProcedure, (*service).pullLink, on(core.Connect, core.Links, (*edriv1.LinkPull).GetName).unaudited(dailyWork))
+	twoWayStreamAtLeader(t, edriv1connect.LinksPushProcedure, (*service).pushLink, on(core.Connect, core.Links, (*edriv1.LinkPush).GetName).unaudited(dailyWork))
 }
 
 // onLinks adds a procedure that the leader's connector answers.
-func onLinks[M, Res any](name string, n need, call func(Links, context.Context, consensus.Caller, *M) (*Res, error)) {
-	unaryAtLeader(name, decoded(func(s *service, ctx context.Context, request *M) (*Res, error) {
+func onLinks[M, Res any](t *table, name string, n need, call func(backendLinks, context.Context, consensus.Caller, *M) (*Res, error)) {
+	unaryAtLeader(t, name, decoded(func(s *service, ctx context.Context, request *M) (*Res, error) {
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
 		return call(s.cfg.Links, ctx, callerOf(ctx).submits(), request)
@@ -177,4 +177,19 @@ func (s *service) checkLinkEpoch(r *http.Request) *event.Error {
 		return event.Errorf(event.CodeUnavailable, "this node is of another cluster or epoch than the link expects")
 	}
 	return nil
+}
+
+// backendLinks is the node's connector. It has the methods of api.Links.
+type backendLinks interface {
+	Create(context.Context, consensus.Caller, *edriv1.CreateLinkRequest) (*edriv1.Link, error)
+	Update(context.Context, consensus.Caller, *edriv1.UpdateLinkRequest) (*edriv1.Link, error)
+	Get(ctx context.Context, name string) (*edriv1.Link, error)
+	List(context.Context, consensus.Caller) (*edriv1.ListLinksResponse, error)
+	Pause(ctx context.Context, name, note string) (*edriv1.Link, error)
+	Resume(ctx context.Context, name string) (*edriv1.Link, error)
+	Skip(ctx context.Context, name string, position uint64) (*edriv1.Link, error)
+	Delete(ctx context.Context, caller consensus.Caller, name string) error
+	Greet(context.Context, consensus.Caller, *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error)
+	Pull(ctx context.Context, caller consensus.Caller, r *edriv1.LinkPull, send func(*edriv1.LinkBatch) error) error
+	Push(ctx context.Context, caller consensus.Caller, name string, epoch []byte, b *edriv1.LinkBatch, done func(error))
 }

@@ -74,7 +74,7 @@ func (l *wrongLogins) makeRoomLocked() {
 
 // slow holds back the answer to a wrong credential if many have come from its address. It returns
 // the answer.
-func (r *Refusals) slow(request *http.Request, err *event.Error) *event.Error {
+func (r *authRefusals) slow(request *http.Request, err *event.Error) *event.Error {
 	if r == nil || err.Code != event.CodeUnauthenticated {
 		return err
 	}
@@ -94,6 +94,11 @@ func (r *Refusals) slow(request *http.Request, err *event.Error) *event.Error {
 // WrongCertificate notes that a connection has shown a certificate that is not trusted, for which
 // it was closed. It counts as a wrong token of its address.
 func (r *Refusals) WrongCertificate(address string, why error) {
+	r.counted.wrongCertificate(address, why)
+}
+
+// wrongCertificate counts an untrusted certificate as a wrong token from its address.
+func (r *authRefusals) wrongCertificate(address string, why error) {
 	from := remote.Network(remote.Address(address))
 	now := time.Now()
 	r.wrong.note(from, now)

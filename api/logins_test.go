@@ -11,8 +11,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/consensus"
 )
+
+// oneToken knows only the token "right".
+type oneToken struct{ authRights }
+
+func (oneToken) HolderOf(token string) (string, bool)       { return token, token == "right" }
+func (oneToken) GrantsOf(string) (consensus.Grants, uint64) { return noGrants{}, 0 }
+func (oneToken) Outdated() bool                             { return false }
 
 // Whoever tries many tokens is slowed down, and nobody else: not those with a right one, even
 // at the same address.
@@ -20,8 +27,7 @@ func TestWrongTokensSlowDownTheirAddressAlone(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		refusals, _ := newTestRefusals(t)
-		rights := &granted{list: map[string][]core.Right{"right": {{Verb: core.Read, Object: core.Streams, Name: "a"}}}}
-		handler := Identify(rights, refusals, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		handler := identifyCallers(oneToken{}, refusals, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		ask := func(from, token string) (status int, after time.Duration, retry string) {
 			request := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/events", nil)
 			request.RemoteAddr = from
@@ -82,7 +88,7 @@ func TestWrongCertificatesCountAsWrongTokens(t *testing.T) {
 	t.Parallel()
 	refusals, _ := newTestRefusals(t)
 	for i := range quickFailures {
-		refusals.WrongCertificate(fmt.Sprintf("10.0.0.1:%d", i+1), errors.New("unknown authority"))
+		refusals.wrongCertificate(fmt.Sprintf("10.0.0.1:%d", i+1), errors.New("unknown authority"))
 	}
 	if wait, _ := refusals.wrong.note(netip.MustParseAddr("10.0.0.1"), time.Now()); wait != failureDelay {
 		t.Errorf("after wrong certificates a wrong token is answered after %v", wait)

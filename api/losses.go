@@ -13,11 +13,11 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-func init() {
+func addLosses(t *table) {
 	dismisses := byCommit.audited("edri.control.losses_dismissed")
-	unary(edriv1connect.LossesListProcedure, decoded((*service).listLosses), filtered.unaudited(onlyReads))
-	unary(edriv1connect.LossesDismissOfSubscriptionProcedure, oneOp[edriv1.DismissLosses](ops.DismissSubscriptionLosses, (*edriv1.OpResult).GetDismissed), dismisses)
-	unary(edriv1connect.LossesDismissOfLinkProcedure, oneOp[edriv1.DismissLosses](ops.DismissLinkLosses, (*edriv1.OpResult).GetDismissed), dismisses)
+	unary(t, edriv1connect.LossesListProcedure, decoded((*service).listLosses), filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.LossesDismissOfSubscriptionProcedure, oneOp[edriv1.DismissLosses](ops.DismissSubscriptionLosses, (*edriv1.OpResult).GetDismissed), dismisses)
+	unary(t, edriv1connect.LossesDismissOfLinkProcedure, oneOp[edriv1.DismissLosses](ops.DismissLinkLosses, (*edriv1.OpResult).GetDismissed), dismisses)
 }
 
 // lossObjects maps the kinds in a ListLossesRequest to the objects of rights.

@@ -13,10 +13,10 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-func init() {
-	unary(edriv1connect.ClusterRemoveMemberProcedure, decoded((*service).removeMember), part(core.Control, core.PartMembers).audited("edri.members.changing"))
-	unary(edriv1connect.ClusterReplaceMemberProcedure, decoded((*service).replaceMember), part(core.Control, core.PartMembers).audited("edri.replacement.expected"))
-	unary(edriv1connect.ClusterResumeProcedure, (*service).resume, part(core.Control, core.PartStatus).audited("edri.cluster.resumed"))
+func addMembers(t *table) {
+	unary(t, edriv1connect.ClusterRemoveMemberProcedure, decoded((*service).removeMember), part(core.Control, core.PartMembers).audited("edri.members.changing"))
+	unary(t, edriv1connect.ClusterReplaceMemberProcedure, decoded((*service).replaceMember), part(core.Control, core.PartMembers).audited("edri.replacement.expected"))
+	unary(t, edriv1connect.ClusterResumeProcedure, (*service).resume, part(core.Control, core.PartStatus).audited("edri.cluster.resumed"))
 }
 
 func (s *service) removeMember(ctx context.Context, request *edriv1.RemoveMemberRequest) (*edriv1.MemberResponse, error) {

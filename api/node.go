@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"net"
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
@@ -64,3 +65,36 @@ type Node interface {
 }
 
 var _ Node = (*consensus.Node)(nil)
+
+// backendNode has the methods of api.Node, which documents them.
+type backendNode interface {
+	SubmitAs(caller consensus.Caller, commits [][]byte, done consensus.Done)
+
+	Now() int64
+	AwaitCluster(ctx context.Context) error
+	Await(ctx context.Context, linearizable bool, min event.Position) error
+	WaitBeyond(ctx context.Context, position event.Position) error
+	View() *core.View
+
+	Status() (consensus.Status, error)
+	Ready() error
+
+	Backup(ctx context.Context, r consensus.BackupRequest, w io.Writer) error
+	RemoveMember(ctx context.Context, server string, force bool) (serverID string, err error)
+	ExpectReplacement(ctx context.Context, server, name string) (serverID string, err error)
+	ForgetReplacement(ctx context.Context, server, name string) (serverID string, err error)
+	Resume(ctx context.Context) error
+	Paused() error
+
+	SetRetention(ctx context.Context, change consensus.RetentionChange) error
+	SetRule(ctx context.Context, r core.Rule) error
+	PurgeStream(ctx context.Context, stream string, before event.Revision) error
+	Erase(ctx context.Context) (event.Position, error)
+
+	Leader() (serverID, apiURL string)
+	ServerID() string
+	ReachesAPIs() bool
+	DialAPI(ctx context.Context, serverID string) (net.Conn, error)
+
+	access.Proposer
+}

@@ -250,7 +250,7 @@ func (n *fakeNode) with(f func()) {
 type fixture struct {
 	t       *testing.T
 	node    *fakeNode
-	service *service
+	service *frontService
 	url     string
 	client  *client.Client
 	logged  *syncBuffer
@@ -306,7 +306,7 @@ func serveSaying(t *testing.T, cfg Config, progress time.Duration) *fixture {
 		_ = server.Close() // it does not wait for answers that it has begun
 		<-done
 		calls.end()
-		f.service.parking.wait()
+		f.service.events.wait()
 	})
 	f.url = "http://" + listener.Addr().String()
 	f.client, err = client.New(client.Config{Servers: []string{f.url}, GiveUpAfter: 5 * time.Second})

@@ -38,6 +38,11 @@ func withOrigin(ctx context.Context, conn net.Conn) context.Context {
 	case *net.UnixConn:
 		from = overSocket
 	}
+	return withConn(ctx, conn, from)
+}
+
+// withConn returns the context for the requests of a connection.
+func withConn(ctx context.Context, conn net.Conn, from origin) context.Context {
 	return context.WithValue(context.WithValue(ctx, connKey{}, conn), originKey{}, from)
 }
 

@@ -45,7 +45,7 @@ type parking struct {
 
 // park serves a tail as a parked stream, which begins with a greeting. False: the handler must serve it,
 // and nothing was written.
-func (s *service) park(w http.ResponseWriter, r *http.Request, scan *scan, format textFormat, greeting []byte) bool {
+func (s *eventRoutes) park(w http.ResponseWriter, r *http.Request, scan *scan, format textFormat, greeting []byte) bool {
 	if s.cfg.Lifetime.Done() == nil {
 		return false // nothing would end the stream when the server closes
 	}
@@ -58,8 +58,8 @@ func (s *service) park(w http.ResponseWriter, r *http.Request, scan *scan, forma
 	}
 	flow := flowOf(r.Context())
 	p := &parkedStream{answer: answer}
-	p.ctx = context.WithValue(context.WithValue(s.cfg.Lifetime, callerKey{}, scan.reader), flowKey{}, flow)
-	p.textRead = textRead{service: s, scan: scan, format: format, write: func(text []byte) error {
+	p.ctx = withFlow(withCaller(s.cfg.Lifetime, scan.reader), flow)
+	p.textRead = textRead{routes: s, scan: scan, format: format, write: func(text []byte) error {
 		flow.count(0, len(text))
 		p.wrote.Store(s.parking.sweeps.Load())
 		err := p.answer.write(text)
@@ -78,7 +78,7 @@ func (s *service) park(w http.ResponseWriter, r *http.Request, scan *scan, forma
 }
 
 // admitParked reports whether the node still runs. Then the sweep lasts until the stream has ended.
-func (s *service) admitParked(p *parkedStream) bool {
+func (s *eventRoutes) admitParked(p *parkedStream) bool {
 	k := &s.parking
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -112,7 +112,7 @@ func (k *parking) list(dst []*parkedStream) []*parkedStream {
 }
 
 // sweep does for sleeping streams what a handler's goroutine does for its own stream.
-func (s *service) sweep() {
+func (s *eventRoutes) sweep() {
 	interval := min(recheckInterval, s.progress)
 	perBeat := int64(s.progress / interval)
 	ticker := time.NewTicker(interval)
@@ -154,7 +154,7 @@ func (p *parkedStream) visit(ended error, due bool) {
 	gone, room := probe(p.answer.socket)
 	switch {
 	case ended == nil && !gone && !due:
-	case !p.service.sleepers.Rouse(&p.sleeper):
+	case !p.routes.sleepers.Rouse(&p.sleeper):
 		if ended != nil && !room || gone { // its owner may be stuck in a write
 			_ = p.answer.conn.SetWriteDeadline(time.Unix(1, 0))
 		}
@@ -176,7 +176,7 @@ func (p *parkedStream) beat(room bool) {
 	}
 	if err != nil {
 		p.end(err)
-	} else if !p.service.sleep(p.scan, &p.sleeper) {
+	} else if !p.routes.service.sleep(p.scan, &p.sleeper) {
 		go p.serve()
 	}
 }
@@ -196,7 +196,7 @@ func (p *parkedStream) serve() {
 			p.end(err)
 			return
 		}
-		if p.service.sleep(p.scan, &p.sleeper) {
+		if p.routes.service.sleep(p.scan, &p.sleeper) {
 			return
 		}
 	}
@@ -205,10 +205,10 @@ func (p *parkedStream) serve() {
 // end closes the connection. The browser reconnects with its last id, and learns then if the error lasts.
 func (p *parkedStream) end(err error) {
 	if err != nil && !p.broken {
-		p.service.failures.public(p.ctx, err) // logged there if it is internal
+		p.routes.failures.public(p.ctx, err) // logged there if it is internal
 	}
 	p.answer.close(!p.broken)
-	k := &p.service.parking
+	k := &p.routes.parking
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.streams, p)

@@ -22,10 +22,7 @@ import (
 )
 
 func (f *fixture) parked() int {
-	k := &f.service.parking
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return len(k.streams)
+	return f.service.events.parked()
 }
 
 // park begins server-sent events on a connection, and returns when the node has taken it over.

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-func init() {
-	changeAccess(edriv1connect.PeopleLockProcedure, "edri.role.locked", func(ctx context.Context, s *service, m *edriv1.LockPersonRequest) error {
+func addPeople(t *table) {
+	changeAccess(t, edriv1connect.PeopleLockProcedure, "edri.role.locked", func(ctx context.Context, s *service, m *edriv1.LockPersonRequest) error {
 		if err := s.checkPeople(ctx); err != nil {
 			return err
 		}

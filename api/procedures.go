@@ -20,9 +20,26 @@ type procedure struct {
 	handler func(*service, connect.HandlerOption) http.Handler
 }
 
-// procedures has all rows. Each file adds the rows of its handlers in its init function, with
-// unary or one of the functions below it. The list does not change afterwards.
-var procedures []procedure
+// table has the rows of procedures. Unary and the functions below it add a row.
+type table []procedure
+
+// procedures has the rows of all services. It never changes.
+var procedures = allProcedures()
+
+func allProcedures() (t table) {
+	registerAccessAPI(&t)
+	registerClusterAPI(&t)
+	registerEventAPI(&t)
+	registerInspectAPI(&t)
+	registerKeyAPI(&t)
+	registerLinkAPI(&t)
+	registerRequestAPI(&t)
+	registerScheduleAPI(&t)
+	registerSubscriptionAPI(&t)
+	registerTunnelAPI(&t)
+	registerWorkflowAPI(&t)
+	return t
+}
 
 // service returns the full name of the procedure's service, such as edri.v1.Events.
 func (p procedure) service() string { return path.Base(path.Dir(p.name)) }
@@ -35,8 +52,8 @@ type (
 )
 
 // unary adds a procedure with one request and one response.
-func unary[Req, Res any](name string, handle unaryHandler[Req, Res], n need) {
-	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
+func unary[Req, Res any](t *table, name string, handle unaryHandler[Req, Res], n need) {
+	*t = append(*t, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
 		return endLine(connect.NewUnaryHandler(name, func(ctx context.Context, r *connect.Request[Req]) (*connect.Response[Res], error) {
 			limit, err := answerLimitOf(r.Header())
 			if err != nil {
@@ -104,8 +121,8 @@ func namedOp[M, Res any](op int32, name func(*M) string,
 }
 
 // serverStream adds a procedure with one request and a stream of responses.
-func serverStream[Req, Res any](name string, handle serverStreamHandler[Req, Res], n need) {
-	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
+func serverStream[Req, Res any](t *table, name string, handle serverStreamHandler[Req, Res], n need) {
+	*t = append(*t, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
 		return connect.NewServerStreamHandler(name, func(ctx context.Context, r *connect.Request[Req], stream *connect.ServerStream[Res]) error {
 			return handle(s, ctx, r, stream)
 		}, common)
@@ -117,8 +134,8 @@ func serverStream[Req, Res any](name string, handle serverStreamHandler[Req, Res
 var anyCommitSize = connect.WithReadMaxBytes(2*event.DefaultLimits().Commit + 64<<10)
 
 // twoWayStream adds a procedure with a stream in each direction. Its options override the common ones.
-func twoWayStream[Req, Res any](name string, handle twoWayHandler[Req, Res], n need, options ...connect.HandlerOption) {
-	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
+func twoWayStream[Req, Res any](t *table, name string, handle twoWayHandler[Req, Res], n need, options ...connect.HandlerOption) {
+	*t = append(*t, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
 		return connect.NewBidiStreamHandler(name, func(ctx context.Context, stream *connect.BidiStream[Req, Res]) error {
 			return handle(s, ctx, stream)
 		}, common, connect.WithHandlerOptions(options...))
@@ -127,13 +144,13 @@ func twoWayStream[Req, Res any](name string, handle twoWayHandler[Req, Res], n n
 
 // unaryAtLeader is unary for a handler that needs the leader's memory, such as its leases or its
 // workers. A follower checks the caller and passes the call on.
-func unaryAtLeader[M, Res any](name string, handle unaryHandler[wire.Frame[M], Res], n need) {
-	unary(name, atLeader(name, n.changes, handle), n)
+func unaryAtLeader[M, Res any](t *table, name string, handle unaryHandler[wire.Frame[M], Res], n need) {
+	unary(t, name, atLeader(name, n.changes, handle), n)
 }
 
 // twoWayStreamAtLeader is the same for twoWayStream.
-func twoWayStreamAtLeader[M, R any](name string, handle twoWayHandler[wire.Frame[M], wire.Frame[R]], n need, options ...connect.HandlerOption) {
-	twoWayStream(name, streamAtLeader(name, handle), n, options...)
+func twoWayStreamAtLeader[M, R any](t *table, name string, handle twoWayHandler[wire.Frame[M], wire.Frame[R]], n need, options ...connect.HandlerOption) {
+	twoWayStream(t, name, streamAtLeader(name, handle), n, options...)
 }
 
 func (s *service) mountProcedures(mux *http.ServeMux) {
@@ -162,13 +179,111 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 		if absent[p.service()] {
 			continue
 		}
-		mux.Handle(p.name, p.handler(s, connect.WithHandlerOptions(
-			connect.WithCodec(wire.Binary{}),
-			connect.WithCodec(wire.JSON{}),
-			connect.WithCodec(wire.JSON{Charset: true}),
-			connect.WithReadMaxBytes(s.maxMessage()),
-			connect.WithCompressMinBytes(1024),
-			connect.WithInterceptors(&interceptor{s}, guard{p.need}),
-		)))
+		p.mount(mux, s)
 	}
+}
+
+// mount serves the procedure, behind the check of its rights.
+func (p procedure) mount(mux *http.ServeMux, s *service) {
+	mux.Handle(p.name, p.handler(s, connect.WithHandlerOptions(
+		connect.WithCodec(wire.Binary{}),
+		connect.WithCodec(wire.JSON{}),
+		connect.WithCodec(wire.JSON{Charset: true}),
+		connect.WithReadMaxBytes(s.maxMessage()),
+		connect.WithCompressMinBytes(1024),
+		connect.WithInterceptors(&interceptor{s}, guard{p.need}),
+	)))
+}
+
+// registerAccessAPI adds the procedures of its services to a table.
+func registerAccessAPI(t *table) {
+	addAccess(t)
+	addPeople(t)
+}
+
+// registerClusterAPI adds the procedures of its services to a table.
+func registerClusterAPI(t *table) {
+	addArchive(t)
+	addBackup(t)
+	addDeletions(t)
+	addFailover(t)
+	addMembers(t)
+	addRetention(t)
+	addStatus(t)
+}
+
+// registerKeyAPI adds the procedures of its services to a table.
+func registerKeyAPI(t *table) {
+	addBuckets(t)
+	addGetmany(t)
+	addKeys(t)
+	addWatch(t)
+}
+
+// registerRequestAPI adds the procedures of its services to a table.
+func registerRequestAPI(t *table) {
+	addCallStream(t)
+	addFiles(t)
+	addRequests(t)
+}
+
+// registerEventAPI adds the procedures of its services to a table.
+func registerEventAPI(t *table) {
+	addCommit(t)
+	addCommitMany(t)
+	addCommitStream(t)
+	addGet(t)
+	addProducers(t)
+	addRead(t)
+	addTypes(t)
+}
+
+// registerSubscriptionAPI adds the procedures of its services to a table.
+func registerSubscriptionAPI(t *table) {
+	addDeadletters(t)
+	addDeliver(t)
+	addFetch(t)
+	addLosses(t)
+	addSubscriptions(t)
+	addSubscriptionsRead(t)
+	addSubscriptionsWait(t)
+}
+
+// registerScheduleAPI adds the procedures of its services to a table.
+func registerScheduleAPI(t *table) {
+	addDelayed(t)
+	addSchedules(t)
+}
+
+// registerInspectAPI adds the procedures of its services to a table.
+func registerInspectAPI(t *table) {
+	addInspect(t)
+	addStory(t)
+}
+
+// registerLinkAPI adds the procedures of its services to a table.
+func registerLinkAPI(t *table) {
+	addLinks(t)
+}
+
+// registerWorkflowAPI adds the procedures of its services to a table.
+func registerWorkflowAPI(t *table) {
+	addQueues(t)
+	addWork(t)
+	addWorkflowVersions(t)
+	addWorkflows(t)
+	addWorkflowsComplete(t)
+	addWorkflowsFailures(t)
+	addWorkflowsList(t)
+	addWorkflowsRetry(t)
+	addWorkflowsWait(t)
+	addWorkflowsWaitStream(t)
+}
+
+// registerTunnelAPI adds the procedures of its services to a table.
+func registerTunnelAPI(t *table) {
+	addTunnels(t)
+	addTunnelsConnect(t)
+	addTunnelsOutput(t)
+	addTunnelsWrite(t)
 }

@@ -14,9 +14,9 @@ type listProducersFrame = wire.Frame[edriv1.ListProducersRequest]
 
 // ops.DeleteProducer is the operation's number in edri.v1.Op.
 
-func init() {
-	unary(edriv1connect.EventsListProducersProcedure, (*service).listProducers, filtered.unaudited(onlyReads))
-	unary(edriv1connect.EventsDeleteProducerProcedure, opWithoutResult[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](ops.DeleteProducer), byCommit.audited("edri.control.deleted"))
+func addProducers(t *table) {
+	unary(t, edriv1connect.EventsListProducersProcedure, (*service).listProducers, filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.EventsDeleteProducerProcedure, opWithoutResult[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](ops.DeleteProducer), byCommit.audited("edri.control.deleted"))
 }
 
 func (s *service) listProducers(ctx context.Context, f *listProducersFrame) (*edriv1.ListProducersResponse, error) {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 )
@@ -49,7 +51,7 @@ func TestProducersAreListedAndDeleted(t *testing.T) {
 	if got := list(""); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	page, err := f.service.listProducers(ctx, &listProducersFrame{Bytes: []byte("\x12\x09import 03\x18\x05")})
+	page, err := callUnary[edriv1.ListProducersResponse](ctx, f, "/edri.v1.Events/ListProducers", &wire.Frame[edriv1.ListProducersRequest]{Bytes: []byte("\x12\x09import 03\x18\x05")})
 	if err != nil || len(page.Producers) != 5 || page.Producers[0].Name != want[4] || !page.More {
 		t.Errorf("got page %v, %v", page, err)
 	}

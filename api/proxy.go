@@ -46,7 +46,7 @@ const memberHost = ".member.invalid"
 
 // newLeaderClient returns the client that passes calls on to the leader, over the raft port
 // where the host names a member.
-func newLeaderClient(guide Guide) *http.Client {
+func newLeaderClient(node backendNode) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
 	protocols.SetHTTP2(true)
@@ -56,7 +56,7 @@ func newLeaderClient(guide Guide) *http.Client {
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			host, _, err := net.SplitHostPort(address)
 			if id, ok := strings.CutSuffix(host, memberHost); ok && err == nil {
-				return guide.DialAPI(ctx, id)
+				return node.DialAPI(ctx, id)
 			}
 			return dialer.DialContext(ctx, network, address)
 		},

@@ -12,12 +12,12 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-func init() {
-	unary(edriv1connect.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), byCommit.audited("edri.control.set"))
-	unary(edriv1connect.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), byCommit.audited("edri.control.paused"))
-	unary(edriv1connect.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), byCommit.audited("edri.control.deleted"))
-	unary(edriv1connect.QueuesGetProcedure, decoded((*service).getQueue), on(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName).unaudited(onlyReads))
-	unary(edriv1connect.QueuesListProcedure, (*service).listQueues, filtered.unaudited(onlyReads))
+func addQueues(t *table) {
+	unary(t, edriv1connect.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), byCommit.audited("edri.control.set"))
+	unary(t, edriv1connect.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), byCommit.audited("edri.control.paused"))
+	unary(t, edriv1connect.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), byCommit.audited("edri.control.deleted"))
+	unary(t, edriv1connect.QueuesGetProcedure, decoded((*service).getQueue), on(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName).unaudited(onlyReads))
+	unary(t, edriv1connect.QueuesListProcedure, (*service).listQueues, filtered.unaudited(onlyReads))
 }
 
 // changeQueue returns the handler of an operation on a queue.

@@ -17,9 +17,9 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-func init() {
-	serverStream(edriv1connect.EventsReadProcedure, (*service).read, filtered.unaudited(onlyReads))
-	serverStream(edriv1connect.EventsTailProcedure, (*service).tail, filtered.unaudited(onlyReads))
+func addRead(t *table) {
+	serverStream(t, edriv1connect.EventsReadProcedure, (*service).read, filtered.unaudited(onlyReads))
+	serverStream(t, edriv1connect.EventsTailProcedure, (*service).tail, filtered.unaudited(onlyReads))
 }
 
 func (s *service) read(ctx context.Context, r *connect.Request[readFrame], stream *connect.ServerStream[responseFrame]) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -524,11 +525,11 @@ func TestStreamsEndWhenTheNodeStops(t *testing.T) {
 }
 
 // rawTail is one call of Tail, which nobody repeats.
-func rawTail(t *testing.T, f *fixture) *connect.ServerStreamForClient[responseFrame] {
+func rawTail(t *testing.T, f *fixture) *connect.ServerStreamForClient[wire.Frame[edriv1.ReadResponse]] {
 	t.Helper()
-	c := connect.NewClient[readFrame, responseFrame](http2Client(t), f.url+edriv1connect.EventsTailProcedure,
+	c := connect.NewClient[wire.Frame[edriv1.ReadRequest], wire.Frame[edriv1.ReadResponse]](http2Client(t), f.url+edriv1connect.EventsTailProcedure,
 		connect.WithCodec(wire.Binary{}))
-	tail, err := c.CallServerStream(testContext(t), connect.NewRequest(&readFrame{}))
+	tail, err := c.CallServerStream(testContext(t), connect.NewRequest(&wire.Frame[edriv1.ReadRequest]{}))
 	if err != nil {
 		t.Fatalf("tail: %v", err)
 	}
@@ -613,7 +614,7 @@ func TestGetStreamsAndStatus(t *testing.T) {
 	if len(names) != 10 || names[0] != "order/10" || names[9] != "order/19" {
 		t.Errorf("got streams %v", names)
 	}
-	page, err := f.service.listStreams(ctx, &listFrame{Bytes: []byte("\x0a\x06order/\x18\x0a")})
+	page, err := callUnary[edriv1.ListStreamsResponse](ctx, f, "/edri.v1.Events/ListStreams", &wire.Frame[edriv1.ListStreamsRequest]{Bytes: []byte("\x0a\x06order/\x18\x0a")})
 	if err != nil || len(page.Streams) != 10 || !page.More {
 		t.Errorf("got page %v, %v", page, err)
 	}
@@ -746,4 +747,14 @@ func TestTailsOfSeveralPrefixesTellTheirProgress(t *testing.T) {
 	if !slices.Equal(got, ascending(11, 12)) || !errors.Is(r.Err(), context.Canceled) {
 		t.Errorf("got positions %v and %v, want 11 and 12", got, r.Err())
 	}
+}
+
+// callUnary calls a procedure over HTTP.
+func callUnary[Res, Req any](ctx context.Context, f *fixture, procedure string, request *wire.Frame[Req]) (*Res, error) {
+	c := connect.NewClient[wire.Frame[Req], Res](http.DefaultClient, f.url+procedure, connect.WithCodec(wire.Binary{}))
+	response, err := c.CallUnary(ctx, connect.NewRequest(request))
+	if err != nil {
+		return nil, err
+	}
+	return response.Msg, nil
 }

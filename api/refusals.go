@@ -33,6 +33,15 @@ type Refusals struct {
 	// its workflows or subscriptions: it has no role, or no valid credential.
 	ShutOut func(serves core.Object)
 
+	counted *authRefusals
+}
+
+// authRefusals counts and logs the requests that lacked a credential or a right. A nil value does nothing.
+type authRefusals struct {
+	// lacked and shutOut report to the fields of api.Refusals, which documents them.
+	lacked  func(principal string, right, settles core.Right, granted func() bool)
+	shutOut func(serves core.Object)
+
 	total  *prometheus.CounterVec
 	logger *slog.Logger
 
@@ -45,6 +54,30 @@ type Refusals struct {
 
 // NewRefusals returns Refusals whose metric is registered.
 func NewRefusals(r prometheus.Registerer, logger *slog.Logger) (*Refusals, error) {
+	counted, err := newAuthRefusals(r, logger)
+	if err != nil {
+		return nil, err
+	}
+	refusals := &Refusals{counted: counted}
+	counted.lacked = refusals.reportLacked
+	counted.shutOut = refusals.reportShutOut
+	return refusals, nil
+}
+
+func (r *Refusals) reportLacked(principal string, right, settles core.Right, granted func() bool) {
+	if r.Lacked != nil {
+		r.Lacked(principal, right, settles, granted)
+	}
+}
+
+func (r *Refusals) reportShutOut(serves core.Object) {
+	if r.ShutOut != nil {
+		r.ShutOut(serves)
+	}
+}
+
+// newAuthRefusals registers the metrics of refusals.
+func newAuthRefusals(r prometheus.Registerer, logger *slog.Logger) (*authRefusals, error) {
 	total := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "edri_api_refused_total",
 		Help: "Number of requests and commits rejected for a missing credential or permission, by error code.",
@@ -58,11 +91,11 @@ func NewRefusals(r prometheus.Registerer, logger *slog.Logger) (*Refusals, error
 			return nil, fmt.Errorf("register metrics: %w", err)
 		}
 	}
-	return &Refusals{total: total, limited: limited, logger: logger, logged: map[string]time.Time{}}, nil
+	return &authRefusals{total: total, limited: limited, logger: logger, logged: map[string]time.Time{}}, nil
 }
 
 // saw takes the error of a request, which may be any. Its text names the right.
-func (r *Refusals) saw(principal, path string, err *event.Error) {
+func (r *authRefusals) saw(principal, path string, err *event.Error) {
 	if r == nil || err == nil || err.Code != event.CodeDenied && err.Code != event.CodeUnauthenticated {
 		return
 	}
@@ -72,7 +105,7 @@ func (r *Refusals) saw(principal, path string, err *event.Error) {
 	}
 }
 
-func (r *Refusals) mayLog(principal string, now time.Time) bool {
+func (r *authRefusals) mayLog(principal string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now.Sub(r.logged[principal]) < refusalInterval {
@@ -94,8 +127,8 @@ func (c caller) lacked(right core.Right) { c.lackedIn(right, core.Right{}) }
 // lackedIn is lacked for the handler of a subscription.
 func (c caller) lackedIn(right, settles core.Right) {
 	granted := func() bool { return c.needs(right) == nil }
-	if c.refusals != nil && c.refusals.Lacked != nil && !granted() {
-		c.refusals.Lacked(c.principal, right, settles, granted)
+	if c.refusals != nil && c.refusals.lacked != nil && !granted() {
+		c.refusals.lacked(c.principal, right, settles, granted)
 	}
 }
 
@@ -113,10 +146,10 @@ var servedBy = map[string][]core.Object{
 
 // shutOut reports a worker or a consumer that may not call at all.
 func (c caller) shutOut(err *event.Error) {
-	if c.refusals == nil || c.refusals.ShutOut == nil || err.Code != event.CodeDenied && err.Code != event.CodeUnauthenticated {
+	if c.refusals == nil || c.refusals.shutOut == nil || err.Code != event.CodeDenied && err.Code != event.CodeUnauthenticated {
 		return
 	}
 	for _, object := range servedBy[c.path] {
-		c.refusals.ShutOut(object)
+		c.refusals.shutOut(object)
 	}
 }

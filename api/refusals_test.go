@@ -16,10 +16,10 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-func newTestRefusals(t *testing.T) (*Refusals, *bytes.Buffer) {
+func newTestRefusals(t *testing.T) (*authRefusals, *bytes.Buffer) {
 	t.Helper()
 	log := &bytes.Buffer{}
-	r, err := NewRefusals(prometheus.NewRegistry(), slog.New(slog.NewTextHandler(log, nil)))
+	r, err := newAuthRefusals(prometheus.NewRegistry(), slog.New(slog.NewTextHandler(log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,11 @@ func newTestRefusals(t *testing.T) (*Refusals, *bytes.Buffer) {
 func TestRefusedRequestsAreCounted(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
-	refusals, log := newTestRefusals(t)
+	registry, log := prometheus.NewRegistry(), &bytes.Buffer{}
+	refusals, err := NewRefusals(registry, slog.New(slog.NewTextHandler(log, nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
 	rights := &granted{list: map[string][]core.Right{"ann": {{Verb: core.Read, Object: core.Streams, Name: "a"}}}}
 	url := listen(t, Identify(rights, refusals, f.service.handler()))
 	f.url = url
@@ -41,14 +45,12 @@ func TestRefusedRequestsAreCounted(t *testing.T) {
 	ask(http.MethodGet, "/v1/events/1", "wrong-token", "")
 	ask(http.MethodPost, "/edri.v1.Cluster/Erase", "ann", "{}")
 	ask(http.MethodGet, "/v1/events?stream=a", "ann", "")
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(refusals.total)
 	families, err := registry.Gather()
-	if err != nil || len(families) != 1 {
+	if err != nil || len(families) != 2 || families[1].GetName() != "edri_api_refused_total" {
 		t.Fatalf("metrics: %v, %v", families, err)
 	}
 	got := map[string]float64{}
-	for _, m := range families[0].Metric {
+	for _, m := range families[1].Metric {
 		got[m.Label[0].GetValue()] = m.Counter.GetValue()
 	}
 	if want := map[string]float64{"denied": 2, "unauthenticated": 1}; !maps.Equal(got, want) {

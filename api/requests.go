@@ -20,10 +20,10 @@ type (
 	outcomeFrame = wire.Frame[edriv1.RequestOutcome]
 )
 
-func init() {
-	unary(edriv1connect.RequestsSendProcedure, (*service).sendRequest, byCommit.unaudited(dailyWork))
-	unary(edriv1connect.RequestsCallProcedure, (*service).call, byCommit.unaudited(dailyWork))
-	unary(edriv1connect.RequestsAttachProcedure, decoded((*service).attach), inHandler.unaudited(onlyReads))
+func addRequests(t *table) {
+	unary(t, edriv1connect.RequestsSendProcedure, (*service).sendRequest, byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.RequestsCallProcedure, (*service).call, byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.RequestsAttachProcedure, decoded((*service).attach), inHandler.unaudited(onlyReads))
 }
 
 func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.RequestSent, error) {

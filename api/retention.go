@@ -12,12 +12,12 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-func init() {
-	unary(edriv1connect.ClusterGetRetentionProcedure, decoded((*service).getRetention), part(core.Read, core.PartRetention).unaudited(onlyReads))
-	unary(edriv1connect.ClusterSetRetentionProcedure, decoded((*service).setRetention), part(core.Control, core.PartRetention).audited("edri.retention.set"))
-	unary(edriv1connect.ClusterSetRetentionRuleProcedure, decoded((*service).setRetentionRule), part(core.Control, core.PartRetention).audited("edri.retention.set"))
-	unary(edriv1connect.ClusterPurgeStreamProcedure, decoded((*service).purgeStream), part(core.Control, core.PartRetention).audited("edri.stream.purged"))
-	unary(edriv1connect.ClusterEraseProcedure, decoded((*service).erase), part(core.Control, core.PartRetention).audited("edri.erasure"))
+func addRetention(t *table) {
+	unary(t, edriv1connect.ClusterGetRetentionProcedure, decoded((*service).getRetention), part(core.Read, core.PartRetention).unaudited(onlyReads))
+	unary(t, edriv1connect.ClusterSetRetentionProcedure, decoded((*service).setRetention), part(core.Control, core.PartRetention).audited("edri.retention.set"))
+	unary(t, edriv1connect.ClusterSetRetentionRuleProcedure, decoded((*service).setRetentionRule), part(core.Control, core.PartRetention).audited("edri.retention.set"))
+	unary(t, edriv1connect.ClusterPurgeStreamProcedure, decoded((*service).purgeStream), part(core.Control, core.PartRetention).audited("edri.stream.purged"))
+	unary(t, edriv1connect.ClusterEraseProcedure, decoded((*service).erase), part(core.Control, core.PartRetention).audited("edri.erasure"))
 }
 
 func (s *service) getRetention(ctx context.Context, request *edriv1.GetRetentionRequest) (*edriv1.RetentionResponse, error) {

@@ -33,7 +33,7 @@ const (
 //
 //	forward   looked < lo ……… hi      reverse   lo ……… hi < looked
 type scan struct {
-	node  Reader
+	node  backendNode
 	query log.Query
 	epoch event.Epoch // of the journal at the beginning; another one ends the scan
 	tail  bool        // goes on with later events
@@ -65,7 +65,7 @@ type scan struct {
 }
 
 // newScan begins a read that was checked and awaited.
-func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
+func newScan(node backendNode, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	q, err := newQuery(r)
 	if err != nil {
 		return nil, err

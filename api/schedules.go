@@ -21,26 +21,26 @@ const (
 	maxPreview     = 1000
 )
 
-func init() {
-	unary(edriv1connect.SchedulesCreateProcedure, namedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.created"))
-	unary(edriv1connect.SchedulesUpdateProcedure, namedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.changed"))
-	unary(edriv1connect.SchedulesDeleteProcedure, opWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), byCommit.audited("edri.control.deleted"))
-	unary(edriv1connect.SchedulesPauseProcedure, namedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.paused"))
-	unary(edriv1connect.SchedulesTriggerProcedure, oneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), byCommit.audited("edri.control.triggered"))
-	unary(edriv1connect.SchedulesBackfillProcedure, oneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), byCommit.audited("edri.control.backfilled"))
-	unary(edriv1connect.SchedulesStopBackfillProcedure, namedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, (*service).changeSchedule), byCommit.audited("edri.control.stopped"))
-	unary(edriv1connect.SchedulesGetProcedure, decoded((*service).getSchedule),
+func addSchedules(t *table) {
+	unary(t, edriv1connect.SchedulesCreateProcedure, namedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.created"))
+	unary(t, edriv1connect.SchedulesUpdateProcedure, namedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.changed"))
+	unary(t, edriv1connect.SchedulesDeleteProcedure, opWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), byCommit.audited("edri.control.deleted"))
+	unary(t, edriv1connect.SchedulesPauseProcedure, namedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.paused"))
+	unary(t, edriv1connect.SchedulesTriggerProcedure, oneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), byCommit.audited("edri.control.triggered"))
+	unary(t, edriv1connect.SchedulesBackfillProcedure, oneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), byCommit.audited("edri.control.backfilled"))
+	unary(t, edriv1connect.SchedulesStopBackfillProcedure, namedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, (*service).changeSchedule), byCommit.audited("edri.control.stopped"))
+	unary(t, edriv1connect.SchedulesGetProcedure, decoded((*service).getSchedule),
 		on(core.Read, core.Schedules, (*edriv1.GetScheduleRequest).GetName).unaudited(onlyReads))
-	unary(edriv1connect.SchedulesListProcedure, decoded((*service).listSchedules), filtered.unaudited(onlyReads))
-	unary(edriv1connect.SchedulesPreviewProcedure, decoded((*service).previewSchedule),
+	unary(t, edriv1connect.SchedulesListProcedure, decoded((*service).listSchedules), filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.SchedulesPreviewProcedure, decoded((*service).previewSchedule),
 		need{rights: func(request proto.Message) []core.Right {
 			if name := request.(*edriv1.PreviewScheduleRequest).Name; name != "" {
 				return []core.Right{{Verb: core.Read, Object: core.Schedules, Name: name}}
 			}
 			return nil // a preview of a spec reads no state
 		}}.unaudited(onlyReads))
-	unary(edriv1connect.SchedulesAppendLaterProcedure, oneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), byCommit.unaudited(dailyWork))
-	unary(edriv1connect.SchedulesCancelLaterProcedure, opWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.SchedulesAppendLaterProcedure, oneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.SchedulesCancelLaterProcedure, opWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), byCommit.unaudited(dailyWork))
 }
 
 // changeSchedule executes an operation and returns how the schedule is then.

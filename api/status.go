@@ -14,8 +14,8 @@ import (
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
-func init() {
-	unary(edriv1connect.ClusterStatusProcedure, decoded((*service).status), filtered.unaudited(onlyReads))
+func addStatus(t *table) {
+	unary(t, edriv1connect.ClusterStatusProcedure, decoded((*service).status), filtered.unaudited(onlyReads))
 }
 
 func (s *service) status(ctx context.Context, _ *edriv1.StatusRequest) (*edriv1.StatusResponse, error) {

@@ -29,8 +29,8 @@ const (
 	maxStoryOpen = 20
 )
 
-func init() {
-	unary(edriv1connect.InspectStoryProcedure, decoded((*service).story), filtered.unaudited(onlyReads))
+func addStory(t *table) {
+	unary(t, edriv1connect.InspectStoryProcedure, decoded((*service).story), filtered.unaudited(onlyReads))
 }
 
 // teller tells one story to one caller.

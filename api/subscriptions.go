@@ -13,12 +13,12 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-func init() {
-	unary(edriv1connect.SubscriptionsCreateProcedure, (*service).createSubscription, byCommit.audited("edri.control.created"))
-	unary(edriv1connect.SubscriptionsUpdateProcedure, namedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, (*service).changeSubscription), byCommit.audited("edri.control.changed"))
-	unary(edriv1connect.SubscriptionsDeleteProcedure, opWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), byCommit.audited("edri.control.deleted"))
-	unary(edriv1connect.SubscriptionsPauseProcedure, namedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, (*service).changeSubscription), byCommit.audited("edri.control.paused"))
-	unary(edriv1connect.SubscriptionsSeekProcedure, (*service).seekSubscription, byCommit.audited("edri.control.moved"))
+func addSubscriptions(t *table) {
+	unary(t, edriv1connect.SubscriptionsCreateProcedure, (*service).createSubscription, byCommit.audited("edri.control.created"))
+	unary(t, edriv1connect.SubscriptionsUpdateProcedure, namedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, (*service).changeSubscription), byCommit.audited("edri.control.changed"))
+	unary(t, edriv1connect.SubscriptionsDeleteProcedure, opWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), byCommit.audited("edri.control.deleted"))
+	unary(t, edriv1connect.SubscriptionsPauseProcedure, namedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, (*service).changeSubscription), byCommit.audited("edri.control.paused"))
+	unary(t, edriv1connect.SubscriptionsSeekProcedure, (*service).seekSubscription, byCommit.audited("edri.control.moved"))
 }
 
 func (s *service) createSubscription(ctx context.Context, f *wire.Frame[edriv1.CreateSubscription]) (*edriv1.Subscription, error) {

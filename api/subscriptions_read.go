@@ -15,9 +15,9 @@ import (
 	"github.com/edri-io/edri/router"
 )
 
-func init() {
-	unaryAtLeader(edriv1connect.SubscriptionsGetProcedure, (*service).getSubscription, inHandler.unaudited(onlyReads)) // read or define
-	unaryAtLeader(edriv1connect.SubscriptionsListProcedure, (*service).listSubscriptions, filtered.unaudited(onlyReads))
+func addSubscriptionsRead(t *table) {
+	unaryAtLeader(t, edriv1connect.SubscriptionsGetProcedure, (*service).getSubscription, inHandler.unaudited(onlyReads)) // read or define
+	unaryAtLeader(t, edriv1connect.SubscriptionsListProcedure, (*service).listSubscriptions, filtered.unaudited(onlyReads))
 }
 
 func (s *service) subscription(ctx context.Context, name string) (*edriv1.Subscription, error) {

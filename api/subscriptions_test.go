@@ -15,7 +15,7 @@ import (
 func (f *fixture) startedAt(at int64) (uint64, error) {
 	f.t.Helper()
 	request := &edriv1.SeekSubscription{Name: "s", Start: &edriv1.Start{Start: &edriv1.Start_Time{Time: at}}}
-	b, err := f.service.withStart(testContext(f.t), nil, request, request.Start)
+	b, err := f.service.service.withStart(testContext(f.t), nil, request, request.Start)
 	if err != nil {
 		return 0, err
 	}

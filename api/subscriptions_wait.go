@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/router"
 )
 
-func init() {
-	unaryAtLeader(edriv1connect.SubscriptionsWaitProcedure, decoded((*service).waitSubscription),
+func addSubscriptionsWait(t *table) {
+	unaryAtLeader(t, edriv1connect.SubscriptionsWaitProcedure, decoded((*service).waitSubscription),
 		on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName).unaudited(onlyReads))
 }
 

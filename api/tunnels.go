@@ -23,12 +23,12 @@ const (
 	maxTunnelsListed           = 1000
 )
 
-func init() {
-	unary(edriv1connect.TunnelsOpenProcedure, (*service).openTunnel, byCommit.unaudited(dailyWork))
-	unary(edriv1connect.TunnelsAttachProcedure, decoded((*service).attachTunnel), byCommit.unaudited(dailyWork))
-	unary(edriv1connect.TunnelsCloseProcedure, decoded((*service).closeTunnel), byCommit.audited("edri.control.closed"))
-	unary(edriv1connect.TunnelsGetProcedure, decoded((*service).getTunnel), inHandler.unaudited(onlyReads)) // read on its stream
-	unary(edriv1connect.TunnelsListProcedure, decoded((*service).listTunnels), filtered.unaudited(onlyReads))
+func addTunnels(t *table) {
+	unary(t, edriv1connect.TunnelsOpenProcedure, (*service).openTunnel, byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.TunnelsAttachProcedure, decoded((*service).attachTunnel), byCommit.unaudited(dailyWork))
+	unary(t, edriv1connect.TunnelsCloseProcedure, decoded((*service).closeTunnel), byCommit.audited("edri.control.closed"))
+	unary(t, edriv1connect.TunnelsGetProcedure, decoded((*service).getTunnel), inHandler.unaudited(onlyReads)) // read on its stream
+	unary(t, edriv1connect.TunnelsListProcedure, decoded((*service).listTunnels), filtered.unaudited(onlyReads))
 }
 
 func hashTunnelKey(key string) ([]byte, error) {

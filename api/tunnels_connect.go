@@ -21,8 +21,8 @@ type (
 	packetsStream = connect.BidiStream[packetsFrame, packetsFrame]
 )
 
-func init() {
-	twoWayStream(edriv1connect.TunnelsConnectProcedure, (*service).connectTunnels, inHandler.unaudited(dailyWork)) // for each end that joins
+func addTunnelsConnect(t *table) {
+	twoWayStream(t, edriv1connect.TunnelsConnectProcedure, (*service).connectTunnels, inHandler.unaudited(dailyWork)) // for each end that joins
 }
 
 func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) error {

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/router/tunnels"
 )
 
-func init() {
-	unary(edriv1connect.TunnelOutputReadProcedure, decoded((*service).readTunnelOutput), inHandler.unaudited(onlyReads)) // consume on its subscription
+func addTunnelsOutput(t *table) {
+	unary(t, edriv1connect.TunnelOutputReadProcedure, decoded((*service).readTunnelOutput), inHandler.unaudited(onlyReads)) // consume on its subscription
 }
 
 func (s *service) readTunnelOutput(ctx context.Context, r *edriv1.ReadTunnelOutputRequest) (*edriv1.ReadTunnelOutputResponse, error) {

@@ -30,13 +30,17 @@ type peerStreams struct {
 
 // usePeerStreams keeps the peer streams open until release is called.
 func (s *service) usePeerStreams() (release func()) {
-	t := &s.peerStreams
+	return s.peerStreams.use(func() { s.keepPeerStreams() })
+}
+
+// use counts a client until release is called. It starts keep in a goroutine, unless keep is running.
+func (t *peerStreams) use(keep func()) (release func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.clients++
 	if !t.running {
 		t.running = true
-		go s.keepPeerStreams() // until the node stops or has no clients
+		go keep() // until the node stops or has no clients
 	}
 	return func() {
 		t.mu.Lock()
@@ -45,7 +49,7 @@ func (s *service) usePeerStreams() (release func()) {
 	}
 }
 
-// stopIfUnused reports whether keepPeerStreams is to end. unused is the previous look's result: the peer streams
+// stopIfUnused reports whether the function keep of Use must return. unused is the previous look's result: the peer streams
 // get that long to announce the last ends that have left.
 func (t *peerStreams) stopIfUnused(unused *bool) bool {
 	t.mu.Lock()
@@ -99,7 +103,7 @@ func (s *service) runPeerStream(ctx context.Context, serverID string, client *co
 	defer end(nil)
 	stream := client.CallBidiStream(ctx)
 	stream.RequestHeader().Set(proxiedHeader, s.cfg.Node.ServerID())
-	stream.RequestHeader().Set(principalHeader, Local) // this node has checked the rights of its clients
+	stream.RequestHeader().Set(principalHeader, authLocal) // this node has checked the rights of its clients
 	peer := s.cfg.Tunnels.PeerStreamTo(serverID)
 	defer peer.Close()
 	opened := false

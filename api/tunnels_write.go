@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-func init() {
-	unary(edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler.unaudited(dailyWork)) // append on its stream
+func addTunnelsWrite(t *table) {
+	unary(t, edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler.unaudited(dailyWork)) // append on its stream
 }
 
 func (s *service) writeTunnel(ctx context.Context, f *wire.Frame[edriv1.WriteTunnelRequest]) (*edriv1.WriteTunnelResponse, error) {

@@ -14,10 +14,10 @@ import (
 // maxPlans is how often a file is compared with types that others change meanwhile.
 const maxPlans = 10
 
-func init() {
-	unary(edriv1connect.TypesApplyProcedure, decoded((*service).applyTypes), changesInHandler.unaudited(inOwnStream)) // for each difference
-	unary(edriv1connect.TypesListProcedure, decoded((*service).listTypes), filtered.unaudited(onlyReads))
-	unary(edriv1connect.TypesGetProcedure, decoded((*service).getType), on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName).unaudited(onlyReads))
+func addTypes(t *table) {
+	unary(t, edriv1connect.TypesApplyProcedure, decoded((*service).applyTypes), changesInHandler.unaudited(inOwnStream)) // for each difference
+	unary(t, edriv1connect.TypesListProcedure, decoded((*service).listTypes), filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.TypesGetProcedure, decoded((*service).getType), on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName).unaudited(onlyReads))
 }
 
 func (s *service) applyTypes(ctx context.Context, request *edriv1.ApplyTypesRequest) (*edriv1.ApplyTypesResponse, error) {

@@ -17,8 +17,8 @@ import (
 	"github.com/edri-io/edri/managers/kv"
 )
 
-func init() {
-	serverStream(edriv1connect.KeysWatchProcedure, (*service).watchKeys,
+func addWatch(t *table) {
+	serverStream(t, edriv1connect.KeysWatchProcedure, (*service).watchKeys,
 		on(core.Read, core.Keys, func(r *edriv1.WatchKeysRequest) string {
 			if r.Key != "" {
 				return r.Bucket + "/" + r.Key

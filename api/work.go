@@ -39,8 +39,8 @@ type workStream struct {
 	spare []workflows.Message
 }
 
-func init() {
-	twoWayStreamAtLeader(edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork}.unaudited(dailyWork), anyCommitSize)
+func addWork(t *table) {
+	twoWayStreamAtLeader(t, edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork}.unaudited(dailyWork), anyCommitSize)
 }
 
 // rightsToWork returns the right to work for each workflow that the first message names.

@@ -13,11 +13,11 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-func init() {
-	unary(edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit.audited("edri.control.set"))
-	unary(edriv1connect.WorkflowsAnswerProcedure, oneOp[edriv1.AnswerChanges](ops.AnswerChanges, (*edriv1.OpResult).GetWorkflowDefined), byCommit.audited("edri.control.set"))
-	unaryAtLeader(edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered.unaudited(onlyReads))
-	unaryAtLeader(edriv1connect.WorkflowsMoveRunsProcedure, decoded((*service).moveRuns),
+func addWorkflowVersions(t *table) {
+	unary(t, edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit.audited("edri.control.set"))
+	unary(t, edriv1connect.WorkflowsAnswerProcedure, oneOp[edriv1.AnswerChanges](ops.AnswerChanges, (*edriv1.OpResult).GetWorkflowDefined), byCommit.audited("edri.control.set"))
+	unaryAtLeader(t, edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered.unaudited(onlyReads))
+	unaryAtLeader(t, edriv1connect.WorkflowsMoveRunsProcedure, decoded((*service).moveRuns),
 		on(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow).audited(typeRunsMoved))
 }
 

@@ -20,18 +20,18 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-func init() {
-	unary(edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit.audited("edri.control.created"))
-	unary(edriv1connect.WorkflowsListDefinitionsProcedure, (*service).listDefinitions, filtered.unaudited(onlyReads))
-	unary(edriv1connect.WorkflowsStartProcedure, (*service).startRun, byCommit.unaudited(inRunHistory))
-	unary(edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit.unaudited(inRunHistory))
-	unary(edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), byCommit.unaudited(inRunHistory))
-	unary(edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), byCommit.unaudited(inRunHistory))
-	unary(edriv1connect.WorkflowsPauseProcedure, (*service).pauseRun, byCommit.unaudited(inRunHistory))
-	unary(edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit.audited("edri.control.deleted"))
-	unary(edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit.unaudited(inRunHistory))
-	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, decoded((*service).getRun), inHandler.unaudited(onlyReads))     // the request does not name the run's workflow
-	unaryAtLeader(edriv1connect.WorkflowsQueryProcedure, decoded((*service).queryRun), inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
+func addWorkflows(t *table) {
+	unary(t, edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit.audited("edri.control.created"))
+	unary(t, edriv1connect.WorkflowsListDefinitionsProcedure, (*service).listDefinitions, filtered.unaudited(onlyReads))
+	unary(t, edriv1connect.WorkflowsStartProcedure, (*service).startRun, byCommit.unaudited(inRunHistory))
+	unary(t, edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit.unaudited(inRunHistory))
+	unary(t, edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), byCommit.unaudited(inRunHistory))
+	unary(t, edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), byCommit.unaudited(inRunHistory))
+	unary(t, edriv1connect.WorkflowsPauseProcedure, (*service).pauseRun, byCommit.unaudited(inRunHistory))
+	unary(t, edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit.audited("edri.control.deleted"))
+	unary(t, edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit.unaudited(inRunHistory))
+	unaryAtLeader(t, edriv1connect.WorkflowsGetProcedure, decoded((*service).getRun), inHandler.unaudited(onlyReads))     // the request does not name the run's workflow
+	unaryAtLeader(t, edriv1connect.WorkflowsQueryProcedure, decoded((*service).queryRun), inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
 }
 
 func (s *service) defineWorkflow(ctx context.Context, f *wire.Frame[edriv1.DefineWorkflow]) (*edriv1.WorkflowDefined, error) {

@@ -16,8 +16,8 @@ import (
 // maxLooks is how often the open steps of a run are looked at that goes on meanwhile.
 const maxLooks = 20
 
-func init() {
-	unaryAtLeader(edriv1connect.WorkflowsCompleteProcedure, decoded((*service).completeStep), byCommit.unaudited(inRunHistory))
+func addWorkflowsComplete(t *table) {
+	unaryAtLeader(t, edriv1connect.WorkflowsCompleteProcedure, decoded((*service).completeStep), byCommit.unaudited(inRunHistory))
 }
 
 // completeStep gives a step of a run the result or the error that a person has for it.

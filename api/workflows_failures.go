@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-func init() {
-	unaryAtLeader(edriv1connect.RepairsListFailuresProcedure, decoded((*service).listFailures), filtered.unaudited(onlyReads))
+func addWorkflowsFailures(t *table) {
+	unaryAtLeader(t, edriv1connect.RepairsListFailuresProcedure, decoded((*service).listFailures), filtered.unaudited(onlyReads))
 }
 
 func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresRequest) (*edriv1.ListFailuresResponse, error) {

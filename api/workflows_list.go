@@ -18,9 +18,9 @@ const (
 	maxRuns     = 1000
 )
 
-func init() {
-	unary(edriv1connect.WorkflowsResetProcedure, decoded((*service).resetRun), byCommit.unaudited(inRunHistory))
-	unary(edriv1connect.WorkflowsListProcedure, decoded((*service).listRuns), filtered.unaudited(onlyReads))
+func addWorkflowsList(t *table) {
+	unary(t, edriv1connect.WorkflowsResetProcedure, decoded((*service).resetRun), byCommit.unaudited(inRunHistory))
+	unary(t, edriv1connect.WorkflowsListProcedure, decoded((*service).listRuns), filtered.unaudited(onlyReads))
 }
 
 func (s *service) listRuns(ctx context.Context, m *edriv1.ListRunsRequest) (*edriv1.ListRunsResponse, error) {

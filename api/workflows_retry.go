@@ -17,9 +17,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-func init() {
-	unaryAtLeader(edriv1connect.WorkflowsRetryProcedure, decoded((*service).retryRun), byCommit.unaudited(inRunHistory))
-	unaryAtLeader(edriv1connect.RepairsPreviewProcedure, (*service).previewRepair, inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
+func addWorkflowsRetry(t *table) {
+	unaryAtLeader(t, edriv1connect.WorkflowsRetryProcedure, decoded((*service).retryRun), byCommit.unaudited(inRunHistory))
+	unaryAtLeader(t, edriv1connect.RepairsPreviewProcedure, (*service).previewRepair, inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
 }
 
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.

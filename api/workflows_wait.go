@@ -15,8 +15,8 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-func init() {
-	unary(edriv1connect.WorkflowsWaitProcedure, decoded((*service).waitRun), inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
+func addWorkflowsWait(t *table) {
+	unary(t, edriv1connect.WorkflowsWaitProcedure, decoded((*service).waitRun), inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
 }
 
 // stopError is the error of a wait that ends because the node stops.

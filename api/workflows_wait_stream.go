@@ -37,8 +37,8 @@ type waitStream struct {
 	outcomes []*edriv1.RunOutcome // to send next
 }
 
-func init() {
-	twoWayStream(edriv1connect.WorkflowsWaitManyProcedure, (*service).waitMany, inHandler.unaudited(onlyReads), anyCommitSize) // the request does not name the run's workflow
+func addWorkflowsWaitStream(t *table) {
+	twoWayStream(t, edriv1connect.WorkflowsWaitManyProcedure, (*service).waitMany, inHandler.unaudited(onlyReads), anyCommitSize) // the request does not name the run's workflow
 }
 
 // waitMany answers for each run once it has ended.
