@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/api/internal/apierror"
+	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/cehttp"
@@ -34,27 +36,27 @@ func decodeJSON[T any](t *testing.T, body string) (v T) {
 func TestPostStructuredAndReadBack(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
-	response, body := f.postEvent(mediaEvent, "", ceEvent)
+	response, body := f.postEvent(cloudevents.MediaEvent, "", ceEvent)
 	if response.StatusCode != 200 {
 		t.Fatalf("got %d %s", response.StatusCode, body)
 	}
-	got := decodeJSON[postedResult](t, body)
-	if len(got.Events) != 1 || got.Position != "1" || got.Events[0] != (appendedResult{Position: "1", Revision: "1"}) {
+	got := decodeJSON[cloudevents.PostedResult](t, body)
+	if len(got.Events) != 1 || got.Position != "1" || got.Events[0] != (cloudevents.AppendedResult{Position: "1", Revision: "1"}) {
 		t.Errorf("got %+v", got)
 	}
-	_, body = f.postEvent(mediaEvent+"; charset=utf-8", "", ceEvent)
-	if got := decodeJSON[postedResult](t, body); !got.Events[0].Duplicate || got.Events[0].Position != "1" {
+	_, body = f.postEvent(cloudevents.MediaEvent+"; charset=utf-8", "", ceEvent)
+	if got := decodeJSON[cloudevents.PostedResult](t, body); !got.Events[0].Duplicate || got.Events[0].Position != "1" {
 		t.Errorf("again: got %+v", got)
 	}
 	response, body = f.do("GET", "/v1/events/1?consistency=linearizable&min_position=1", nil, "")
 	read := decodeJSON[event.Recorded](t, body)
-	if response.Header.Get("Content-Type") != mediaEvent || read.Stream != "order/1" || read.Position != 1 || read.Revision != 1 ||
+	if response.Header.Get("Content-Type") != cloudevents.MediaEvent || read.Stream != "order/1" || read.Position != 1 || read.Revision != 1 ||
 		string(read.Data) != `{"total":7}` || read.Stamp.IsZero() {
 		t.Errorf("got %s %+v", response.Header.Get("Content-Type"), read)
 	}
 	// An exported event may be imported again: it is the same event.
-	_, again := f.postEvent(mediaEvent, "", body)
-	if got := decodeJSON[postedResult](t, again); !got.Events[0].Duplicate {
+	_, again := f.postEvent(cloudevents.MediaEvent, "", body)
+	if got := decodeJSON[cloudevents.PostedResult](t, again); !got.Events[0].Duplicate {
 		t.Errorf("the exported event: got %+v", got)
 	}
 }
@@ -63,15 +65,15 @@ func TestPostBatchIsOneCommit(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	second := strings.Replace(ceEvent, `"id":"1"`, `"id":"2"`, 1)
-	response, body := f.postEvent(mediaBatch, "?stream=s&expected=0", "["+ceEvent+","+second+"]")
-	got := decodeJSON[postedResult](t, body)
+	response, body := f.postEvent(cloudevents.MediaBatch, "?stream=s&expected=0", "["+ceEvent+","+second+"]")
+	got := decodeJSON[cloudevents.PostedResult](t, body)
 	if response.StatusCode != 200 || len(got.Events) != 2 || got.Events[1].Revision != "2" {
 		t.Fatalf("got %d %s", response.StatusCode, body)
 	}
 	third := strings.Replace(ceEvent, `"id":"1"`, `"id":"3"`, 1)
 	other := strings.Replace(ceEvent, `"total":7`, `"total":8`, 1)
-	response, body = f.postEvent(mediaBatch, "", "["+third+","+other+"]")
-	p := decodeJSON[problem](t, body)
+	response, body = f.postEvent(cloudevents.MediaBatch, "", "["+third+","+other+"]")
+	p := decodeJSON[apierror.Problem](t, body)
 	if response.StatusCode != 409 || p.Code != event.CodeCheckFailed || len(p.Violations) != 1 ||
 		p.Violations[0].Event != 1 || p.Violations[0].Code != event.CodeIDConflict {
 		t.Errorf("got %d %s", response.StatusCode, body)
@@ -79,8 +81,8 @@ func TestPostBatchIsOneCommit(t *testing.T) {
 	if last := f.node.core.Meta().Mark.Last; last != 2 {
 		t.Errorf("the journal ends at %d, want 2", last)
 	}
-	response, body = f.postEvent(mediaBatch, "", "[]")
-	if got := decodeJSON[postedResult](t, body); response.StatusCode != 200 || len(got.Events) != 0 {
+	response, body = f.postEvent(cloudevents.MediaBatch, "", "[]")
+	if got := decodeJSON[cloudevents.PostedResult](t, body); response.StatusCode != 200 || len(got.Events) != 0 {
 		t.Errorf("an empty batch: got %d %s", response.StatusCode, body)
 	}
 }
@@ -104,9 +106,9 @@ func TestPostBinary(t *testing.T) {
 		t.Errorf("got %+v", e)
 	}
 	// The same in structured mode is the same event.
-	_, body = f.postEvent(mediaEvent, "", `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"café",`+
+	_, body = f.postEvent(cloudevents.MediaEvent, "", `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"café",`+
 		`"correlationid":"c","datacontenttype":"text/plain","data":"hello"}`)
-	if got := decodeJSON[postedResult](t, body); len(got.Events) != 1 || !got.Events[0].Duplicate {
+	if got := decodeJSON[cloudevents.PostedResult](t, body); len(got.Events) != 1 || !got.Events[0].Duplicate {
 		t.Errorf("got %s", body)
 	}
 }
@@ -128,7 +130,7 @@ func TestTimesMayBeInLowerCase(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	want := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	f.postEvent(mediaEvent, "", strings.Replace(ceEvent, `"data"`, `"time":"2026-01-02t03:04:05z","data"`, 1))
+	f.postEvent(cloudevents.MediaEvent, "", strings.Replace(ceEvent, `"data"`, `"time":"2026-01-02t03:04:05z","data"`, 1))
 	f.do("POST", "/v1/events", map[string]string{
 		"ce-specversion": "1.0", "ce-id": "2", "ce-source": "/s", "ce-type": "t", "ce-time": "2026-01-02t03:04:05z",
 	}, "")
@@ -151,7 +153,7 @@ func TestEncodedBodies(t *testing.T) {
 		return b.String()
 	}
 	post := func(encoding, body string) (*http.Response, string) {
-		return f.do("POST", "/v1/events", map[string]string{"Content-Type": mediaEvent, "Content-Encoding": encoding}, body)
+		return f.do("POST", "/v1/events", map[string]string{"Content-Type": cloudevents.MediaEvent, "Content-Encoding": encoding}, body)
 	}
 	for encoding, body := range map[string]string{"gzip": zipped(ceEvent), "GZip": zipped(ceEvent), "identity": ceEvent} {
 		if response, answer := post(encoding, body); response.StatusCode != 200 {
@@ -169,7 +171,7 @@ func TestEncodedBodies(t *testing.T) {
 		"cut off": {"gzip", zipped(ceEvent)[:20], 400}, "large once decoded": {"gzip", zipped(strings.Repeat(" ", 9<<20)), 413},
 	} {
 		response, answer := post(tc.encoding, tc.body)
-		if p := decodeJSON[problem](t, answer); response.StatusCode != tc.status || p.Status != tc.status {
+		if p := decodeJSON[apierror.Problem](t, answer); response.StatusCode != tc.status || p.Status != tc.status {
 			t.Errorf("%s: got %d %s, want %d", name, response.StatusCode, answer, tc.status)
 		}
 		if tc.status == 415 && response.Header.Get("Accept-Encoding") != "gzip" {
@@ -182,7 +184,7 @@ func TestBadPostsAreProblems(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
-	f.postEvent(mediaEvent, "?stream=s", ceEvent)
+	f.postEvent(cloudevents.MediaEvent, "?stream=s", ceEvent)
 	binary := map[string]string{"ce-specversion": "1.0", "ce-id": "9", "ce-source": "/s", "ce-type": "t"}
 	with := func(key, value string) map[string]string {
 		h := map[string]string{key: value}
@@ -193,7 +195,7 @@ func TestBadPostsAreProblems(t *testing.T) {
 		}
 		return h
 	}
-	structured := map[string]string{"Content-Type": mediaEvent}
+	structured := map[string]string{"Content-Type": cloudevents.MediaEvent}
 	for name, tc := range map[string]struct {
 		query  string
 		header map[string]string
@@ -213,7 +215,7 @@ func TestBadPostsAreProblems(t *testing.T) {
 		"parameter twice":      {"?stream=s&stream=t", structured, ceEvent, 400, event.CodeInvalid, "stream"},
 		"expected":             {"?expected=soon", structured, ceEvent, 400, event.CodeInvalid, "soon"},
 		"stream":               {"?stream=%07", structured, ceEvent, 400, event.CodeInvalid, "stream"},
-		"expected of a batch":  {"?expected=1", map[string]string{"Content-Type": mediaBatch}, "[" + ceEvent + "," + ceEvent + "]", 400, event.CodeInvalid, "stream"},
+		"expected of a batch":  {"?expected=1", map[string]string{"Content-Type": cloudevents.MediaBatch}, "[" + ceEvent + "," + ceEvent + "]", 400, event.CodeInvalid, "stream"},
 		"conflict":             {"?stream=s&expected=5", structured, strings.Replace(ceEvent, `"id":"1"`, `"id":"9"`, 1), 409, event.CodeRevisionConflict, `"actual":"1"`},
 		"same id":              {"", structured, strings.Replace(ceEvent, "7", "8", 1), 409, event.CodeIDConflict, `"position":"1"`},
 		"spec version":         {"", with("ce-specversion", "0.3"), "", 400, event.CodeInvalid, "0.3"},
@@ -223,11 +225,11 @@ func TestBadPostsAreProblems(t *testing.T) {
 		"binary content type":  {"", with("ce-datacontenttype", "text/plain"), "", 400, event.CodeInvalid, "datacontenttype"},
 		"large data":           {"", binary, strings.Repeat("x", 1<<20+1), 413, event.CodeTooLarge, `"size":1048577,"max":1048576`},
 		"large request":        {"", binary, strings.Repeat("x", 9<<20), 413, event.CodeTooLarge, `"max":8454144`},
-		"more than 1000":       {"", map[string]string{"Content-Type": mediaBatch}, "[" + strings.Repeat(ceEvent+",", 1000) + ceEvent + "]", 413, event.CodeTooLarge, "1001"},
+		"more than 1000":       {"", map[string]string{"Content-Type": cloudevents.MediaBatch}, "[" + strings.Repeat(ceEvent+",", 1000) + ceEvent + "]", 413, event.CodeTooLarge, "1001"},
 		"unknown spec version": {"", structured, strings.Replace(ceEvent, "1.0", "2.0", 1), 400, event.CodeInvalid, "2.0"},
 	} {
 		response, body := f.do("POST", "/v1/events"+tc.query, tc.header, tc.body)
-		p := decodeJSON[problem](t, body)
+		p := decodeJSON[apierror.Problem](t, body)
 		if response.StatusCode != tc.status || p.Status != tc.status || p.Code != tc.code || !strings.Contains(body, tc.says) ||
 			response.Header.Get("Content-Type") != "application/problem+json" || p.Type != "urn:edri:error:"+string(tc.code) {
 			t.Errorf("%s: got %d %s, want %d %s with %q", name, response.StatusCode, body, tc.status, tc.code, tc.says)
@@ -273,12 +275,12 @@ func TestGetEventsAsLines(t *testing.T) {
 		if len(got) != want.n || want.n > 0 && (got[0].Position != want.first || got[want.n-1].Position != want.last) {
 			t.Errorf("%s: got %d events, want %+v", query, len(got), want)
 		}
-		if response.Header.Get("Content-Type") != mediaNDJSON || response.Trailer.Get(cursorHeader) == "" {
+		if response.Header.Get("Content-Type") != cloudevents.MediaNDJSON || response.Trailer.Get(cloudevents.CursorHeader) == "" {
 			t.Errorf("%s: got header %v, trailer %v", query, response.Header, response.Trailer)
 		}
 	}
 	response, _ := f.do("GET", "/v1/events?limit=7", nil, "")
-	_, body := f.do("GET", "/v1/events?limit=1&cursor="+url.QueryEscape(response.Trailer.Get(cursorHeader)), nil, "")
+	_, body := f.do("GET", "/v1/events?limit=1&cursor="+url.QueryEscape(response.Trailer.Get(cloudevents.CursorHeader)), nil, "")
 	if got := lines(t, body); len(got) != 1 || got[0].Position != 8 {
 		t.Errorf("the cursor goes on at %v", got)
 	}
@@ -288,12 +290,12 @@ func TestGetEventsAsBatch(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(250)
-	accept := map[string]string{"Accept": mediaBatch}
+	accept := map[string]string{"Accept": cloudevents.MediaBatch}
 	cursor, total := "", 0
 	for _, want := range []int{100, 100, 50, 0} {
 		response, body := f.do("GET", "/v1/events?cursor="+url.QueryEscape(cursor), accept, "")
 		got := decodeJSON[[]event.Recorded](t, body)
-		if len(got) != want || response.Header.Get("Content-Type") != mediaBatch {
+		if len(got) != want || response.Header.Get("Content-Type") != cloudevents.MediaBatch {
 			t.Fatalf("got %d events, want %d", len(got), want)
 		}
 		for _, e := range got {
@@ -301,7 +303,7 @@ func TestGetEventsAsBatch(t *testing.T) {
 				t.Fatalf("got position %d, want %d", e.Position, total)
 			}
 		}
-		cursor = response.Header.Get(cursorHeader)
+		cursor = response.Header.Get(cloudevents.CursorHeader)
 	}
 }
 
@@ -309,7 +311,7 @@ func TestBadGetsAreProblems(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(1)
-	batch := map[string]string{"Accept": mediaBatch}
+	batch := map[string]string{"Accept": cloudevents.MediaBatch}
 	for path, tc := range map[string]struct {
 		header map[string]string
 		status int
@@ -365,56 +367,4 @@ func TestFollowOverHTTP(t *testing.T) {
 			t.Fatalf("append: %v", err)
 		}
 	}
-}
-
-func FuzzDecodePosted(f *testing.F) {
-	const ceEvent = `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"order/1","data":{"total":7}}`
-	f.Add(mediaEvent, "", []byte(ceEvent))
-	f.Add(mediaBatch, "", []byte("["+ceEvent+"]"))
-	f.Add("text/plain", "1", []byte("hello"))
-	f.Fuzz(func(t *testing.T, contentType, id string, body []byte) {
-		h := http.Header{}
-		h.Set("Content-Type", contentType)
-		if id != "" {
-			h.Set("ce-specversion", "1.0")
-			h.Set("ce-id", id)
-			h.Set("ce-source", "/s")
-			h.Set("ce-type", "t")
-			h.Set("ce-subject", id)
-		}
-		events, err := decodePosted(h, body)
-		if err != nil {
-			if code := event.CodeOf(err); code != event.CodeInvalid && code != event.CodeTooLarge {
-				t.Errorf("got %v of code %s", err, code)
-			}
-			return
-		}
-		for i := range events {
-			encoded := event.AppendEvent(nil, &events[i])
-			if _, err := event.CheckEncoded(encoded, event.MaxDataBytes); err != nil {
-				t.Errorf("what was decoded is refused: %v", err)
-			}
-			if decoded, err := event.DecodeEvent(encoded); err != nil || !bytes.Equal(decoded.Data, events[i].Data) {
-				t.Errorf("data %q came back as %q, %v", events[i].Data, decoded.Data, err)
-			}
-		}
-	})
-}
-
-func FuzzReadParameters(f *testing.F) {
-	f.Add("stream=s&from=1&limit=2&since=2026-01-01T00:00:00Z&reverse=true&consistency=stale")
-	f.Add("cursor=abc&follow=1")
-	f.Fuzz(func(t *testing.T, raw string) {
-		query, err := parameters(&http.Request{URL: &url.URL{RawQuery: raw}}, readParameters...)
-		if err != nil {
-			return
-		}
-		p := parser{query: query}
-		request := p.request()
-		if p.err == nil {
-			if _, err := newQuery(request); err != nil && event.CodeOf(err) == event.CodeInternal {
-				t.Errorf("got %v", err)
-			}
-		}
-	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/services/eventapi"
 )
 
 func TestCommitManyGivesEachCommitItsResult(t *testing.T) {
@@ -51,7 +52,7 @@ func TestCommitManyNeedsConsecutiveCommitsOfOneSession(t *testing.T) {
 		{`{"session":1}`, "commit 0 has"},
 		{first + `,{"session":2,"sequence":2}`, "commit 1 has"},
 		{first + `,{"session":1,"sequence":3}`, "commit 1 has"},
-		{first + strings.Repeat(","+first, maxManyCommits), "too_large"},
+		{first + strings.Repeat(","+first, eventapi.MaxManyCommits), "too_large"},
 	} {
 		response, body := f.do(http.MethodPost, edriv1connect.CommitsCommitManyProcedure, jsonHeader(), `{"commits":[`+tc.commits+`]}`)
 		if response.StatusCode != http.StatusBadRequest || !strings.Contains(body, tc.want) {

@@ -15,6 +15,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/api/internal/apierror"
+	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/api/internal/services/eventapi"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
@@ -94,7 +97,7 @@ func TestErrorsKeepTheirFieldsOverTheWire(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	for _, code := range event.Codes() {
-		if _, ok := statuses[code]; !ok {
+		if _, ok := apierror.Statuses[code]; !ok {
 			t.Errorf("code %s has no status", code)
 		}
 		switch code {
@@ -126,7 +129,7 @@ func TestErrorsKeepTheirFieldsOverTheWire(t *testing.T) {
 func TestInternalErrorsStayInTheLog(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
-	e := f.service.failures.public(t.Context(), errors.New("secret detail"))
+	e := f.service.Failures.Public(t.Context(), errors.New("secret detail"))
 	if e.Code != event.CodeInternal || strings.Contains(e.Message, "secret") {
 		t.Errorf("got %v", e)
 	}
@@ -170,7 +173,7 @@ func rawStream(t *testing.T, f *fixture) *connect.BidiStreamForClient[wire.Frame
 func (f *fixture) openSession() uint64 {
 	f.t.Helper()
 	commit := wire.AppendCommit(nil, &wire.CommitHead{}, wire.AppendOpenSessionOp(nil))
-	result, err := f.service.execute(testContext(f.t), commit)
+	result, err := f.service.Execute(testContext(f.t), commit)
 	if err != nil {
 		f.t.Fatalf("open session: %v", err)
 	}
@@ -264,9 +267,9 @@ func TestCommitStreamPushesBack(t *testing.T) {
 		f.node.with(func() { n = f.node.held })
 		return n
 	}
-	eventually(t, "as many commits are read as the bound allows", func() bool { return held() >= maxStreamCommits })
-	if n := held(); n >= maxStreamCommits+2*size {
-		t.Errorf("%d commits were read without a result, want about %d", n, maxStreamCommits)
+	eventually(t, "as many commits are read as the bound allows", func() bool { return held() >= eventapi.MaxStreamCommits })
+	if n := held(); n >= eventapi.MaxStreamCommits+2*size {
+		t.Errorf("%d commits were read without a result, want about %d", n, eventapi.MaxStreamCommits)
 	}
 	f.node.with(func() { f.node.hold = nil })
 	close(hold)
@@ -314,9 +317,9 @@ func TestAMultiOpCommitTellsEveryViolation(t *testing.T) {
 // unavailable would deny that.
 func TestAWaitThatEndsDoesNotDenyItsCommit(t *testing.T) {
 	t.Parallel()
-	wantCode(t, committed(event.Errorf(event.CodeUnavailable, "the node is stopping")), event.CodeOutcomeUnknown)
-	wantCode(t, committed(event.Errorf(event.CodeNotFound, "forgotten")), event.CodeNotFound)
-	if err := committed(nil); err != nil {
+	wantCode(t, backend.Committed(event.Errorf(event.CodeUnavailable, "the node is stopping")), event.CodeOutcomeUnknown)
+	wantCode(t, backend.Committed(event.Errorf(event.CodeNotFound, "forgotten")), event.CodeNotFound)
+	if err := backend.Committed(nil); err != nil {
 		t.Errorf("got %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
@@ -90,33 +91,8 @@ func (cfg Config) normalised() (Config, error) {
 	return cfg, nil
 }
 
-// backendConfig has the fields of api.Config, which documents them. All defaults are filled in.
-type backendConfig struct {
-	Node         backendNode
-	Router       *router.Router
-	TargetError  func(subscription string) string
-	BackupKeys   *encryption.Keys
-	WaitingLinks func(*core.View) ([]string, error)
-	Keys         bool
-	Schedules    *cron.Scheduler
-	Workflows    *engine.Engine
-	Access       *access.Access
-	Types        *registry.Registry
-	Links        backendLinks
-	Tunnels      *tunnels.Tunnels
-	Rates        func() []*edriv1.RateSample
-	Host         func(ctx context.Context, socket io.ReadWriteCloser, principal string)
-	Limits       event.Limits
-	Version      string
-	Metrics      http.Handler
-	Registerer   prometheus.Registerer
-	Lifetime     context.Context
-	Corrupt      func(error)
-	Logger       *slog.Logger
-}
-
-func (cfg Config) forBackend() backendConfig {
-	return backendConfig{
+func (cfg Config) forBackend() backend.Config {
+	return backend.Config{
 		Node:         cfg.Node,
 		Router:       cfg.Router,
 		TargetError:  cfg.TargetError,

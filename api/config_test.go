@@ -3,15 +3,18 @@ package api
 import (
 	"reflect"
 	"testing"
+
+	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/backend"
 )
 
 func TestTheInternalCopiesOfPublicNamesAgree(t *testing.T) {
 	t.Parallel()
-	if Anonymous != authAnonymous || Local != authLocal {
+	if Anonymous != auth.Anonymous || Local != auth.Local {
 		t.Error("package auth has other names for the principals")
 	}
 	for field := range reflect.TypeFor[Config]().Fields() {
-		if _, ok := reflect.TypeFor[backendConfig]().FieldByName(field.Name); !ok {
+		if _, ok := reflect.TypeFor[backend.Config]().FieldByName(field.Name); !ok {
 			t.Errorf("add the field %s to backend.Config and to forBackend", field.Name)
 		}
 	}

@@ -36,12 +36,31 @@
 //	POST /grpc.reflection.v1…              the schema, for tools such as grpcurl
 //	GET  /livez, /readyz, /metrics
 //
+// # Folders
+//
+// This package puts the handler together from the packages under internal/:
+//
+//	services/     the handlers of procedures, with a package for each subject
+//	cloudevents   the routes under /v1/events
+//	rpc           the table of procedures, calls that go to the leader, two-way streams
+//	reading       reads and tails of the journal
+//	backend       commits, fresh reads, and the state that handlers share
+//	auth          callers, rights and rate limits
+//	apierror      the statuses of errors
+//	lists         limits and cursors of lists
+//	filerelay     uploaded files on their way to a handler
+//	runevents     the workflow to which an event belongs
+//	story         the causes and effects of an event
+//
+// None of them can import this package. So backend repeats the declarations of [Config], [Node] and [Links],
+// and auth repeats [Rights].
+//
 // # Procedures
 //
-// Each procedure has one row, in the init function of its handler's file (procedures.go). The row has
-// the name, the handler and the caller's rights (rights.go), and says whether only the leader answers.
-// A follower passes such a call on (proxy.go). The guard checks the row's rights before the handler
-// runs, and again while the call waits (checked.go).
+// Each procedure has one row, in the register function of its handler's file. The row has
+// the name, the handler and the caller's rights, and says whether only the leader answers.
+// A follower passes such a call on. The guard checks the row's rights before the handler
+// runs, and again while the call waits.
 //
 // # Bytes are carried
 //
@@ -52,19 +71,19 @@
 //
 // # Tails
 //
-// A tail or watch that has read everything sleeps until an event concerns it (follow.go, package wake).
+// A tail or watch that has read everything sleeps until an event concerns it (packages reading and wake).
 // Over HTTP/1, a stream of server-sent events is parked meanwhile: it has its socket, but no goroutine
-// (parked.go). One goroutine checks the rights and sockets of all parked streams, and sends their progress.
+// (package cloudevents). One goroutine checks the rights and sockets of all parked streams, and sends their progress.
 //
 // # Two-way streams
 //
-// One loop, serveDuplex, runs every two-way stream. It receives, applies backpressure, batches results,
+// One loop, rpc.ServeDuplex, runs every two-way stream. It receives, applies backpressure, batches results,
 // and ends the stream after a half-close or when the node stops. A new two-way procedure also needs a
 // case in TestHowTwoWayStreamsEnd.
 //
 // # Errors
 //
-// Handlers return *event.Error, and one table (errors.go) maps it to a status. The details go
+// Handlers return *event.Error, and one table in package apierror maps it to a status. The details go
 // with it as an edri.v1.Error, or as an RFC 9457 problem in the CloudEvents binding. The header
 // Edri-Error-Code has the code in each protocol. Any other error is internal: the caller gets a
 // reference, and the operator's log gets the details. gRPC puts errors into trailers, whose size is
@@ -75,5 +94,5 @@
 // A message has at most twice the largest commit's size (JSON is longer than
 // the binary form), headers 64 KiB. A CommitStream has at most 1,024 commits or 16 MiB
 // whose results were not sent yet; at that bound no more is read from it. A read's
-// batch has 1,000 events or 256 KiB. A caller may bound its answers: see api/answers.go.
+// batch has 1,000 events or 256 KiB. A caller may bound its answers: see rpc.AnswerLimit.
 package api

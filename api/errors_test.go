@@ -13,6 +13,9 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/apierror"
+	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
@@ -29,18 +32,18 @@ func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 		t.Errorf("the table has %d codes, want %d", len(rows), len(event.Codes()))
 	}
 	f := serve(t, Config{})
-	http2 := newLeaderClient(f.node)
+	http2 := backend.NewLeaderClient(f.node)
 	for _, code := range event.Codes() {
 		f.node.with(func() { f.node.refuse = func([]byte) *event.Error { return event.Errorf(code, "no") } })
-		route, problemBody := f.postEvent(mediaEvent, "", ceEvent)
+		route, problemBody := f.postEvent(cloudevents.MediaEvent, "", ceEvent)
 		call, callBody := f.do(http.MethodPost, edriv1connect.EventsCommitProcedure, map[string]string{"Content-Type": "application/json"}, "{}")
 		failure := decodeJSON[struct {
 			Code    string
 			Details [1]struct{ Debug struct{ Code string } }
 		}](t, callBody)
 		found := map[string]string{
-			"a problem's header": route.Header.Get(codeHeader), "a problem": string(decodeJSON[problem](t, problemBody).Code),
-			"Connect's header": call.Header.Get(codeHeader), "Connect's detail": failure.Details[0].Debug.Code,
+			"a problem's header": route.Header.Get(apierror.CodeHeader), "a problem": string(decodeJSON[apierror.Problem](t, problemBody).Code),
+			"Connect's header": call.Header.Get(apierror.CodeHeader), "Connect's detail": failure.Details[0].Debug.Code,
 		}
 		for name, protocol := range map[string]connect.ClientOption{"gRPC": connect.WithGRPC(), "gRPC-Web": connect.WithGRPCWeb()} {
 			_, err := edriv1connect.NewEventsClient(http2, f.url, protocol).Commit(testContext(t), connect.NewRequest(&edriv1.Commit{}))
@@ -48,7 +51,7 @@ func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 			if !errors.As(err, &e) {
 				t.Fatalf("%s over %s: got %v", code, name, err)
 			}
-			found[name+"'s trailer"] = e.Meta().Get(codeHeader)
+			found[name+"'s trailer"] = e.Meta().Get(apierror.CodeHeader)
 			found[name+"'s message"], _, _ = strings.Cut(e.Message(), ":")
 		}
 		for place, got := range found {
@@ -66,19 +69,6 @@ func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 		row := fmt.Sprintf("| `%s` | %d | %d | %s | %s |", code, route.StatusCode, call.StatusCode, failure.Code, retry)
 		if !strings.Contains(string(page), row) {
 			t.Errorf("the table lacks %s", row)
-		}
-	}
-}
-
-func TestThePageHasEveryParameterOfReads(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../docs/http.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range readParameters {
-		if !regexp.MustCompile("(?m)^\\| [^|]*`" + name + "[`=]").Match(page) {
-			t.Errorf("no row has %s", name)
 		}
 	}
 }

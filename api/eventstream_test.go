@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -131,7 +132,7 @@ func TestFollowingEndsWithTheToken(t *testing.T) {
 	t.Parallel()
 	f, rights := guarded(t)
 	rights.set("ann", core.Right{Verb: core.Read, Object: core.Streams, Name: "*"})
-	lines := f.follow("", "Accept", mediaNDJSON, "Authorization", "Bearer ann")
+	lines := f.follow("", "Accept", cloudevents.MediaNDJSON, "Authorization", "Bearer ann")
 	events := f.follow("", "Accept", sse.MediaType, "Authorization", "Bearer ann")
 	rights.forget("ann")
 	if _, err := io.ReadAll(lines.body); err != io.ErrUnexpectedEOF {
@@ -148,11 +149,11 @@ func TestLinesHaveCursorsIfAsked(t *testing.T) {
 	f.fill(3)
 	_, plain := f.do(http.MethodGet, "/v1/events?limit=2", nil, "")
 	response, body := f.do(http.MethodGet, "/v1/events?limit=2&cursors=true", nil, "")
-	cursor := response.Trailer.Get(cursorHeader)
+	cursor := response.Trailer.Get(cloudevents.CursorHeader)
 	if want := plain + `{"cursor":"` + cursor + "\"}\n"; body != want {
 		t.Errorf("got %s, want %s", body, want)
 	}
-	tail := f.follow("&cursors=true&cursor="+cursor, "Accept", mediaNDJSON)
+	tail := f.follow("&cursors=true&cursor="+cursor, "Accept", cloudevents.MediaNDJSON)
 	for _, want := range []string{`"edriposition":"3"`, `{"cursor":`, `{"cursor":`} { // the last while it is idle
 		if got := tail.line(); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -36,13 +37,13 @@ func TestACommitDoesNotWakeTheTailsOfOtherStreams(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.events.wait)
-	s.progress = time.Hour
+	t.Cleanup(s.events.Wait)
+	s.Progress = time.Hour
 	f.url = listen(t, s.handler())
 	const tails, commits = 20, 50
 	var last *following
 	for i := range tails {
-		f.follow(fmt.Sprint("&stream_prefix=idle/", i), "Accept", mediaNDJSON)
+		f.follow(fmt.Sprint("&stream_prefix=idle/", i), "Accept", cloudevents.MediaNDJSON)
 		last = f.follow("&stream=last", "Accept", sse.MediaType)
 	}
 	before := node.views.Load()

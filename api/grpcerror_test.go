@@ -57,17 +57,6 @@ func TestTheErrorsOfALargeBatchFitIntoTrailers(t *testing.T) {
 	}
 }
 
-func TestALongMessageFitsIntoTrailers(t *testing.T) {
-	t.Parallel()
-	long := event.Errorf(event.CodeInvalid, "%s", strings.Repeat("ü", 5000))
-	if got := forProtocol(connect.ProtocolGRPC, long); trailerBytes(got) > maxTrailers || !strings.HasSuffix(got.Message, "ü…") {
-		t.Errorf("got %d bytes: %.50s", trailerBytes(got), got.Message)
-	}
-	if got := forProtocol(connect.ProtocolConnect, long); got != long {
-		t.Errorf("connect: got %v", got)
-	}
-}
-
 // trailerSizes notes the response, to measure its trailers once it is read.
 type trailerSizes struct {
 	next     http.RoundTripper

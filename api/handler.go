@@ -1,51 +1,23 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net/http"
-	"strings"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"connectrpc.com/connect"
 
-	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/api/internal/apierror"
+	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/api/internal/cloudevents"
+	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/api/internal/services/clusterapi"
+	"github.com/edri-io/edri/api/internal/services/hostapi"
+	"github.com/edri-io/edri/api/internal/services/linkapi"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/wake"
 )
-
-// Frames that several files use.
-type (
-	commitResultFrame = wire.Frame[edriv1.CommitResult]
-	commitsFrame      = wire.Frame[edriv1.CommitFrame]
-	resultsFrame      = wire.Frame[edriv1.CommitResultFrame]
-	readFrame         = wire.Frame[edriv1.ReadRequest]
-	responseFrame     = wire.Frame[edriv1.ReadResponse]
-	recordedFrame     = wire.Frame[edriv1.RecordedEvent]
-	listFrame         = wire.Frame[edriv1.ListStreamsRequest]
-)
-
-// service is the handlers' common state.
-type service struct {
-	cfg         backendConfig
-	failures    failures
-	metrics     *metrics
-	leader      *http.Client // for calls that only the leader can answer
-	peerStreams peerStreams
-	progress    time.Duration // progressInterval, but in tests
-	files       fileRelay
-	sleepers    *wake.Watcher // has the tails and watches that have read everything
-	searchSlots *searchSlots
-	readiness   atomic.Pointer[readiness]
-	epochText   atomic.Pointer[string]
-	// attachedBare holds the principals that the node has logged for attaching to a request without its epoch.
-	attachedBare sync.Map
-}
 
 // Handler returns the handler of a node's whole HTTP interface.
 //
@@ -62,87 +34,57 @@ func Handler(cfg Config) (http.Handler, error) {
 // awaitedHandler is a handler whose streams the HTTP server does not wait for.
 type awaitedHandler struct {
 	http.Handler
-	events *eventRoutes
+	events *cloudevents.Routes
 }
 
 // Wait returns when all parked streams have ended.
-func (h awaitedHandler) Wait() { h.events.wait() }
+func (h awaitedHandler) Wait() { h.events.Wait() }
 
-// frontService has the state of one node's HTTP interface.
-type frontService struct {
-	*service
-	events *eventRoutes
+// service has the state of one node's HTTP interface.
+type service struct {
+	*backend.Service
+	events *cloudevents.Routes
 }
 
-func newService(cfg Config) (*frontService, error) {
+func newService(cfg Config) (*service, error) {
 	cfg, err := cfg.normalised()
 	if err != nil {
 		return nil, err
 	}
-	s, err := newBackend(cfg.forBackend())
+	s, err := backend.New(cfg.forBackend())
 	if err != nil {
 		return nil, err
 	}
-	return &frontService{s, &eventRoutes{service: s}}, nil
+	return &service{s, &cloudevents.Routes{Service: s}}, nil
 }
 
-// newBackend returns the state for a node's handlers, and registers their metrics.
-func newBackend(cfg backendConfig) (s *service, err error) {
-	s = &service{
-		cfg:      cfg,
-		failures: failures{logger: cfg.Logger, corrupt: cfg.Corrupt},
-		leader:   newLeaderClient(cfg.Node),
-		progress: progressInterval,
-		sleepers: wake.New(cfg.Node),
-
-		searchSlots: newSearchSlots(),
-	}
-	s.metrics, err = newMetrics(cfg.Registerer)
-	return s, err
-}
-
-func (s *frontService) handler() http.Handler {
+func (s *service) handler() http.Handler {
 	mux := http.NewServeMux()
-	s.service.mountProcedures(mux)
-	s.events.mountCloudEvents(mux)
-	s.service.mountReflection(mux)
-	s.service.mountHealth(mux)
-	s.service.mountHost(mux)
-	if s.cfg.Metrics != nil {
-		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.cfg.Metrics))
+	mountProcedures(s.Service, mux)
+	s.events.Mount(mux)
+	mountReflection(s.Service, mux)
+	clusterapi.MountHealth(s.Service, mux)
+	hostapi.Mount(s.Service, mux)
+	if s.Config.Metrics != nil {
+		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.Config.Metrics))
 	}
-	return limitRates(s.cfg.Lifetime, s.metrics.limited, s.bounded(mux))
+	return auth.LimitRates(s.Config.Lifetime, s.Metrics.Limited, s.bounded(mux))
 }
-
-// endLine ends answers in JSON with a newline, so that a shell's prompt does not follow them on
-// the same line.
-func endLine(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		next.ServeHTTP(w, r)
-		if h := w.Header(); strings.HasPrefix(h.Get("Content-Type"), "application/json") && h.Get("Content-Encoding") == "" {
-			_, _ = io.WriteString(w, "\n") // the caller is gone otherwise
-		}
-	})
-}
-
-// maxMessage is the size of the largest message that is read: a commit in JSON
-// is longer than the commit, by a third for binary data.
-func (s *service) maxMessage() int { return 2*s.cfg.Limits.Commit + 64<<10 }
 
 // bounded refuses a request that says beforehand that it is too large, so that
 // the error has both numbers, and gives handlers of streams a way to stop to
 // read.
-func (s *frontService) bounded(next http.Handler) http.Handler {
+func (s *service) bounded(next http.Handler) http.Handler {
 	writer := connect.NewErrorWriter()
-	limit, refuse := int64(s.maxMessage()), refusal()
+	limit, refuse := int64(s.MaxMessage()), apierror.Refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if e := s.service.checkLinkEpoch(r); e != nil {
+		if e := linkapi.CheckLinkEpoch(s.Service, r); e != nil {
 			refuse(w, r, e)
 			return
 		}
-		s.tellEpoch(w.Header())
+		s.TellEpoch(w.Header())
 		if r.ContentLength <= limit {
-			r = r.WithContext(withResponse(withTrace(r.Context(), r.Header), w))
+			r = r.WithContext(rpc.WithResponse(backend.WithTrace(r.Context(), r.Header), w))
 			if r.ContentLength < 0 && r.ProtoMajor == 1 { // in HTTP/2 it may be a stream of many messages
 				r.Body = chunkedBody{http.MaxBytesReader(w, r.Body, limit)}
 			}
@@ -151,10 +93,10 @@ func (s *frontService) bounded(next http.Handler) http.Handler {
 		}
 		e := event.TooLarge("request in bytes", r.ContentLength, limit)
 		if !writer.IsSupported(r) {
-			writeProblem(w, newProblem(e))
+			apierror.WriteProblem(w, apierror.NewProblem(e))
 			return
 		}
-		_ = writer.Write(w, r, rpcError(e)) // the caller is gone otherwise
+		_ = writer.Write(w, r, apierror.RPC(e)) // the caller is gone otherwise
 	})
 }
 
@@ -166,45 +108,7 @@ type chunkedBody struct{ io.ReadCloser }
 func (b chunkedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		err = rpcError(event.TooLarge("request in bytes", large.Limit+1, large.Limit))
+		err = apierror.RPC(event.TooLarge("request in bytes", large.Limit+1, large.Limit))
 	}
 	return n, err
-}
-
-// responseKey finds the request's http.ResponseWriter in a context, which
-// connect keeps to itself.
-type responseKey struct{}
-
-func withResponse(ctx context.Context, w http.ResponseWriter) context.Context {
-	return context.WithValue(ctx, responseKey{}, w)
-}
-
-// stopReading makes the read of a stream's request that is under way, and those that
-// follow, fail at once. It is for streams both ways, which have HTTP/2: on HTTP/1.1 it
-// would spoil the connection for the requests that follow.
-func stopReading(ctx context.Context) {
-	flowOf(ctx).end()
-	if w, ok := ctx.Value(responseKey{}).(http.ResponseWriter); ok {
-		// Without support the handler's end does it.
-		_ = http.NewResponseController(w).SetReadDeadline(time.Unix(1, 0))
-	}
-}
-
-// stopReadingWithNode is stopReading when the node stops, until the handler calls end.
-func (s *service) stopReadingWithNode(ctx context.Context) (end func()) {
-	stopped := make(chan struct{})
-	stop := context.AfterFunc(s.cfg.Lifetime, func() {
-		defer close(stopped)
-		stopReading(ctx)
-	})
-	return func() {
-		if !stop() {
-			<-stopped // the response is not there any more when the handler has returned
-		}
-	}
-}
-
-// invalid is the error of a request that cannot be decoded.
-func invalid(err error) error {
-	return event.Errorf(event.CodeInvalid, "%v", err)
 }

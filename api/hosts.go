@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/event"
 )
 
@@ -16,7 +17,7 @@ import (
 // page can take: an address, localhost, or one of names; "*" stands for any. Programs are not
 // asked for it (docs/adr/0032).
 func GuardHosts(names []string, next http.Handler) http.Handler {
-	refuse := refusal()
+	refuse := apierror.Refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := hostname(r.Host)
 		if !overLoopback(r) || !fromBrowser(r) || isOwnHost(host, names) {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/apierror"
+	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
@@ -36,7 +38,7 @@ func TestClientThatSendsALargeBodyFirstGetsTooLarge(t *testing.T) {
 			}
 			r.ContentLength = tc.length
 			if r.Header.Set("Content-Type", "application/json"); tc.path == "/v1/events" {
-				r.Header.Set("Content-Type", mediaBatch)
+				r.Header.Set("Content-Type", cloudevents.MediaBatch)
 			}
 			conn, err := net.Dial("tcp", r.Host)
 			if err != nil {
@@ -52,7 +54,7 @@ func TestClientThatSendsALargeBodyFirstGetsTooLarge(t *testing.T) {
 				t.Fatal(err)
 			}
 			text, err := io.ReadAll(answer.Body)
-			if got := answer.Header.Get(codeHeader); err != nil || got != string(event.CodeTooLarge) {
+			if got := answer.Header.Get(apierror.CodeHeader); err != nil || got != string(event.CodeTooLarge) {
 				t.Errorf("got code %q, %s, %v; want too_large", got, text, err)
 			}
 		})

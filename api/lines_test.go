@@ -10,16 +10,19 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/api/internal/cloudevents"
+	"github.com/edri-io/edri/api/internal/reading"
 )
 
 func TestOnlyTheLastCursorSaysEnd(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
-	f.fill(batchEvents + 1)
+	f.fill(reading.BatchEvents + 1)
 	for query, want := range map[string]string{
 		"": "[false true]", "&reverse=true": "[false true]", "&limit=2": "[true]", "&stream=none": "[true]", "&follow=true&limit=1": "[true]",
 	} {
-		response, body := f.do(http.MethodGet, "/v1/events?cursors=true"+query, map[string]string{markEndHeader: "true"}, "")
+		response, body := f.do(http.MethodGet, "/v1/events?cursors=true"+query, map[string]string{cloudevents.MarkEndHeader: "true"}, "")
 		var ends []any
 		for line := range strings.Lines(body) {
 			var members map[string]any
@@ -56,7 +59,7 @@ func (f *flushes) Flush() { f.got = append(f.got, f.Body.String()) }
 func TestACutAnswerInHTTP10EndsWithinALine(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
-	f.fill(2*batchEvents + 1)
+	f.fill(2*reading.BatchEvents + 1)
 	for _, path := range []string{"/v1/events", "/v1/events?cursors=true"} {
 		r := httptest.NewRequest(http.MethodGet, path, nil)
 		r.ProtoMinor = 0

@@ -2,9 +2,12 @@ package api
 
 import (
 	"cmp"
+	"context"
+	"net"
 	"net/http"
 	"time"
 
+	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/internal/base/linger"
 	"github.com/edri-io/edri/internal/base/silence"
 )
@@ -65,7 +68,7 @@ func NewServer(handler http.Handler, times Times) *http.Server {
 func whileHeard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ProtoMajor == 2 {
-			silence.Allow(connOf(r.Context()), limitOfSilence(r))
+			silence.Allow(auth.ConnOf(r.Context()), limitOfSilence(r))
 		}
 		next.ServeHTTP(w, r)
 	})
@@ -89,4 +92,22 @@ func restWithin(limit time.Duration, next http.Handler) http.Handler {
 		}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { linger.Serve(w, r, serve) })
+}
+
+// MemberConn is a connection over which another member passes calls on.
+type MemberConn struct{ net.Conn }
+
+func withOrigin(ctx context.Context, conn net.Conn) context.Context {
+	from := auth.OverNetwork
+	accepted := conn
+	if watched, ok := conn.(*silence.Conn); ok {
+		accepted = watched.NetConn()
+	}
+	switch accepted.(type) {
+	case MemberConn:
+		from = auth.FromMember
+	case *net.UnixConn:
+		from = auth.OverSocket
+	}
+	return auth.WithConn(ctx, conn, from)
 }

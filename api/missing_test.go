@@ -5,6 +5,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -14,11 +16,11 @@ func TestAReadIsWarnedOnceOfEachPurgeAheadOfIt(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(100)
-	s, err := newScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, false)
+	s, err := reading.NewScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.most = 10
+	s.Most = 10
 	for i, step := range []struct {
 		before event.Revision
 		warned bool
@@ -28,8 +30,8 @@ func TestAReadIsWarnedOnceOfEachPurgeAheadOfIt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		_, _, err := s.batch(func(*log.Record) (int, error) { return 0, nil })
-		warning := wire.ResponseWarning(s.appendProgress(nil))
+		_, _, err := s.Batch(func(*log.Record) (int, error) { return 0, nil })
+		warning := wire.ResponseWarning(s.AppendProgress(nil))
 		if err != nil || (warning != "") != step.warned {
 			t.Errorf("batch %d: got the warning %q and %v", i, warning, err)
 		}
@@ -39,26 +41,26 @@ func TestAReadIsWarnedOnceOfEachPurgeAheadOfIt(t *testing.T) {
 // revokedRights give no permission to anybody.
 type revokedRights struct{ Rights }
 
-func (revokedRights) GrantsOf(string) (consensus.Grants, uint64) { return noGrants{}, 0 }
+func (revokedRights) GrantsOf(string) (consensus.Grants, uint64) { return auth.NoGrants{}, 0 }
 
 func TestAReadIsWarnedOfEventsThatARevocationHides(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(100)
-	allowed, revoked := caller{}, caller{rights: revokedRights{}}
+	allowed, revoked := auth.Caller{}, auth.Caller{Rights: revokedRights{}}
 	for name, test := range map[string]struct {
-		first        caller
+		first        auth.Caller
 		tail, warned bool
 	}{"revoked": {allowed, false, true}, "never allowed": {revoked, false, false}, "tail": {allowed, true, false}} {
-		s, err := newScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, test.tail)
+		s, err := reading.NewScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, test.tail)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.most = 10
-		for i, reader := range []caller{test.first, revoked, allowed} {
-			s.reader = reader
-			_, _, err := s.batch(func(*log.Record) (int, error) { return 0, nil })
-			warning := wire.ResponseWarning(s.appendProgress(nil))
+		s.Most = 10
+		for i, reader := range []auth.Caller{test.first, revoked, allowed} {
+			s.Reader = reader
+			_, _, err := s.Batch(func(*log.Record) (int, error) { return 0, nil })
+			warning := wire.ResponseWarning(s.AppendProgress(nil))
 			if err != nil || (warning != "") != (test.warned && i == 1) {
 				t.Errorf("%s, batch %d: got the warning %q and %v", name, i, warning, err)
 			}

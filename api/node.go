@@ -6,6 +6,7 @@ import (
 	"net"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -66,35 +67,26 @@ type Node interface {
 
 var _ Node = (*consensus.Node)(nil)
 
-// backendNode has the methods of api.Node, which documents them.
-type backendNode interface {
-	SubmitAs(caller consensus.Caller, commits [][]byte, done consensus.Done)
-
-	Now() int64
-	AwaitCluster(ctx context.Context) error
-	Await(ctx context.Context, linearizable bool, min event.Position) error
-	WaitBeyond(ctx context.Context, position event.Position) error
-	View() *core.View
-
-	Status() (consensus.Status, error)
-	Ready() error
-
-	Backup(ctx context.Context, r consensus.BackupRequest, w io.Writer) error
-	RemoveMember(ctx context.Context, server string, force bool) (serverID string, err error)
-	ExpectReplacement(ctx context.Context, server, name string) (serverID string, err error)
-	ForgetReplacement(ctx context.Context, server, name string) (serverID string, err error)
-	Resume(ctx context.Context) error
-	Paused() error
-
-	SetRetention(ctx context.Context, change consensus.RetentionChange) error
-	SetRule(ctx context.Context, r core.Rule) error
-	PurgeStream(ctx context.Context, stream string, before event.Revision) error
-	Erase(ctx context.Context) (event.Position, error)
-
+// Guide knows who leads, and the way there; see consensus.Node.
+type Guide interface {
 	Leader() (serverID, apiURL string)
 	ServerID() string
+	// ReachesAPIs reports whether DialAPI reaches the API of every member; else only their URLs do.
 	ReachesAPIs() bool
 	DialAPI(ctx context.Context, serverID string) (net.Conn, error)
+}
 
-	access.Proposer
+// Links has the procedures of edri.v1.Links; see connector.Connector.
+type Links interface {
+	Create(context.Context, consensus.Caller, *edriv1.CreateLinkRequest) (*edriv1.Link, error)
+	Update(context.Context, consensus.Caller, *edriv1.UpdateLinkRequest) (*edriv1.Link, error)
+	Get(ctx context.Context, name string) (*edriv1.Link, error)
+	List(context.Context, consensus.Caller) (*edriv1.ListLinksResponse, error)
+	Pause(ctx context.Context, name, note string) (*edriv1.Link, error)
+	Resume(ctx context.Context, name string) (*edriv1.Link, error)
+	Skip(ctx context.Context, name string, position uint64) (*edriv1.Link, error)
+	Delete(ctx context.Context, caller consensus.Caller, name string) error
+	Greet(context.Context, consensus.Caller, *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error)
+	Pull(ctx context.Context, caller consensus.Caller, r *edriv1.LinkPull, send func(*edriv1.LinkBatch) error) error
+	Push(ctx context.Context, caller consensus.Caller, name string, epoch []byte, b *edriv1.LinkBatch, done func(error))
 }

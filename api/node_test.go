@@ -43,17 +43,23 @@ type fakeNode struct {
 var _ Node = (*fakeNode)(nil)
 
 func (n *fakeNode) Leader() (serverID, apiURL string) { return "n1-1", "" }
-func (n *fakeNode) ServerID() string                  { return "n1-1" }
+
+func (n *fakeNode) ServerID() string { return "n1-1" }
+
 func (n *fakeNode) SubmitAs(_ consensus.Caller, commits [][]byte, done consensus.Done) {
 	n.Submit(commits, done)
 }
+
 func (n *fakeNode) ReachesAPIs() bool { return false }
+
 func (n *fakeNode) DialAPI(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("this node has no peers")
 }
+
 func (n *fakeNode) Propose(context.Context, uint32, []byte) error {
 	return errors.New("this node has no rights")
 }
+
 func (n *fakeNode) Now() int64 { return time.Now().UnixNano() }
 
 var testEpoch = event.Epoch([]byte("0123456789abcdef"))
@@ -250,7 +256,7 @@ func (n *fakeNode) with(f func()) {
 type fixture struct {
 	t       *testing.T
 	node    *fakeNode
-	service *frontService
+	service *service
 	url     string
 	client  *client.Client
 	logged  *syncBuffer
@@ -289,7 +295,7 @@ func serveSaying(t *testing.T, cfg Config, progress time.Duration) *fixture {
 	if f.service, err = newService(cfg); err != nil {
 		t.Fatalf("new service: %v", err)
 	}
-	f.service.progress = progress
+	f.service.Progress = progress
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatalf("listen: %v", err)
@@ -306,7 +312,7 @@ func serveSaying(t *testing.T, cfg Config, progress time.Duration) *fixture {
 		_ = server.Close() // it does not wait for answers that it has begun
 		<-done
 		calls.end()
-		f.service.events.wait()
+		f.service.events.Wait()
 	})
 	f.url = "http://" + listener.Addr().String()
 	f.client, err = client.New(client.Config{Servers: []string{f.url}, GiveUpAfter: 5 * time.Second})

@@ -22,7 +22,7 @@ import (
 )
 
 func (f *fixture) parked() int {
-	return f.service.events.parked()
+	return f.service.events.Parked()
 }
 
 // park begins server-sent events on a connection, and returns when the node has taken it over.

@@ -10,14 +10,17 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/backend"
 )
 
 // A procedure without a row would not be served.
 func TestEveryProcedureSaysWhatItsCallersNeed(t *testing.T) {
 	t.Parallel()
-	needs := map[string]need{}
+	needs := map[string]auth.Need{}
 	for _, p := range procedures {
-		needs[p.name] = p.need
+		needs[p.Name] = p.Need
 	}
 	found := 0
 	protoregistry.GlobalFiles.RangeFilesByPackage("edri.v1", func(file protoreflect.FileDescriptor) bool {
@@ -26,7 +29,7 @@ func TestEveryProcedureSaysWhatItsCallersNeed(t *testing.T) {
 			for j := range service.Methods().Len() {
 				procedure := "/" + string(service.FullName()) + "/" + string(service.Methods().Get(j).Name())
 				found++
-				if n, ok := needs[procedure]; !ok || (n.rights == nil) == (n.why == "") {
+				if n, ok := needs[procedure]; !ok || (n.Rights == nil) == (n.Why == "") {
 					t.Errorf("%s: has a row: %v, with %+v", procedure, ok, n)
 				}
 			}
@@ -41,12 +44,12 @@ func TestEveryProcedureSaysWhatItsCallersNeed(t *testing.T) {
 func TestAServiceIsServedOnlyWithItsStateMachine(t *testing.T) {
 	t.Parallel()
 	mux := http.NewServeMux()
-	(&service{}).mountProcedures(mux)
+	mountProcedures((&backend.Service{}), mux)
 	always := []string{"edri.v1.Events", "edri.v1.Commits", "edri.v1.Cluster", "edri.v1.Admin", "edri.v1.Types", "edri.v1.Inspect", "edri.v1.Deletions"}
 	for _, p := range procedures {
-		_, pattern := mux.Handler(httptest.NewRequest(http.MethodPost, p.name, nil))
-		if got, want := pattern != "", slices.Contains(always, p.service()); got != want {
-			t.Errorf("%s is served: %v, want %v", p.name, got, want)
+		_, pattern := mux.Handler(httptest.NewRequest(http.MethodPost, p.Name, nil))
+		if got, want := pattern != "", slices.Contains(always, p.Service()); got != want {
+			t.Errorf("%s is served: %v, want %v", p.Name, got, want)
 		}
 	}
 }
@@ -58,8 +61,8 @@ func TestTheOverviewNamesEveryService(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range procedures {
-		if !strings.Contains(string(overview), "//\t"+strings.TrimPrefix(p.service(), "edri.v1.")+" ") {
-			t.Fatalf("doc.go does not list %s", p.service())
+		if !strings.Contains(string(overview), "//\t"+strings.TrimPrefix(p.Service(), "edri.v1.")+" ") {
+			t.Fatalf("doc.go does not list %s", p.Service())
 		}
 	}
 }
@@ -71,13 +74,13 @@ func TestEveryProcedureSaysWhetherItIsAudited(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range procedures {
-		switch a := p.need.audit; {
-		case (a.eventType == "") == (a.exemption == ""):
-			t.Errorf("%s: its row must call either audited or unaudited", p.name)
-		case a.exemption == onlyReads && p.need.changes:
-			t.Errorf("%s changes state, but its row says that it only reads", p.name)
-		case a.eventType != "" && !strings.Contains(string(manual), "`"+strings.TrimPrefix(a.eventType, "edri.control.")+"`"):
-			t.Errorf("%s: docs/security-reference.md does not list %s", p.name, a.eventType)
+		switch a := p.Need.Audit; {
+		case (a.EventType == "") == (a.Exemption == ""):
+			t.Errorf("%s: its row must call either audited or unaudited", p.Name)
+		case a.Exemption == auth.OnlyReads && p.Need.Changes:
+			t.Errorf("%s changes state, but its row says that it only reads", p.Name)
+		case a.EventType != "" && !strings.Contains(string(manual), "`"+strings.TrimPrefix(a.EventType, "edri.control.")+"`"):
+			t.Errorf("%s: docs/security-reference.md does not list %s", p.Name, a.EventType)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func TestAChangeWhoseAnswerTheLeaderOwesHasAnUnknownOutcome(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(s.leader.CloseIdleConnections)
+			t.Cleanup(s.Members.CloseIdleConnections)
 			response, err := http.Post(listen(t, s.handler())+c.procedure, "application/json", strings.NewReader("{}"))
 			if err != nil {
 				t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
@@ -62,7 +63,7 @@ func followerOf(t *testing.T, leader string) (url string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.leader.CloseIdleConnections)
+	t.Cleanup(s.Members.CloseIdleConnections)
 	return listen(t, s.handler())
 }
 
@@ -252,7 +253,7 @@ func TestACallToTheLeaderLeavesTheConnectionAsItWas(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.Handle(edriv1connect.SubscriptionsGetProcedure, connect.NewUnaryHandler(edriv1connect.SubscriptionsGetProcedure,
 		func(_ context.Context, r *connect.Request[edriv1.GetSubscriptionRequest]) (*connect.Response[edriv1.Subscription], error) {
-			if r.Header().Get(proxiedHeader) == "" {
+			if r.Header().Get(backend.ProxiedHeader) == "" {
 				t.Error("the leader does not learn that the call was passed on")
 			}
 			return connect.NewResponse(&edriv1.Subscription{Name: r.Msg.Name}), nil

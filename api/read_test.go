@@ -17,6 +17,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/api/internal/cloudevents"
+	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
@@ -126,15 +128,15 @@ func TestReadsGoOverWindowsOfPositions(t *testing.T) {
 			if tail && r.Reverse {
 				continue
 			}
-			s, err := newScan(f.node, r, tail)
+			s, err := reading.NewScan(f.node, r, tail)
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.most = 100
+			s.Most = 100
 			var got []event.Position
 			batches := 0
-			for caughtUp := false; !caughtUp && !s.over(); batches++ {
-				_, caughtUp, err = s.batch(func(r *log.Record) (int, error) {
+			for caughtUp := false; !caughtUp && !s.Over(); batches++ {
+				_, caughtUp, err = s.Batch(func(r *log.Record) (int, error) {
 					got = append(got, r.Position)
 					return 0, nil
 				})
@@ -166,7 +168,7 @@ func TestReadsOfAStreamEndAtItsLastEvent(t *testing.T) {
 	defer v.Close()
 	for stream, want := range map[string]event.Position{"old": 21, "none": 5, "": 22} {
 		window := log.Query{Stream: stream, From: 5, To: 22}
-		if got, err := lastMatch(v, window); got != want || err != nil {
+		if got, err := reading.LastMatch(v, window); got != want || err != nil {
 			t.Errorf("stream %q is searched up to %d, %v, want %d", stream, got, err, want)
 		}
 	}
@@ -340,7 +342,7 @@ func TestBadReadsAreTypedErrors(t *testing.T) {
 			t.Errorf("%s: no %q in %q", name, tc.says, e.Message)
 		}
 	}
-	if _, err := newScan(f.node, &edriv1.ReadRequest{From: 1 << 63}, false); err != nil {
+	if _, err := reading.NewScan(f.node, &edriv1.ReadRequest{From: 1 << 63}, false); err != nil {
 		t.Errorf("a start far beyond the end: %v", err)
 	}
 }
@@ -492,7 +494,7 @@ func TestTailSaysHowFarItLookedWhileOthersAreBusy(t *testing.T) {
 		last = cursor.Position
 	}
 	// At an interval, not with each event that others append.
-	if least := (marks - 1) * f.service.progress; time.Since(began) < least/2 {
+	if least := (marks - 1) * f.service.Progress; time.Since(began) < least/2 {
 		t.Errorf("%d marks within %v", marks, time.Since(began))
 	}
 }
@@ -513,9 +515,9 @@ func TestStreamsEndWhenTheNodeStops(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	eventually(t, "all streams are closed", func() bool {
-		return value(t, f.service.metrics.open.WithLabelValues("/edri.v1.Events/CommitStream")) == 0
+		return value(t, f.service.Metrics.Open.WithLabelValues("/edri.v1.Events/CommitStream")) == 0
 	})
-	batch := map[string]string{"Accept": mediaBatch}
+	batch := map[string]string{"Accept": cloudevents.MediaBatch}
 	for path, header := range map[string]map[string]string{"/readyz": nil, "/v1/events": batch} {
 		response, body := f.do("GET", path, header, "")
 		if response.StatusCode != 503 || !strings.Contains(body, "stopping") {
@@ -646,10 +648,10 @@ func TestHealthAndMetrics(t *testing.T) {
 	if response, body := f.do("GET", "/readyz", nil, ""); response.StatusCode != 503 || !strings.Contains(body, "no leader is known") {
 		t.Errorf("got %d %s", response.StatusCode, body)
 	}
-	if got := value(t, f.service.metrics.eventsRead); got != 2 {
+	if got := value(t, f.service.Metrics.EventsRead); got != 2 {
 		t.Errorf("%v events are counted as read, want 2", got)
 	}
-	if got := value(t, f.service.metrics.requests.WithLabelValues("/edri.v1.Events/Read", "ok")); got != 1 {
+	if got := value(t, f.service.Metrics.Requests.WithLabelValues("/edri.v1.Events/Read", "ok")); got != 1 {
 		t.Errorf("%v reads are counted, want 1", got)
 	}
 	if _, err := newService(Config{Node: f.node, Registerer: registry}); err == nil {
@@ -680,7 +682,7 @@ func TestDamageThatAReadMeetsIsReported(t *testing.T) {
 		t.Fatalf("new service: %v", err)
 	}
 	damage := fmt.Errorf("read segment 7: %w", store.ErrCorrupt)
-	if e := s.failures.public(t.Context(), damage); e.Code != event.CodeInternal || strings.Contains(e.Message, "segment") {
+	if e := s.Failures.Public(t.Context(), damage); e.Code != event.CodeInternal || strings.Contains(e.Message, "segment") {
 		t.Errorf("the caller sees %v", e)
 	}
 	if !errors.Is(reported, store.ErrCorrupt) {

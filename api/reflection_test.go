@@ -8,6 +8,8 @@ import (
 
 	"connectrpc.com/connect"
 	"connectrpc.com/grpcreflect"
+
+	"github.com/edri-io/edri/api/internal/backend"
 )
 
 func TestReflectionDescribesEveryServiceUntilTheNodeStops(t *testing.T) {
@@ -16,7 +18,7 @@ func TestReflectionDescribesEveryServiceUntilTheNodeStops(t *testing.T) {
 	defer stop()
 	f := serve(t, Config{Lifetime: lifetime})
 	url := listen(t, Identify(&granted{}, nil, f.service.handler()))
-	reflection := grpcreflect.NewClient(newLeaderClient(f.node), url, connect.WithGRPC())
+	reflection := grpcreflect.NewClient(backend.NewLeaderClient(f.node), url, connect.WithGRPC())
 
 	refused := reflection.NewStream(testContext(t), grpcreflect.WithRequestHeaders(http.Header{"Authorization": {"Bearer wrong"}}))
 	defer refused.Close()

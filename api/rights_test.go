@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
@@ -65,6 +66,7 @@ func (g *granted) Outdated() bool {
 type someGrants []core.Right
 
 func (s someGrants) Everything() bool { return false }
+
 func (s someGrants) Allows(r core.Right) bool {
 	for _, g := range s {
 		prefix, open := strings.CutSuffix(g.Name, "*")
@@ -121,9 +123,9 @@ func TestCallersAreKnownByTheirFirstCredential(t *testing.T) {
 		"a node's certificate":   {tls: certificate("edri://node/n1", "x"), want: "node/n1"},
 		"another authority's":    {tls: certificate("", "bob"), want: "cert/bob"},
 		"without a common name":  {tls: certificate("spiffe://shop/bob", ""), want: "cert/spiffe://shop/bob"},
-		"a forged name":          {header: map[string]string{principalHeader: "token/ann"}, want: Anonymous},
+		"a forged name":          {header: map[string]string{auth.PrincipalHeader: "token/ann"}, want: Anonymous},
 		"the socket":             {conn: &net.UnixConn{}, want: Local},
-		"a member":               {conn: MemberConn{}, header: map[string]string{principalHeader: "token/ann"}, want: "token/ann"},
+		"a member":               {conn: MemberConn{}, header: map[string]string{auth.PrincipalHeader: "token/ann"}, want: "token/ann"},
 		"a member for nobody":    {conn: MemberConn{}, want: Anonymous},
 		"a name from the issuer": {tls: certificate("https://node/n1", "node/n1"), want: "cert/node/n1"},
 		"two holders in a certificate": {tls: func() *tls.ConnectionState {
@@ -142,7 +144,7 @@ func TestCallersAreKnownByTheirFirstCredential(t *testing.T) {
 		}
 		got := ""
 		w := httptest.NewRecorder()
-		Identify(rights, nil, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = callerOf(r.Context()).principal })).ServeHTTP(w, r)
+		Identify(rights, nil, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = auth.CallerOf(r.Context()).Principal })).ServeHTTP(w, r)
 		if got != c.want || (w.Code == http.StatusUnauthorized) != (c.want == "") {
 			t.Errorf("%s: got %q with status %d, want %q", name, got, w.Code, c.want)
 		}

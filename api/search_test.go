@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
@@ -30,7 +31,7 @@ func TestASearchWithoutHitsSendsCursorsThatResumeIt(t *testing.T) {
 	const events, paths = 6, 8
 	for i := range events {
 		e := testEvent(fmt.Sprint(i))
-		e.Data = fmt.Appendf(nil, `[%d,"%s"]`, i, strings.Repeat("x", batchExamined/paths/4))
+		e.Data = fmt.Appendf(nil, `[%d,"%s"]`, i, strings.Repeat("x", reading.BatchExamined/paths/4))
 		if _, err := f.client.Append(testContext(t), "s", event.ExpectAny, e); err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +55,7 @@ func TestASearchWithoutHitsSendsCursorsThatResumeIt(t *testing.T) {
 		t.Errorf("after the cursor: got %v, want the last event", got)
 	}
 	for _, other := range []string{"", "data[0] = 4"} {
-		_, err := newScan(f.node, &edriv1.ReadRequest{Cursor: q.Cursor, Where: other}, false)
+		_, err := reading.NewScan(f.node, &edriv1.ReadRequest{Cursor: q.Cursor, Where: other}, false)
 		wantCode(t, err, event.CodeInvalid)
 	}
 }
@@ -63,9 +64,9 @@ func TestSearchesShareHalfOfTheProcessors(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(1)
-	slots := f.service.searchSlots
+	slots := f.service.SearchSlots
 	for range max(1, runtime.GOMAXPROCS(0)/2) {
-		slots.take(testContext(t))
+		slots.Take(testContext(t))
 	}
 	search := func(ctx context.Context) <-chan bool {
 		found := make(chan bool, 1)
@@ -74,7 +75,7 @@ func TestSearchesShareHalfOfTheProcessors(t *testing.T) {
 			defer r.Close()
 			found <- r.Next()
 		}()
-		eventually(t, "the search waits", func() bool { return slots.waiting.Load() == 1 })
+		eventually(t, "the search waits", func() bool { return slots.Waiting.Load() == 1 })
 		return found
 	}
 	ctx, cancel := context.WithCancel(testContext(t))
@@ -86,9 +87,9 @@ func TestSearchesShareHalfOfTheProcessors(t *testing.T) {
 	if <-found {
 		t.Error("a search ran without a slot")
 	}
-	eventually(t, "the canceled search leaves", func() bool { return slots.waiting.Load() == 0 })
+	eventually(t, "the canceled search leaves", func() bool { return slots.Waiting.Load() == 0 })
 	found = search(testContext(t))
-	slots.release()
+	slots.Release()
 	if !<-found {
 		t.Error("a search with a slot found nothing")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -79,7 +80,7 @@ func TestOlderNodesCanReadTheCursorsOfAMixedCluster(t *testing.T) {
 func TestEachFormOfAReadWarns(t *testing.T) {
 	f := serveData(t, feature.WhereFindings, `{}`)
 	const where, want = "where=data.typo%3D1", "no event has data.typo"
-	for _, accept := range []string{mediaBatch, mediaNDJSON} {
+	for _, accept := range []string{cloudevents.MediaBatch, cloudevents.MediaNDJSON} {
 		request, _ := http.NewRequestWithContext(testContext(t), http.MethodGet, f.url+"/v1/events?"+where, nil)
 		request.Header.Set("Accept", accept)
 		response, err := http.DefaultClient.Do(request)
@@ -88,7 +89,7 @@ func TestEachFormOfAReadWarns(t *testing.T) {
 		}
 		_, _ = io.Copy(io.Discard, response.Body) // else the trailer is missing
 		response.Body.Close()
-		if got := response.Header.Get(whereWarningHeader) + response.Trailer.Get(whereWarningHeader); !strings.Contains(got, want) {
+		if got := response.Header.Get(cloudevents.WhereWarningHeader) + response.Trailer.Get(cloudevents.WhereWarningHeader); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q", accept, got)
 		}
 	}

@@ -8,14 +8,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/internal/services/subscriptionapi"
 	"github.com/edri-io/edri/event"
 )
 
-// startedAt has withStart resolve a time, and returns the position.
+// startedAt has WithStart resolve a time, and returns the position.
 func (f *fixture) startedAt(at int64) (uint64, error) {
 	f.t.Helper()
 	request := &edriv1.SeekSubscription{Name: "s", Start: &edriv1.Start{Start: &edriv1.Start_Time{Time: at}}}
-	b, err := f.service.service.withStart(testContext(f.t), nil, request, request.Start)
+	b, err := subscriptionapi.WithStart(testContext(f.t), f.service.Service, nil, request, request.Start)
 	if err != nil {
 		return 0, err
 	}
@@ -53,7 +54,7 @@ func TestStartAtATimeJustAheadIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(2)
-	at := time.Now().Add(maxAhead / 5)
+	at := time.Now().Add(subscriptionapi.MaxAhead / 5)
 	done := make(chan error, 1)
 	var p uint64
 	go func() {

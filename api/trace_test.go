@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/cloudevents"
 )
 
 func TestANodeWithoutTracesIgnoresTheHeadersOfATrace(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	for _, call := range []struct{ path, contentType, body string }{
-		{"/v1/events", mediaEvent, ceEvent},
+		{"/v1/events", cloudevents.MediaEvent, ceEvent},
 		{"/v1/events", jsonType, "7"}, // binary mode
 		{edriv1connect.EventsCommitProcedure, jsonType, commitJSON("3", "")},
 	} {

@@ -422,9 +422,13 @@ func (g *gate) endedTunnel() {
 // pathsOf finds the paths of the HTTP interface in the sources that mount them.
 func pathsOf(t *testing.T) (paths []string) {
 	t.Helper()
-	files, err := filepath.Glob("../api/*.go")
-	if err != nil {
-		t.Fatal(err)
+	var files []string
+	for _, folder := range []string{"", "internal/*/", "internal/services/*/"} {
+		found, err := filepath.Glob("../api/" + folder + "*.go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, found...)
 	}
 	mounted := regexp.MustCompile(`"([A-Z]+ /[^"]*)"|Handle(?:Func)?\("(/[^"]*)"`)
 	for _, file := range append(files, "http.go") {

@@ -33,6 +33,9 @@ var groups = map[string]string{
 
 	"ROUTER_FORMATS": "STATE router/internal/rows router/internal/note router/internal/token router/internal/subconfig router/internal/routerop",
 
+	"API_NODE":     "MACHINES PROTO consensus internal/node/wake internal/worker/... api/internal/apierror api/internal/auth api/internal/filerelay api/internal/lists api/internal/runevents",
+	"API_HANDLERS": "API_NODE consensus/backup schema/... workflows workflows/wire api/internal/backend api/internal/rpc api/internal/reading",
+
 	"ENGINE_FORMATS":  "STATE workflows " + inEngine("limits jsonread check attr rows queuerows note history runop"),
 	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
 }
@@ -157,6 +160,19 @@ var layers = map[string]string{
 	"server/internal/lockouts": "BASE core client",
 	"server/internal/restorer": "STATE consensus/backup",
 
+	// The parts of the API. Only two packages of handlers use another one.
+	"api/internal/apierror":            "FORMATS PROTO",
+	"api/internal/filerelay":           "FORMATS PROTO",
+	"api/internal/lists":               "FORMATS core",
+	"api/internal/auth":                "STATE PROTO access consensus internal/worker/host api/internal/apierror api/internal/runevents",
+	"api/internal/backend":             "API_NODE",
+	"api/internal/rpc":                 "API_NODE api/internal/backend",
+	"api/internal/reading":             "API_NODE api/internal/backend",
+	"api/internal/cloudevents":         "API_HANDLERS",
+	"api/internal/services/...":        "API_HANDLERS",
+	"api/internal/services/eventapi":   "API_HANDLERS api/internal/services/workflowapi",
+	"api/internal/services/inspectapi": "API_HANDLERS api/internal/story api/internal/services/...",
+
 	// The parts of the gateway. None imports the gateway itself.
 	"gateway/internal/limits":     "FORMATS",
 	"gateway/internal/headers":    "FORMATS",
@@ -168,7 +184,7 @@ var layers = map[string]string{
 	"gateway/internal/static":     "FORMATS " + inGateway("headers limits problems"),
 	"gateway/internal/templates":  "FORMATS gateway/live",
 	"gateway/internal/tunnelwire": "FORMATS schema " + inGateway("eventdata limits"),
-	"gateway/internal/sitedef":    "FORMATS client schema/check " + inGateway("cors eventdata headers reasons static templates"),
+	"gateway/internal/sitedef":    "FORMATS client schema/check " + inGateway("accounts cors eventdata headers reasons static templates"),
 	"gateway/internal/openapi":    "FORMATS " + inGateway("eventdata headers sitedef tunnelwire"),
 	"gateway/internal/receive":    "FORMATS managers schema/check " + inGateway("eventdata headers limits problems sitedef spool"),
 
@@ -240,14 +256,14 @@ var external = map[string][]string{
 	"github.com/hashicorp/raft":              folders("consensus consensus/raftlog consensus/transport " + inConsensus("datadir disk files health leader packing peercall proposer reads shared succession")),
 	"github.com/hashicorp/raft-wal":          {"consensus/raftlog"},
 	"github.com/hashicorp/raft-boltdb/v2":    {"consensus/raftlog"},
-	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/edriv1/...", "api", "client", "server", "traces", "integration/collector"},
+	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/...", "client", "server", "traces", "integration/collector"},
 	"connectrpc.com/grpcreflect":             {"api"},
-	"github.com/prometheus/client_golang":    {"api", "server"},
+	"github.com/prometheus/client_golang":    {"api", "api/internal/auth", "api/internal/backend", "server"},
 	"github.com/spf13/cobra":                 {"cmd/..."},
 	"github.com/anishathalye/porcupine":      {},
 	"github.com/rogpeppe/go-internal":        {},
 	"pgregory.net/rapid":                     {},
-	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router/internal/routerop", "router/internal/subconfig", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
+	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router/internal/routerop", "router/internal/subconfig", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/...", "client", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},

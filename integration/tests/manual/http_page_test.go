@@ -95,9 +95,13 @@ func TestTheHTTPPageHasAnExampleOfEveryRouteAndProcedure(t *testing.T) {
 	t.Parallel()
 	examples := httpExamples(t)
 	// each calls want for the matches of a pattern in source files, and looks for a command that it describes.
-	each := func(glob, pattern string, least int, want func(match []string, command string) bool) {
-		files, err := filepath.Glob(glob)
-		harness.Must(t, err)
+	each := func(globs, pattern string, least int, want func(match []string, command string) bool) {
+		var files []string
+		for glob := range strings.FieldsSeq(globs) {
+			found, err := filepath.Glob(glob)
+			harness.Must(t, err)
+			files = append(files, found...)
+		}
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
 			text, err := os.ReadFile(file)
 			harness.Must(t, err)
@@ -109,13 +113,13 @@ func TestTheHTTPPageHasAnExampleOfEveryRouteAndProcedure(t *testing.T) {
 			}
 		}
 		if least > 0 {
-			t.Errorf("%s: %d matches too few: are they found?", glob, least)
+			t.Errorf("%s: %d matches too few: are they found?", globs, least)
 		}
 	}
 	each("../api/edriv1/edriv1connect/*.go", `"/edri\.v1\.(\w+/\w+)"`, 80, func(match []string, command string) bool {
 		return strings.Contains(command, " "+match[1]+" ")
 	})
-	each("../api/*.go", `"([A-Z]+) (/[^"{]*)[^"]*"`, 6, func(match []string, command string) bool {
+	each("../api/*.go ../api/internal/*/*.go ../api/internal/services/*/*.go", `"([A-Z]+) (/[^"{]*)[^"]*"`, 6, func(match []string, command string) bool {
 		return strings.Contains(command, "$EDRI_URL"+match[2]) && strings.Contains(command, " -d ") == (match[1] == "POST")
 	})
 	each("../server/http.go", `mux\.Handle\("(/[^"]+)"`, 1, func(match []string, command string) bool {

@@ -1,0 +1,36 @@
+package cloudevents
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/edri-io/edri/api/internal/backend"
+)
+
+func TestRoutesAreTimedWithoutAllocation(t *testing.T) {
+	m, err := backend.NewMetrics(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	handle := timed(m, "POST /v1/events", func(http.ResponseWriter, *http.Request) {})
+	r := httptest.NewRequest(http.MethodPost, "/v1/events?stream=s", nil)
+	if got := testing.AllocsPerRun(100, func() { handle(nil, r) }); got != 0 {
+		t.Errorf("%v allocations, want none", got)
+	}
+}
+
+func TestThePageHasEveryParameterOfReads(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../../docs/http.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range readParameters {
+		if !regexp.MustCompile("(?m)^\\| [^|]*`" + name + "[`=]").Match(page) {
+			t.Errorf("no row has %s", name)
+		}
+	}
+}

@@ -1,0 +1,2 @@
+// Package accessapi has the handlers for the services Access and People.
+package accessapi

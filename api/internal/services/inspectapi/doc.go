@@ -1,0 +1,2 @@
+// Package inspectapi has the handlers for the service Inspect.
+package inspectapi

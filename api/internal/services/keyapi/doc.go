@@ -1,0 +1,2 @@
+// Package keyapi has the handlers for the service Keys.
+package keyapi

@@ -1,0 +1,2 @@
+// Package linkapi has the handlers for the service Links.
+package linkapi

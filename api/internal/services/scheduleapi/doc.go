@@ -1,0 +1,2 @@
+// Package scheduleapi has the handlers for the services Schedules and Delayed.
+package scheduleapi

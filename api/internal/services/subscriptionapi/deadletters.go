@@ -1,0 +1,77 @@
+package subscriptionapi
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/api/internal/lists"
+	"github.com/edri-io/edri/api/internal/reading"
+	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router"
+)
+
+// Bounds of one ListDead.
+const (
+	defaultDead = 100
+	maxDead     = 1000
+)
+
+func registerDeadLetters(t *rpc.Table) {
+	rpc.Unary(t, edriv1connect.SubscriptionsListDeadProcedure, rpc.Decoded(listDead),
+		auth.On(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, edriv1connect.SubscriptionsRedriveProcedure, rpc.OneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), auth.ByCommit.Audited("edri.control.redriven"))
+	rpc.Unary(t, edriv1connect.SubscriptionsDismissProcedure, rpc.OneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), auth.ByCommit.Audited("edri.control.dismissed"))
+}
+
+func listDead(ctx context.Context, s *backend.Service, request *edriv1.ListDeadRequest) (*edriv1.ListDeadResponse, error) {
+	limit, err := lists.Limit("dead letters", request.Limit, defaultDead, maxDead)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.AwaitFresh(ctx, request.Consistency, 0); err != nil {
+		return nil, err
+	}
+	v := s.Config.Node.View()
+	defer v.Close()
+	subscription, found, err := router.SubscriptionOf(v, request.Subscription)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, event.Errorf(event.CodeNotFound, "subscription %q does not exist", request.Subscription)
+	}
+	letters, more, err := router.DeadOf(v, subscription.ID, event.Position(request.After), limit)
+	if err != nil {
+		return nil, err
+	}
+	response := &edriv1.ListDeadResponse{More: more}
+	hides := auth.CallerOf(ctx).Hides(core.Read, core.Streams)
+	size := 0
+	for _, l := range letters {
+		if size >= rpc.FullPageBytes {
+			response.More = true
+			break
+		}
+		m := &edriv1.DeadLetter{Position: uint64(l.Position), Stamp: l.Stamp}
+		for _, a := range l.Attempts {
+			m.Attempts = append(m.Attempts, &edriv1.Attempt{Stamp: a.Stamp, Reason: a.Reason})
+		}
+		if m.Event, err = reading.RecordedMessage(v, l.Position); err != nil {
+			return nil, err
+		}
+		if m.Event != nil && hides != nil && hides(m.Event.Stream) {
+			m.Event, m.Hidden = nil, true
+		}
+		response.Dead = append(response.Dead, m)
+		size += proto.Size(m)
+	}
+	return response, nil
+}

@@ -1,0 +1,2 @@
+// Package subscriptionapi has the handlers for the services Subscriptions and Losses.
+package subscriptionapi

@@ -1,0 +1,2 @@
+// Package tunnelapi has the handlers for the services Tunnels and TunnelOutput.
+package tunnelapi

@@ -1,0 +1,2 @@
+// Package workflowapi has the handlers for the services Workflows, Repairs and Queues.
+package workflowapi

@@ -1,0 +1,193 @@
+package workflowapi
+
+import (
+	"cmp"
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/api/internal/apierror"
+	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+func registerRetry(t *rpc.Table) {
+	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsRetryProcedure, rpc.Decoded(retryRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.UnaryAtLeader(t, edriv1connect.RepairsPreviewProcedure, previewRepair, auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
+}
+
+// retryRun lets a paused run go on, and starts another one in the place of a failed run.
+func retryRun(ctx context.Context, s *backend.Service, m *edriv1.RetryRun) (*edriv1.RunChanged, error) {
+	for try := 1; ; try++ {
+		number, failed, err := runToRepair(ctx, s, m.Id, m.Number)
+		switch {
+		case err != nil:
+			return nil, err
+		case !failed && (m.Step != "" || len(m.Results) > 0):
+			return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", m.Id, number)
+		case !failed:
+			m.Number = number
+			return retryPaused(ctx, s, m)
+		}
+		m.Number = number
+		plan, err := planRetry(ctx, s, m, false)
+		if err != nil {
+			return nil, err
+		}
+		body, err := opOf(s, &plan)
+		if err != nil {
+			return nil, err
+		}
+		r, err := s.ExecuteOp(ctx, ops.ResetRun, body)
+		if event.CodeOf(err) != event.CodeRevisionConflict || try == maxResets { // else a child has changed meanwhile
+			return &edriv1.RunChanged{Number: r.GetRunStarted().GetNumber()}, err
+		}
+	}
+}
+
+// retryPaused lets a paused run go on, unless that would repeat a step that must be named.
+func retryPaused(ctx context.Context, s *backend.Service, m *edriv1.RetryRun) (*edriv1.RunChanged, error) {
+	plan, err := planRetry(ctx, s, m, true)
+	if event.CodeOf(err) == event.CodeCheckFailed { // no failure has paused it, as the operation will say
+		err = nil
+	} else if err == nil {
+		_, err = opOf(s, &plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	op := &edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note}
+	v := s.Config.Node.View()
+	if v.Feature >= feature.ProtectedCalls { // below it, no pause needs an acceptance
+		op.Accept = m.Accept
+	}
+	v.Close()
+	body, err := proto.Marshal(op)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.ExecuteOp(ctx, ops.RetryRun, body)
+	return r.GetRunChanged(), err
+}
+
+// pauseRun pauses a run, or resumes it unless that would repeat a step that must be named.
+func pauseRun(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.PauseRun]) (*edriv1.RunChanged, error) {
+	m, err := f.Message()
+	if err != nil {
+		return nil, apierror.Invalid(err)
+	}
+	if !m.Paused {
+		if err := checkResume(ctx, s, m); err != nil {
+			return nil, err
+		}
+	}
+	return changeRun[edriv1.PauseRun](ops.PauseRun)(ctx, s, f)
+}
+
+func checkResume(ctx context.Context, s *backend.Service, m *edriv1.PauseRun) error {
+	number, _, err := runToRepair(ctx, s, m.Id, m.Number)
+	if err != nil {
+		switch event.CodeOf(err) {
+		case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
+			return nil // the operation is refused too
+		}
+		return err
+	}
+	v := s.Config.Node.View()
+	defer v.Close()
+	return engine.CheckResume(v, m.Id, number)
+}
+
+// runToRepair finds a run that the caller may control, and reports whether it has failed.
+func runToRepair(ctx context.Context, s *backend.Service, id string, number uint64) (found uint64, failed bool, err error) {
+	if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
+		return 0, false, err
+	}
+	v := s.Config.Node.View()
+	defer v.Close()
+	r, err := runFor(ctx, v, id, number, core.Control)
+	return r.Number, r.Status == workflows.Failed, err
+}
+
+func planRetry(ctx context.Context, s *backend.Service, m *edriv1.RetryRun, preview bool) (engine.Plan, error) {
+	accept, err := workflows.ParseRisks(m.Accept...)
+	if err != nil {
+		return engine.Plan{}, err
+	}
+	allowed := rightsToRun(ctx, s, m.Id, m.Number, core.Control)
+	plan, err := s.Config.Workflows.PlanRetry(ctx, s.Config.Node.View, engine.Retry{
+		Run: m.Id, Number: m.Number, Step: m.Step, Note: m.Note, Repeat: m.Repeat, Results: m.Results, Preview: preview,
+		Accept: accept, Strict: m.Strict,
+	})
+	return plan, cmp.Or(allowed(), err)
+}
+
+func planReset(s *backend.Service, m *edriv1.ResetRun) (engine.Plan, error) {
+	accept, err := workflows.ParseRisks(m.Accept...)
+	if err != nil {
+		return engine.Plan{}, err
+	}
+	v := s.Config.Node.View()
+	defer v.Close()
+	return engine.Reset{
+		Run: m.Id, Number: m.Number, Revision: event.Revision(m.Revision), DropSignals: m.DropSignals, Reason: m.Reason, Accept: accept, Strict: m.Strict,
+	}.Plan(v)
+}
+
+// opOf returns the operation of a plan. It logs the risks that the plan takes unasked, since not every client shows them.
+func opOf(s *backend.Service, plan *engine.Plan) ([]byte, error) {
+	body, err := plan.Op()
+	if err == nil && len(plan.Unaccepted) > 0 {
+		first := plan.Unaccepted[0]
+		s.Config.Logger.Warn("a repair takes a risk that its caller has not accepted", "run", first.Run, "risk", first.Kind, "why", first.Why, "risks", len(plan.Unaccepted))
+	}
+	return body, err
+}
+
+// previewRepair tells what a retry or a reset would repeat.
+func previewRepair(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.PreviewRepairRequest]) (*edriv1.RepairPreview, error) {
+	m, err := f.Message()
+	if err != nil {
+		return nil, apierror.Invalid(err)
+	}
+	if bulk := m.GetBulk(); bulk != nil {
+		return previewBulkRepair(ctx, s, bulk)
+	}
+	var plan engine.Plan
+	switch retry, reset := m.GetRetry(), m.GetReset_(); {
+	case retry != nil:
+		if retry.Number, _, err = runToRepair(ctx, s, retry.Id, retry.Number); err == nil {
+			plan, err = planRetry(ctx, s, retry, true)
+		}
+	case reset != nil:
+		if reset.Number, _, err = runToRepair(ctx, s, reset.Id, reset.Number); err == nil {
+			plan, err = planReset(s, reset)
+		}
+	default:
+		err = event.Errorf(event.CodeInvalid, "retry, reset and bulk: one of them is needed")
+	}
+	if err != nil {
+		return nil, err
+	}
+	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings, ChecksRisks: true}
+	for _, risk := range plan.Risks {
+		preview.Risks = append(preview.Risks, riskMessage(risk))
+	}
+	for _, risk := range plan.Unaccepted {
+		preview.Warnings = append(preview.Warnings, risk.Why)
+	}
+	for _, u := range plan.Undecided {
+		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why, RepeatOnly: u.RepeatOnly})
+	}
+	return preview, nil
+}
