@@ -102,7 +102,7 @@ PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
 PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/tests/... \
             ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 # The packages whose goroutines share memory.
-CONCURRENT := ./consensus/... ./client ./server ./api ./api/internal/... ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
+CONCURRENT := ./consensus/... ./client/... ./server ./api ./api/internal/... ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
               ./core ./cron ./timers ./internal/frames ./internal/format/duplex ./internal/node/... ./internal/worker/...
 
 .PHONY: test

@@ -12,18 +12,19 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 )
 
 const (
-	accessSetRole     unary[edriv1.Role, edriv1.AccessChanged]                   = edriv1connect.AccessSetRoleProcedure
-	accessDeleteRole  unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]      = edriv1connect.AccessDeleteRoleProcedure
-	accessBindRole    unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessBindRoleProcedure
-	accessUnbindRole  unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessUnbindRoleProcedure
-	accessAddToken    unary[edriv1.AccessToken, edriv1.AccessChanged]            = edriv1connect.AccessAddTokenProcedure
-	accessDeleteToken unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]     = edriv1connect.AccessDeleteTokenProcedure
-	accessRevokeKey   unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRevokeKeyProcedure
-	accessRestoreKey  unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRestoreKeyProcedure
-	accessList        unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse] = edriv1connect.AccessListProcedure
+	accessSetRole     nodes.Unary[edriv1.Role, edriv1.AccessChanged]                   = edriv1connect.AccessSetRoleProcedure
+	accessDeleteRole  nodes.Unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]      = edriv1connect.AccessDeleteRoleProcedure
+	accessBindRole    nodes.Unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessBindRoleProcedure
+	accessUnbindRole  nodes.Unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessUnbindRoleProcedure
+	accessAddToken    nodes.Unary[edriv1.AccessToken, edriv1.AccessChanged]            = edriv1connect.AccessAddTokenProcedure
+	accessDeleteToken nodes.Unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]     = edriv1connect.AccessDeleteTokenProcedure
+	accessRevokeKey   nodes.Unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRevokeKeyProcedure
+	accessRestoreKey  nodes.Unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRestoreKeyProcedure
+	accessList        nodes.Unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse] = edriv1connect.AccessListProcedure
 )
 
 // Role is a named set of permissions. BindRole gives a role to a principal.
@@ -81,7 +82,7 @@ type RevokedKey struct {
 // Access returns all roles, bindings, tokens and revoked keys.
 func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 	request := &edriv1.ListAccessRequest{Consistency: Linearizable.wire()}
-	response, err := invoke(ctx, c.ask, accessList, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Ask, accessList, request)
 	if err != nil {
 		return AccessList{}, err
 	}
@@ -90,24 +91,24 @@ func (c *Client) Access(ctx context.Context) (list AccessList, err error) {
 
 // SetRole creates a role, or replaces its grants and limit.
 func (c *Client) SetRole(ctx context.Context, r Role) error {
-	return changeAccess(ctx, c.repeat, r.message(), accessSetRole)
+	return changeAccess(ctx, c.cluster.Repeat, r.message(), accessSetRole)
 }
 
 // DeleteRole deletes a role that no principal has.
 func (c *Client) DeleteRole(ctx context.Context, name string) error {
-	return changeAccess(ctx, c.once, &edriv1.DeleteRoleRequest{Name: name}, accessDeleteRole)
+	return changeAccess(ctx, c.cluster.Once, &edriv1.DeleteRoleRequest{Name: name}, accessDeleteRole)
 }
 
 // BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME, group/NAME or anonymous.
 // Every caller has the rights of anonymous.
 func (c *Client) BindRole(ctx context.Context, principal, role string) error {
-	return changeAccess(ctx, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
+	return changeAccess(ctx, c.cluster.Repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
 }
 
 // UnbindRole takes a role from a principal. After it returns, the cluster refuses that principal's commits if they need
 // the role.
 func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
-	return changeAccess(ctx, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
+	return changeAccess(ctx, c.cluster.Once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
 }
 
 // CreateToken creates a token for the principal token/NAME. The token expires at the given time, or never if that time
@@ -121,7 +122,7 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 	if !ends.IsZero() {
 		request.Ends = ends.UnixNano()
 	}
-	err = changeAccess(ctx, c.repeat, request, accessAddToken)
+	err = changeAccess(ctx, c.cluster.Repeat, request, accessAddToken)
 	if err != nil {
 		return "", err
 	}
@@ -130,26 +131,26 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 
 // DeleteToken deletes a token. Take t from the result of [Client.Access].
 func (c *Client) DeleteToken(ctx context.Context, t TokenInfo) error {
-	return changeAccess(ctx, c.once, &edriv1.DeleteTokenRequest{Hash: t.hash}, accessDeleteToken)
+	return changeAccess(ctx, c.cluster.Once, &edriv1.DeleteTokenRequest{Hash: t.hash}, accessDeleteToken)
 }
 
 // RevokeKey makes all nodes refuse the certificates of a public key. Identify the key by the SHA-256 of a certificate's
 // RawSubjectPublicKeyInfo. The name is only a label for display.
 func (c *Client) RevokeKey(ctx context.Context, key [32]byte, name string) error {
-	return changeAccess(ctx, c.repeat, &edriv1.RevokedKey{Key: key[:], Name: name}, accessRevokeKey)
+	return changeAccess(ctx, c.cluster.Repeat, &edriv1.RevokedKey{Key: key[:], Name: name}, accessRevokeKey)
 }
 
 // RestoreKey makes nodes accept certificates of a revoked key again.
 func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
-	return changeAccess(ctx, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
+	return changeAccess(ctx, c.cluster.Once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
 }
 
-// changeAccess makes an RPC that changes access control, with the given retry policy. Pass Client.repeat for an
-// idempotent change, and Client.once for any other change.
-func changeAccess[Req any](ctx context.Context, by retryPolicy,
-	request *Req, procedure unary[Req, edriv1.AccessChanged],
+// changeAccess makes an RPC that changes access control, with the given retry policy. Pass Cluster.Repeat for an
+// idempotent change, and Cluster.Once for any other change.
+func changeAccess[Req any](ctx context.Context, by nodes.RetryPolicy,
+	request *Req, procedure nodes.Unary[Req, edriv1.AccessChanged],
 ) error {
-	_, err := invoke(ctx, by, procedure, request)
+	_, err := nodes.Invoke(ctx, by, procedure, request)
 	return err
 }
 
@@ -206,4 +207,29 @@ func newAccessList(m *edriv1.ListAccessResponse) AccessList {
 		list.Revoked = append(list.Revoked, key)
 	}
 	return list
+}
+
+const peopleLock nodes.Unary[edriv1.LockPersonRequest, edriv1.AccessChanged] = edriv1connect.PeopleLockProcedure
+
+// Person is a user of single sign-on, as their newest token described them.
+type Person struct {
+	Principal string   // has the form oidc/NAME
+	Name      string   // for display only; users can often choose it themselves
+	Groups    []string // the user's groups, without the prefix group/
+	Locked    bool     // LockPerson has taken away all permissions of the user
+}
+
+// LockPerson takes all permissions from the principal oidc/NAME, whatever its roles and groups are.
+// After it returns, no commit of that principal is executed.
+func (c *Client) LockPerson(ctx context.Context, principal string) error {
+	return changeAccess(ctx, c.cluster.Repeat, &edriv1.LockPersonRequest{Principal: principal}, peopleLock)
+}
+
+// UnlockPerson undoes LockPerson. It returns not_found if the principal is not locked out.
+func (c *Client) UnlockPerson(ctx context.Context, principal string) error {
+	return changeAccess(ctx, c.cluster.Once, &edriv1.LockPersonRequest{Principal: principal, Unlock: true}, peopleLock)
+}
+
+func personOf(m *edriv1.Person) Person {
+	return Person{Principal: m.GetPrincipal(), Name: m.GetName(), Groups: m.GetGroups(), Locked: m.GetLocked()}
 }

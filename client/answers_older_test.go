@@ -8,7 +8,8 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
@@ -18,7 +19,7 @@ func TestAnOversizedAnswerOfAnOlderNodeIsNotAskedForAgain(t *testing.T) {
 	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/proto")
 		if r.URL.Path == string(typesList) {
-			_, _ = w.Write(make([]byte, maxResponse+1))
+			_, _ = w.Write(make([]byte, transport.MaxResponse+1))
 		}
 	}))
 	defer older.Close()
@@ -27,32 +28,18 @@ func TestAnOversizedAnswerOfAnOlderNodeIsNotAskedForAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	for want, policy := range map[event.Code]retryPolicy{event.CodeTooLarge: c.ask, event.CodeOutcomeUnknown: c.repeat} {
+	for want, policy := range map[event.Code]nodes.RetryPolicy{event.CodeTooLarge: c.cluster.Ask, event.CodeOutcomeUnknown: c.cluster.Repeat} {
 		calls := 0
-		err := policy(t.Context(), func(ctx context.Context, n *server) error {
+		err := policy(t.Context(), func(ctx context.Context, n *nodes.Server) error {
 			calls++
 			if calls > 1 {
 				return nil
 			}
-			_, err := typesList.call(ctx, n, &edriv1.ListTypesRequest{})
+			_, err := typesList.Call(ctx, n, &edriv1.ListTypesRequest{})
 			return err
 		})
 		if event.CodeOf(err) != want || !strings.Contains(err.Error(), "too_large") {
 			t.Errorf("got %v after %d calls, want %s", err, calls, want)
 		}
-	}
-}
-
-func TestQueuedWaitsAreNoOversizedFrame(t *testing.T) {
-	s := new(waitStream)
-	for range 40_000 {
-		s.out = wire.AppendMessage(s.out, 1, make([]byte, 250))
-	}
-	for left := len(s.out); left > 0; {
-		frame, _ := s.take(nil)
-		if len(frame) == 0 || len(frame) > maxFrame {
-			t.Fatalf("a frame has %d of %d bytes", len(frame), left)
-		}
-		left -= len(frame)
 	}
 }

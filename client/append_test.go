@@ -410,7 +410,7 @@ func TestWritesMoveToANewLeader(t *testing.T) {
 	t.Parallel()
 	cluster := newFakeCluster(t, 2)
 	c := cluster.client(t, Config{})
-	c.watchEvery = 5 * time.Millisecond
+	c.cluster.WatchEvery = 5 * time.Millisecond
 	moved := make(chan struct{})
 	cluster.judge = func(n *fakeNode, _ *edriv1.Commit) verdict {
 		if n.index == 1 {

@@ -6,13 +6,14 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
 const (
-	archiveStatus unary[edriv1.ArchiveStatusRequest, edriv1.ArchiveStatus]         = edriv1connect.ArchiveStatusProcedure
-	archiveSet    unary[edriv1.SetArchiveRequest, edriv1.SetArchiveResponse]       = edriv1connect.ArchiveSetProcedure
-	archiveResume unary[edriv1.ResumeArchiveRequest, edriv1.ResumeArchiveResponse] = edriv1connect.ArchiveResumeProcedure
+	archiveStatus nodes.Unary[edriv1.ArchiveStatusRequest, edriv1.ArchiveStatus]         = edriv1connect.ArchiveStatusProcedure
+	archiveSet    nodes.Unary[edriv1.SetArchiveRequest, edriv1.SetArchiveResponse]       = edriv1connect.ArchiveSetProcedure
+	archiveResume nodes.Unary[edriv1.ResumeArchiveRequest, edriv1.ResumeArchiveResponse] = edriv1connect.ArchiveResumeProcedure
 )
 
 // Archive shows and controls the cluster's continuous backup. The backup's location can be set only in the nodes'
@@ -75,7 +76,7 @@ func (c *Client) Archive() Archive { return Archive{c} }
 // Status asks the leader for its report on the archive. If brief is true, the leader does not list the archive's
 // newest files, and the report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
 func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
-	m, err := askIfKnown(ctx, a.c.ask, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
+	m, err := askIfKnown(ctx, a.c.cluster.Ask, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
 	if err != nil {
 		return ArchiveStatus{}, err
 	}
@@ -97,20 +98,20 @@ func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) 
 // SetKeep sets how far back a restore can go: from a second to 100 years. The leader deletes older objects permanently.
 // A shorter time takes effect after a day, so a second call can undo it. It is safe to repeat.
 func (a Archive) SetKeep(ctx context.Context, keep time.Duration) error {
-	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep)})
+	_, err := nodes.Invoke(ctx, a.c.cluster.Repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep)})
 	return err
 }
 
 // SetKeepNow sets how far back a restore can go, like SetKeep, but a shorter time takes effect at once and cannot be
 // undone.
 func (a Archive) SetKeepNow(ctx context.Context, keep time.Duration) error {
-	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep), Now: true})
+	_, err := nodes.Invoke(ctx, a.c.cluster.Repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep), Now: true})
 	return err
 }
 
 // Resume lets a restored cluster take the archive over. If the original cluster still runs, it stops
 // writing to the archive. It is safe to repeat.
 func (a Archive) Resume(ctx context.Context) error {
-	_, err := invoke(ctx, a.c.repeat, archiveResume, &edriv1.ResumeArchiveRequest{})
+	_, err := nodes.Invoke(ctx, a.c.cluster.Repeat, archiveResume, &edriv1.ResumeArchiveRequest{})
 	return err
 }

@@ -7,9 +7,10 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 )
 
-const adminBackup download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1connect.AdminBackupProcedure
+const adminBackup nodes.Download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1connect.AdminBackupProcedure
 
 // BackupOptions say how a backup is made.
 type BackupOptions struct {
@@ -44,7 +45,7 @@ func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.W
 		request.Since = append(request.Since, earlier)
 	}
 	var failed error // the writer's error, which a retry at another node cannot fix
-	err := c.askFrom(ctx, c.servers.inOrder, func(ctx context.Context, n *server) error {
+	err := c.cluster.AskFrom(ctx, c.cluster.Servers.InOrder, func(ctx context.Context, n *nodes.Server) error {
 		w, err := begin()
 		if err != nil {
 			failed = err
@@ -59,10 +60,10 @@ func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.W
 	return err
 }
 
-func (c *Client) backupFrom(ctx context.Context, n *server, request *edriv1.BackupRequest, w io.Writer) (failed, err error) {
+func (c *Client) backupFrom(ctx context.Context, n *nodes.Server, request *edriv1.BackupRequest, w io.Writer) (failed, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := adminBackup.open(ctx, n, request)
+	stream, err := adminBackup.Open(ctx, n, request)
 	if err != nil {
 		return nil, err
 	}

@@ -7,13 +7,15 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
 const (
-	keysGetBucket   unary[edriv1.GetBucketRequest, edriv1.Bucket]                = edriv1connect.KeysGetBucketProcedure
-	keysListBuckets unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse] = edriv1connect.KeysListBucketsProcedure
+	keysGetBucket   nodes.Unary[edriv1.GetBucketRequest, edriv1.Bucket]                = edriv1connect.KeysGetBucketProcedure
+	keysListBuckets nodes.Unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse] = edriv1connect.KeysListBucketsProcedure
 )
 
 // BucketConfig holds the limits of a bucket. The zero value is the default.
@@ -64,7 +66,7 @@ func (c *Client) changeBucket(ctx context.Context, name string, config BucketCon
 	}
 	if ensure || number == ops.UpdateBucket {
 		request := &edriv1.GetBucketRequest{Name: name, Consistency: Linearizable.wire()}
-		was, err := invoke(ctx, c.askBeforeReplacing, keysGetBucket, request)
+		was, err := nodes.Invoke(ctx, c.askBeforeReplacing, keysGetBucket, request)
 		if err != nil {
 			return BucketInfo{}, err
 		}
@@ -77,7 +79,7 @@ func (c *Client) changeBucket(ctx context.Context, name string, config BucketCon
 		return BucketInfo{}, err
 	}
 	info, err := c.BucketInfo(ctx, name, KeyReadOptions{MinPosition: result.Position})
-	return info, tookEffect(err)
+	return info, rpcerr.TookEffect(err)
 }
 
 func (b BucketConfig) message() (*edriv1.BucketConfig, error) {
@@ -103,7 +105,7 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) error {
 // BucketInfo returns the state of a bucket, or not_found.
 func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) (info BucketInfo, err error) {
 	request := &edriv1.GetBucketRequest{Name: name}
-	response, err := invoke(ctx, c.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition), keysGetBucket, request)
+	response, err := nodes.Invoke(ctx, c.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition), keysGetBucket, request)
 	if err != nil {
 		return BucketInfo{}, err
 	}
@@ -121,7 +123,7 @@ func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyRe
 	return func(yield func(BucketInfo, error) bool) {
 		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after}
 		for more := true; more; {
-			page, err := invoke(ctx, c.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition), keysListBuckets, request)
+			page, err := nodes.Invoke(ctx, c.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition), keysListBuckets, request)
 			if err != nil {
 				yield(BucketInfo{}, err)
 				return

@@ -3,58 +3,34 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
-	"io"
 	"log/slog"
-	"net/http"
 	"os"
-	"sync"
-	"sync/atomic"
-	"time"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/tunnelstream"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
-const (
-	eventsCommit       unary[commitFrame, commitResultFrame] = edriv1connect.EventsCommitProcedure
-	eventsCommitStream twoWay[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
+var (
+	_ managers.Cluster     = (*Client)(nil)
+	_ managers.EpochReader = (*Client)(nil)
 )
 
 // Client talks to one cluster. Call Close when you no longer need it.
 type Client struct {
-	cfg      Config
-	ownHTTP  bool // the client created its own HTTP client, because Config had none
-	callers  callers
-	declared defaults.Version // Config.Defaults
-	hasLevel atomic.Bool      // checkLevel has succeeded
-	// checking is true if the program only replays workflow histories and connects to no cluster. See noCluster.
-	checking bool
-	servers  *servers
-	urgent   warnings.Reporter // logs warnings about wrong results, even if Config.Logger is nil
-	advice   warnings.Reporter // logs only to Config.Logger
-	epochs   epochs
-	writes   ownWrites
-	pool     pool
-	reads    keyReads
-	tunnels  tunnelLine
-	sent     sentRequests
-
-	ctx     context.Context // the client's own lifetime
-	cancel  context.CancelCauseFunc
-	running sync.WaitGroup // the background goroutines, which send commits, read keys and discover nodes
-
-	// These intervals control how quickly the client notices a failed node or a new leader. They are fields so that
-	// tests can change them. Their defaults are the constants watchInterval, firstPatience and leastPatience.
-	watchEvery, silenceAfter, monitorPatience time.Duration
-
-	mu       sync.Mutex
-	closed   bool
-	learning bool // the goroutine that discovers nodes (keepLearning) has been started
+	cfg     Config
+	cluster nodes.Cluster
+	urgent  warnings.Reporter // logs warnings about wrong results, even if Config.Logger is nil
+	advice  warnings.Reporter // logs only to Config.Logger
+	pool    pool
+	reads   keyReads
+	tunnels tunnelstream.Stream
+	sent    sentRequests
 }
 
 // New returns a client. It connects when it is first used.
@@ -68,19 +44,23 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	checking := os.Getenv(workflows.CheckEnv) != ""
-	callers := newCallers(cfg)
-	if checking {
-		callers.network, callers.sockets = &http.Client{Transport: noCluster{}}, nil
-	}
-	c := &Client{cfg: cfg, declared: declared, ownHTTP: ownHTTP, callers: callers, checking: checking, servers: newServers(cfg, callers), watchEvery: watchInterval, silenceAfter: firstPatience, monitorPatience: leastPatience}
-	c.ctx, c.cancel = context.WithCancelCause(context.Background())
+	c := &Client{cfg: cfg}
+	c.cluster.Init(nodes.Config{
+		Addresses:     cfg.addresses(),
+		HTTPClient:    cfg.HTTPClient,
+		OwnHTTP:       ownHTTP,
+		Checking:      os.Getenv(workflows.CheckEnv) != "",
+		Defaults:      declared,
+		GiveUpAfter:   cfg.GiveUpAfter,
+		Logger:        cfg.Logger,
+		RestoreLogger: urgent,
+	})
 	c.urgent = warnings.Reporter{Logger: urgent, Silence: cfg.Silence}
 	c.advice = warnings.Reporter{Logger: cfg.Logger, Silence: cfg.Silence}
-	c.epochs.logger = urgent
 	warnings.SilenceInProcess(cfg.Silence)
-	c.pool.client, c.servers.client = c, c
-	c.reads.client, c.reads.wake, c.reads.first = c, make(chan struct{}, 1), &c.silenceAfter
+	c.pool.cluster = &c.cluster
+	c.reads = keyReads{cluster: &c.cluster, wake: make(chan struct{}, 1), Patience: c.cluster.NewPatience()}
+	c.tunnels = tunnelstream.Stream{Cluster: &c.cluster, Commit: c.commitTunnel}
 	return c, nil
 }
 
@@ -88,29 +68,8 @@ func New(cfg Config) (*Client, error) {
 // outcome_unknown. Closing twice is fine.
 func (c *Client) Close() error {
 	c.pool.close()
-	c.mu.Lock()
-	c.closed = true
-	c.mu.Unlock()
-	c.cancel(ErrClosed)
-	c.running.Wait()
-	c.callers.closeIdle()
+	c.cluster.Close()
 	return nil
-}
-
-// start launches the goroutine that sends the commits of one queue. The goroutine runs until the client is closed.
-func (c *Client) start(l *lane) {
-	c.running.Go(l.run)
-}
-
-// launch runs f in a goroutine that Close waits for. If the client is already closed, it only returns false.
-func (c *Client) launch(f func()) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return false
-	}
-	c.running.Go(f)
-	return true
 }
 
 // Append adds one event to a stream. If stream is "", it uses the event's subject, or its source if
@@ -134,14 +93,14 @@ func (c *Client) Append(ctx context.Context, stream string, expected event.Expec
 // With the defaults of 0.7, a duplicate event fails a commit that has other changes than appends, so that a repeated
 // commit does not apply them again. The violation has the code exists, and the position of the first event.
 func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
-	encoded, err := joinOps(c.completeOps(ctx, ops, false))
+	encoded, err := joinOps(completeOps(ctx, &c.cluster, ops, false))
 	if err != nil {
 		return Result{}, err
 	}
-	if c.checking {
+	if c.cluster.Checking {
 		return Result{Results: make([]OpResult, len(ops))}, nil
 	}
-	if err := c.checkLevel(ctx); err != nil {
+	if err := c.cluster.CheckLevel(ctx); err != nil {
 		return Result{}, err
 	}
 	var result Result
@@ -156,20 +115,4 @@ func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
 	}
 	c.warnOfStarts(result.Results)
 	return result, err
-}
-
-// until returns a child of ctx that is also cancelled when the client closes. The caller must call the returned
-// function to release the context.
-func (c *Client) until(ctx context.Context) (_ context.Context, end func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(c.ctx, func() { cancel(context.Cause(c.ctx)) })
-	return ctx, func() { stop(); cancel(nil) }
-}
-
-// streamEnd returns the error for a stream that should have stayed open.
-func streamEnd(err error) *event.Error {
-	if errors.Is(err, io.EOF) {
-		return event.Errorf(event.CodeUnavailable, "server closed the stream")
-	}
-	return fromRPC(err)
 }

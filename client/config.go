@@ -8,19 +8,16 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/netip"
-	"net/url"
-	"slices"
+	"os"
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 )
 
 // DefaultServer is where a node listens by default.
-const DefaultServer = "http://127.0.0.1:" + defaultPort
-
-const defaultPort = "7420"
+const DefaultServer = "http://127.0.0.1:" + transport.DefaultPort
 
 // Config says how to reach a cluster. The zero Config connects to a node on this machine.
 type Config struct {
@@ -88,21 +85,21 @@ func (cfg Config) normalised() (Config, error) {
 	}
 	servers := make([]string, 0, len(cfg.Servers))
 	for _, s := range cfg.Servers {
-		base, err := cfg.normaliseServer(s)
+		base, err := cfg.addresses().Normalise(s)
 		if err != nil {
 			return cfg, err
 		}
-		if cfg.Token != nil && !isConfidential(base) {
+		if cfg.Token != nil && !transport.IsConfidential(base) {
 			return cfg, fmt.Errorf("check server %q: a token is not sent in plain text over the network; write https://", s)
 		}
 		servers = append(servers, base)
 	}
 	cfg.Servers = servers
 	if cfg.HTTPClient == nil {
-		cfg.HTTPClient = newHTTPClient(cfg.TLS)
+		cfg.HTTPClient = transport.NewHTTPClient(cfg.TLS)
 	}
 	if cfg.Token != nil {
-		cfg.HTTPClient = withToken(cfg.HTTPClient, cfg.Token)
+		cfg.HTTPClient = transport.WithToken(cfg.HTTPClient, cfg.Token)
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -118,60 +115,33 @@ func (cfg Config) normalised() (Config, error) {
 	return cfg, nil
 }
 
-// memberURL converts the URL that a node advertises to the URL that this client must call. The result has the same
-// normalised form as Config.Servers.
-func (cfg Config) memberURL(named string) (string, error) {
-	base, err := cfg.normaliseServer(named)
-	if err != nil || slices.Contains(cfg.Servers, base) {
-		return base, err
-	}
-	if strings.HasPrefix(base, socketScheme) || cfg.TLS == nil && cfg.Token == nil && slices.ContainsFunc(cfg.Servers, isSocket) {
-		return "", fmt.Errorf("cannot call %s: this client has a socket, and no credentials for the network; give it a certificate or a token", base)
-	}
-	if rest, plain := strings.CutPrefix(base, "http://"); plain && (cfg.TLS != nil || cfg.Token != nil && !isConfidential(base)) {
-		return "https://" + rest, nil
-	}
-	return base, nil
+func (cfg Config) addresses() transport.Addresses {
+	return transport.Addresses{Servers: cfg.Servers, TLS: cfg.TLS != nil, Token: cfg.Token != nil}
 }
 
-// socketScheme is the prefix of a Unix socket's address.
-const socketScheme = "unix:"
-
-func isSocket(server string) bool { return strings.HasPrefix(server, socketScheme) }
-
-func (cfg Config) normaliseServer(s string) (string, error) {
-	raw := strings.TrimSpace(s)
-	if path, ok := strings.CutPrefix(raw, socketScheme); ok {
-		path = strings.TrimPrefix(path, "//") // as in URLs: unix:///var/lib/edri/admin.sock
-		if path == "" {
-			return "", fmt.Errorf("check server %q: the socket's path is missing; write unix:/PATH/admin.sock", s)
-		}
-		return socketScheme + path, nil
+// FromEnv returns the Config that the environment describes, as it does for the command edri:
+//
+//	EDRI_URL         Servers, with commas between them
+//	EDRI_TLS         the folder of certificates; see TLSFolder
+//	EDRI_TOKEN_FILE  the file of the token; see TokenFile
+//	EDRI_TOKEN       the token itself, which overrides EDRI_TOKEN_FILE
+//
+// If none is set, it returns the zero Config. [New] returns the error of a folder or file that
+// cannot be read, so that a program needs one line:
+//
+//	c, err := client.New(client.FromEnv())
+func FromEnv() Config {
+	var cfg Config
+	if servers := os.Getenv("EDRI_URL"); servers != "" {
+		cfg.Servers = strings.Split(servers, ",")
 	}
-	short := !strings.Contains(raw, "://")
-	if address, err := netip.ParseAddr(raw); err == nil && address.Is6() {
-		raw = "[" + raw + "]"
+	if dir := os.Getenv("EDRI_TLS"); dir != "" {
+		cfg.TLS, cfg.err = TLSFolder(dir)
 	}
-	if short {
-		raw = "http://" + raw
+	if token := os.Getenv("EDRI_TOKEN"); token != "" {
+		cfg.Token = func(context.Context) (string, error) { return token, nil }
+	} else if path := os.Getenv("EDRI_TOKEN_FILE"); path != "" && cfg.err == nil {
+		cfg.Token, cfg.err = TokenFile(path)
 	}
-	u, err := url.Parse(raw)
-	if err != nil {
-		return "", fmt.Errorf("check server %q: %w", s, err)
-	}
-	if short && u.Hostname() != "" && u.Port() == "" {
-		u.Host = strings.TrimSuffix(u.Host, ":") + ":" + defaultPort
-	}
-	if short && (cfg.TLS != nil || cfg.Token != nil && !isLoopback(u.Hostname())) {
-		u.Scheme = "https"
-	}
-	switch {
-	case u.Scheme != "http" && u.Scheme != "https":
-		return "", fmt.Errorf("check server %q: scheme %q is neither http, https nor unix", s, u.Scheme)
-	case u.Host == "":
-		return "", fmt.Errorf("check server %q: no host; write a URL such as http://127.0.0.1:7420", s)
-	case u.RawQuery != "" || u.Fragment != "" || u.User != nil:
-		return "", fmt.Errorf("check server %q: the URL has more than scheme, host and path; remove the rest", s)
-	}
-	return u.Scheme + "://" + u.Host + strings.TrimRight(u.Path, "/"), nil
+	return cfg
 }

@@ -1,39 +1,14 @@
 package client
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"sync"
-	"time"
 
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/consumer"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/managers"
-)
-
-var (
-	_ managers.Cluster     = (*Client)(nil)
-	_ managers.EpochReader = (*Client)(nil)
-)
-
-// These defaults apply to unset fields of a managers.Consumer.
-const (
-	defaultHandleTimeout = 30 * time.Second
-	defaultGrace         = 5 * time.Second
-)
-
-// settleTimeout is how long Consume waits at shutdown for the cluster to confirm the last handler results, such as
-// acknowledgements. It leaves time for a change of leader.
-const settleTimeout = 10 * time.Second
-
-// maxConcurrency is the highest Concurrency of a Consumer.
-const maxConcurrency = 100_000
-
-// errTimeout and errEnding are the causes with which a handler's context is canceled.
-var (
-	errTimeout = errors.New("the time for the delivery is over")
-	errEnding  = errors.New("the member leaves")
 )
 
 // Consume joins a subscription as a member and handles deliveries until ctx ends; see managers.Cluster. It also returns
@@ -45,149 +20,72 @@ var (
 // The callback k.Refused may be called from several goroutines, and the member receives nothing while that callback
 // runs.
 func (c *Client) Consume(ctx context.Context, subscription string, k managers.Consumer) error {
-	if err := event.CheckName("subscription", subscription); err != nil {
-		return err
-	}
-	if err := c.checkLevel(ctx); err != nil {
-		return err
-	}
-	k, err := normaliseConsumer(k)
-	if err != nil {
-		return err
-	}
-	for {
-		if c.ctx.Err() != nil {
-			return withCause(event.Errorf(event.CodeUnavailable, "consumer not started"), ErrClosed)
-		}
-		m, err := c.consume(ctx, subscription, k)
-		switch {
-		case !m.moved:
-			return err
-		case ctx.Err() != nil:
-			return nil
-		case !k.Epoch.IsZero():
-			return err
-		}
-	}
+	return consumer.Run(ctx, &c.cluster, &c.tunnels, subscription, k)
 }
 
-// consume runs one member until ctx ends or the cluster's epoch changes. The member must drop its deliveries when the
-// epoch changes. A restored cluster may have a different event at the same position, and would accept an old
-// delivery's token as an acknowledgement of that event.
-func (c *Client) consume(ctx context.Context, subscription string, k managers.Consumer) (*member, error) {
-	// The member's streams outlive ctx, because the member must still report its handlers' results to the cluster.
-	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	release := context.AfterFunc(c.ctx, func() { stop(ErrClosed) })
-	defer release()
-	m := newMember(c, ctx, life, subscription, k)
-	var helpers sync.WaitGroup
-	helpers.Go(func() { m.shutDownOnCancel(stop) })
-	handling, handled := context.WithCancel(context.WithoutCancel(ctx))
-	var stalled error
-	if c.defaults(ctx) >= defaults.V07 {
-		helpers.Go(func() { stalled = m.watchHangs(handling) })
-	}
-	err := m.run()
-	m.end()
-	m.stopHandles(err)
-	m.handles.Wait()
-	handled()
-	stop(nil)
-	helpers.Wait()
-	return m, cmp.Or(err, stalled)
-}
-
-func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {
-	if k.Handle == nil {
-		return k, event.Errorf(event.CodeInvalid, "Consumer.Handle is nil; set it to the function that handles deliveries")
-	}
-	k.Concurrency = cmp.Or(k.Concurrency, 1)
-	if k.Concurrency < 0 || k.Concurrency > maxConcurrency {
-		return k, event.Errorf(event.CodeInvalid, "concurrency %d must be between 1 and %d", k.Concurrency, maxConcurrency)
-	}
-	k.Timeout = cmp.Or(k.Timeout, defaultHandleTimeout)
-	k.Grace = cmp.Or(k.Grace, defaultGrace)
-	if k.Timeout < 0 || k.Grace < 0 {
-		return k, event.Errorf(event.CodeInvalid, "timeout %v and grace %v: must be positive", k.Timeout, k.Grace)
-	}
-	if k.Refused == nil {
-		k.Refused = func(managers.Delivery, error) {}
-	}
-	return k, nil
-}
-
-// run keeps the member connected until it has shut down, and opens a new stream after each failure.
-func (m *member) run() error {
-	pause := m.client.newBackoff(maxWriteWait)
-	var tried tries
-	for !m.left() {
-		progress, f := m.serve()
-		if m.left() {
-			break
+// Epoch implements managers.EpochReader. It asks the server that Consume and Work would ask.
+func (c *Client) Epoch(ctx context.Context) (epoch event.Epoch, err error) {
+	err = c.cluster.AskLeader(ctx, func(ctx context.Context, n *nodes.Server) error {
+		status, err := n.AskStatus(ctx)
+		if err == nil {
+			err = c.cluster.Servers.Adopt(n, status)
 		}
-		if m.life.Err() != nil {
-			return m.unsettledError()
-		}
-		if progress {
-			pause.succeeded()
-			tried = tries{}
-		}
-		m.client.cfg.Logger.Debug("delivery stream ended", "subscription", m.subscription, "error", f.err)
-		tried.failed(m.life, f)
-		err := tried.explain(f.err)
-		if m.moved || !retryable(err.Code) && !needsNewSession(err.Code) {
+		if err != nil {
 			return err
 		}
-		if !pause.pause(m.life, err) && m.life.Err() == nil {
-			return err
-		}
-	}
-	return nil
+		copy(epoch[:], status.Epoch)
+		return nil
+	})
+	return epoch, err
 }
 
-// unsettledError returns the error of Consume if the member stops before the cluster has confirmed its last handler
-// results.
+const subscriptionsWait nodes.Unary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled] = edriv1connect.SubscriptionsWaitProcedure
+
+// Handled says that a subscription has handled all events up to a position.
+type Handled struct {
+	Position event.Position
+	// Dead lists the positions of the subscription's dead letters up to Position, newest first, at most 100. A
+	// projection that the subscription builds lacks these events.
+	Dead []event.Position
+	// Held lists the events that are blocked by a dead letter with the same ordering key, newest first, at most 100.
+	Held []event.Position
+	// Lost lists the events that retention or a purge deleted before they were handled, newest first, at most 100. They
+	// are listed until somebody dismisses their loss.
+	Lost []event.Position
+}
+
+// WaitHandled waits until a subscription has handled all events up to a position. Each matching
+// event is then done, lost, a dead letter, or held back behind a dead letter. Use it to read your own
+// write from a projection that the subscription keeps. Position 0 means the end of the journal at
+// the time of the call.
 //
-// It returns nil if the caller asked Consume to stop. That is safe: the cluster has either committed those results, or
-// will deliver the events again.
-func (m *member) unsettledError() error {
-	if m.asked.Err() == nil || m.client.ctx.Err() != nil {
-		return withCause(event.Errorf(event.CodeUnavailable, "consumer stopped"), context.Cause(m.life))
+// WaitHandled also waits for the retries of an event. If the subscription is paused or has no
+// members, it may wait for ever, so give ctx a deadline. The error is not_found if the subscription
+// or the position does not exist.
+func (c *Client) WaitHandled(ctx context.Context, subscription string, position event.Position) (h Handled, err error) {
+	request := &edriv1.WaitSubscriptionRequest{Name: subscription, Position: uint64(position)}
+	stayed := c.cluster.Epochs.Stay("the position may belong to another event")
+	err = c.cluster.Await(ctx, c.cluster.Servers.TowardsLeader, func(ctx context.Context, n *nodes.Server) error {
+		response, err := subscriptionsWait.Call(ctx, n, request)
+		if err != nil {
+			return err
+		}
+		m := response
+		request.Position = m.Position // a retry would wait for the same position
+		h = Handled{Position: event.Position(m.Position)}
+		for _, p := range m.Dead {
+			h.Dead = append(h.Dead, event.Position(p))
+		}
+		for _, p := range m.Held {
+			h.Held = append(h.Held, event.Position(p))
+		}
+		for _, p := range m.Lost {
+			h.Lost = append(h.Lost, event.Position(p))
+		}
+		return nil
+	})
+	if moved := stayed(); moved != nil && position != 0 {
+		return Handled{}, moved
 	}
-	return nil
-}
-
-// shutDownOnCancel shuts the member down when the context of Consume ends. The member takes no new deliveries, waits
-// up to Grace for its handlers, and then waits up to settleTimeout for the cluster to confirm the handlers' results.
-func (m *member) shutDownOnCancel(stop context.CancelCauseFunc) {
-	select {
-	case <-m.asked.Done():
-	case <-m.life.Done():
-		return
-	}
-	m.end()
-	handled := make(chan struct{})
-	go func() {
-		defer close(handled)
-		m.handles.Wait()
-	}()
-	grace := time.NewTimer(m.consumer.Grace)
-	defer grace.Stop()
-	select {
-	case <-grace.C:
-		m.mu.Lock()
-		m.late = true
-		m.mu.Unlock()
-		m.stopHandles(withCause(event.Errorf(event.CodeUnavailable, "%v", errEnding), context.Cause(m.asked)))
-	case <-m.life.Done():
-	case <-handled:
-	}
-	<-handled
-	late := time.NewTimer(settleTimeout)
-	defer late.Stop()
-	select {
-	case <-late.C:
-		stop(errEnding)
-	case <-m.life.Done():
-	}
+	return h, err
 }

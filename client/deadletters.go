@@ -9,15 +9,16 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	subscriptionsListDead unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse] = edriv1connect.SubscriptionsListDeadProcedure
-	subscriptionsRedrive  unary[edriv1.Redrive, edriv1.Redriven]                 = edriv1connect.SubscriptionsRedriveProcedure
-	subscriptionsDismiss  unary[edriv1.Dismiss, edriv1.Dismissed]                = edriv1connect.SubscriptionsDismissProcedure
+	subscriptionsListDead nodes.Unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse] = edriv1connect.SubscriptionsListDeadProcedure
+	subscriptionsRedrive  nodes.Unary[edriv1.Redrive, edriv1.Redriven]                 = edriv1connect.SubscriptionsRedriveProcedure
+	subscriptionsDismiss  nodes.Unary[edriv1.Dismiss, edriv1.Dismissed]                = edriv1connect.SubscriptionsDismissProcedure
 )
 
 // DeadLetter is an event that a subscription has stopped trying to deliver.
@@ -49,7 +50,7 @@ func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, afte
 	return func(yield func(DeadLetter, error) bool) {
 		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after)}
 		for more := true; more; {
-			page, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), subscriptionsListDead, request)
+			page, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), subscriptionsListDead, request)
 			if err != nil {
 				yield(DeadLetter{}, err)
 				return
@@ -89,7 +90,7 @@ func newDeadLetter(m *edriv1.DeadLetter) (DeadLetter, error) {
 // The defaults of 0.7 refuse a call without positions, which otherwise acts like DismissAll. If the error is
 // outcome_unknown, the call may have taken effect.
 func (c *Client) Dismiss(ctx context.Context, subscription, reason string, positions ...event.Position) (count int, err error) {
-	if len(positions) == 0 && c.defaults(ctx) >= defaults.V07 {
+	if len(positions) == 0 && c.cluster.Defaults(ctx) >= defaults.V07 {
 		return 0, event.Errorf(event.CodeInvalid, "Dismiss got no positions; for all dead letters, call DismissAll")
 	}
 	return c.dismiss(ctx, subscription, reason, positions)
@@ -105,7 +106,7 @@ func (c *Client) dismiss(ctx context.Context, subscription, reason string, posit
 	for _, p := range positions {
 		request.Positions = append(request.Positions, uint64(p))
 	}
-	response, err := invoke(ctx, c.once, subscriptionsDismiss, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Once, subscriptionsDismiss, request)
 	return int(response.GetCount()), err
 }
 
@@ -115,7 +116,7 @@ func (c *Client) dismiss(ctx context.Context, subscription, reason string, posit
 // If the error is outcome_unknown, the call may have taken effect. The events are then waiting, handled, or dead
 // letters again.
 func (c *Client) Redrive(ctx context.Context, subscription string, positions ...event.Position) (count int, err error) {
-	if len(positions) == 0 && c.defaults(ctx) >= defaults.V07 {
+	if len(positions) == 0 && c.cluster.Defaults(ctx) >= defaults.V07 {
 		return 0, event.Errorf(event.CodeInvalid, "Redrive got no positions; for all dead letters, call RedriveAll")
 	}
 	return c.redrive(ctx, subscription, positions)
@@ -131,6 +132,6 @@ func (c *Client) redrive(ctx context.Context, subscription string, positions []e
 	for _, p := range positions {
 		request.Positions = append(request.Positions, uint64(p))
 	}
-	response, err := invoke(ctx, c.once, subscriptionsRedrive, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Once, subscriptionsRedrive, request)
 	return int(response.GetCount()), err
 }

@@ -54,7 +54,7 @@
 //
 // With the defaults of 0.7 ([Config.Defaults]), reads are linearizable unless they ask for [AllowStale]. A stale read
 // still waits up to a second for the client's own writes. After commits, it asks the node for their position. After
-// any other write, it first tries a linearizable read. See own_writes.go.
+// any other write, it first tries a linearizable read. See internal/nodes/own_writes.go.
 //
 // # How events are delivered
 //
@@ -63,7 +63,7 @@
 // sender puts all pending settlements, effects, credits and lease extensions into one frame. Its receiver starts a
 // goroutine for each delivery. The member keeps a settlement until its result arrives. If the stream breaks, the member
 // connects to another node, presents the tokens of its deliveries and resends the unanswered settlements. The error
-// already_acked then means that an earlier try succeeded. See member.go for the life of a delivery.
+// already_acked then means that an earlier try succeeded. See internal/consumer/member.go.
 //
 // # Silent streams
 //
@@ -75,7 +75,7 @@
 // # Lost hosts
 //
 // If a host fails, connections to it stay open. So while a request is open at a node, the client asks a second node to
-// report when the cluster loses contact with the first node; see monitor.go. All requests at the lost node then move to
+// report when the cluster loses contact with the first node. All requests at the lost node then move to
 // other nodes, as after a broken connection. If the client reaches no other node, it ends the connection after 4 s
 // without a byte.
 //
@@ -88,7 +88,7 @@
 //
 // Commits, deliveries and workers go to the leader. Other calls begin at the first configured server.
 // If that server is over 1 ms away, the client measures the configured servers in the background. It
-// then moves to the leader, or to a follower that is much nearer; see distance.go.
+// then moves to the leader, or to a follower that is much nearer; see internal/nodes/distance.go.
 //
 // # After a restore
 //
@@ -130,6 +130,23 @@
 // # Concurrency
 //
 // Client and Producer may be used from many goroutines, a Reader from one at a
-// time. Lock order: pool.mu, then lane.mu, then servers.mu; member.mu and monitor.mu are held
-// with no other, except that monitor.mu comes before Client.mu. No lock is taken while ownWrites.mu is held.
+// time. Lock order: pool.mu, then lane.mu, then the locks of package nodes.
+//
+// # Where the code is
+//
+// This folder has the calls, by subject. The packages in its folder internal cannot import it:
+//
+//	consumer      deliveries, handlers and settlements
+//	runstreams    a worker's session, and waits for runs
+//	tunnelstream  the stream that all tunnels share
+//	nodes         failover: the choice of a node, retries, lost hosts and silent streams
+//	revisions     expected revisions after a restore
+//	rpcerr        error codes, and which errors allow a retry
+//	transport     addresses, HTTP/2, TLS and tokens
+//	encode        the limits of a commit
+//	sending       the frame limit and the timer of streams
+//
+// The folder has over 40 files, because Go requires all methods of Client to be declared here. Two streams are here
+// too: commits (lane*.go) and batched reads of keys (keys_batch.go). They decode straight into [Result] and [KeyEntry].
+// In another package, each call would need a further copy or an indirect call.
 package client

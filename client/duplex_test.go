@@ -7,10 +7,10 @@ import (
 	"runtime/pprof"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
@@ -29,9 +29,10 @@ var streamUses = map[string]struct {
 		_, _ = c.reads.get(ctx, "b", "k")
 	}},
 	edriv1connect.RequestsCallStreamProcedure: {true, func(ctx context.Context, c *Client) {
-		calls := c.callsOf(c.servers.any())
-		calls.alone = fewCalls
-		_, _ = calls.call(ctx, &sendFrame{})
+		calls := c.cluster.CallsOf(c.cluster.Servers.Any())
+		for range nodes.FewCalls + 1 { // the last call opens the stream
+			go func() { _, _ = calls.Call(ctx, &nodes.SendFrame{}) }()
+		}
 	}},
 	edriv1connect.WorkflowsWaitManyProcedure: {true, func(ctx context.Context, c *Client) {
 		_, _ = c.RunWaiter().Wait(ctx, RunID{ID: "r"})
@@ -55,6 +56,9 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 			node, aborted := cluster.nodes[0], make(chan struct{}, 1)
 			node.stop()
 			node.heard = func(r *http.Request) {
+				if r.URL.Path == edriv1connect.RequestsCallProcedure {
+					<-r.Context().Done()
+				}
 				if r.URL.Path == procedure {
 					<-r.Context().Done()
 					select {
@@ -65,7 +69,7 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 			}
 			node.start("127.0.0.1:0")
 			c := cluster.client(t, Config{})
-			c.silenceAfter = 10 * time.Millisecond
+			c.cluster.SilenceAfter = 10 * time.Millisecond
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
 			go pprof.Do(ctx, pprof.Labels("test", t.Name()), func(ctx context.Context) { s.use(ctx, c) })
@@ -111,18 +115,4 @@ func runsAStream(t *testing.T) bool {
 		}
 	}
 	return false
-}
-
-func TestAStoppedAlarmCanBeSetAgain(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		a := newAlarm(func() {})
-		a.set(time.Hour)
-		a.stop()
-		a.set(time.Second)
-		time.Sleep(time.Minute)
-		if !a.rang() {
-			t.Error("the alarm did not ring")
-		}
-	})
 }

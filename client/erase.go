@@ -8,11 +8,12 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
-const clusterErase unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
+const clusterErase nodes.Unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
 
 // erasedPoll is how often WaitErased polls the cluster's status.
 const erasedPoll = 500 * time.Millisecond
@@ -20,7 +21,7 @@ const erasedPoll = 500 * time.Millisecond
 // Erase deletes purged events, and events that retention has removed, from the disks of all nodes. Each node does this
 // in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
-	response, err := invoke(ctx, c.repeat, clusterErase, &edriv1.EraseRequest{})
+	response, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterErase, &edriv1.EraseRequest{})
 	return event.Position(response.GetPosition()), err
 }
 
@@ -29,7 +30,7 @@ func (c *Client) Erase(ctx context.Context) (position event.Position, err error)
 // removed.
 func (c *Client) WaitErased(ctx context.Context, position event.Position, waiting func(servers []string)) error {
 	told := -1
-	stayed := c.epochs.stay("it may have the events again; purge and erase them again")
+	stayed := c.cluster.Epochs.Stay("it may have the events again; purge and erase them again")
 	for {
 		status, err := c.Status(ctx)
 		if err := cmp.Or(err, stayed()); err != nil {
@@ -49,7 +50,7 @@ func (c *Client) WaitErased(ctx context.Context, position event.Position, waitin
 			told = len(left)
 		}
 		if timing.Sleep(ctx, erasedPoll) != nil {
-			return ended(ctx, event.Errorf(event.CodeUnavailable, "%s: events are not erased yet", strings.Join(left, ", ")))
+			return nodes.Ended(ctx, event.Errorf(event.CodeUnavailable, "%s: events are not erased yet", strings.Join(left, ", ")))
 		}
 	}
 }

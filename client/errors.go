@@ -1,101 +1,73 @@
 package client
 
 import (
-	"errors"
+	"encoding/json"
 	"fmt"
+	"mime"
+	"strings"
 
-	"connectrpc.com/connect"
-
-	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 )
 
 // ErrClosed is wrapped by the error of a call on a closed client.
-var ErrClosed = errors.New("client is closed")
+var ErrClosed = rpcerr.ErrClosed
 
-// fromRPC converts a Connect error to an *event.Error. Any failure to receive a response becomes unavailable.
-func fromRPC(err error) *event.Error {
-	var own *event.Error
-	if errors.As(err, &own) {
-		return own
-	}
-	var rpc *connect.Error
-	if !errors.As(err, &rpc) {
-		return event.Errorf(event.CodeUnavailable, "%v", err)
-	}
-	if e, err := event.DecodeError(wire.ErrorDetail(err)); err == nil && e.Code != "" {
-		return e
-	}
-	if errors.Is(err, wire.ErrUnencodable) {
-		return event.Errorf(event.CodeInvalid, "a text is not UTF-8: %s", rpc.Message())
-	}
-	if oversized(err) {
-		return event.Errorf(event.CodeTooLarge, "the answer cannot be read: %s; ask for less", rpc.Message())
-	}
-	if !connect.IsWireError(err) {
-		if refused := refusalOfTLS(err); refused != nil {
-			return event.Errorf(event.CodeUnavailable, "%v", refused)
+// LastTry explains the error of a call whose context ended. It returns the last error from a
+// server, or the reason why no server was reached. It returns nil if the call was still waiting for
+// a server's answer, or if err is another kind of error.
+func LastTry(err error) *event.Error { return nodes.LastTry(err) }
+
+// problemType is the media type of an error response in the "problem details" format of RFC 9457.
+const problemType = "application/problem+json"
+
+// Problem is a response that says why a request was not done, as RFC 9457 describes it.
+type Problem struct {
+	// Type is a URI reference of the kind of problem; empty means about:blank.
+	Type     string `json:"type,omitempty"`
+	Title    string `json:"title,omitempty"`
+	Status   int    `json:"status,omitempty"` // HTTP status; 0 means not given
+	Detail   string `json:"detail,omitempty"`
+	Instance string `json:"instance,omitempty"`
+	// Response is the complete response event, including data that the other fields do not cover.
+	Response event.Recorded `json:"-"`
+}
+
+// Error returns the problem's title, detail and status.
+func (p *Problem) Error() string {
+	var b strings.Builder
+	b.WriteString("the request was answered with a problem")
+	for _, s := range []string{p.Title, p.Detail} {
+		if s != "" {
+			b.WriteString(": " + s)
 		}
-		if rpc.Code() == connect.CodeUnimplemented { // another node may know the call
-			return event.Errorf(event.CodeUnavailable, "%s; check the address, and upgrade the node if it runs an older version", rpc.Message())
+	}
+	if p.Status != 0 {
+		fmt.Fprintf(&b, " (status %d)", p.Status)
+	}
+	return b.String()
+}
+
+// AsProblem returns a *Problem if the response is an error in the "problem details" format, and nil otherwise. It
+// ignores JSON fields of the wrong type, as RFC 9457 requires.
+func AsProblem(r *event.Recorded) error {
+	mediaType, _, err := mime.ParseMediaType(r.DataContentType)
+	if err != nil || mediaType != problemType {
+		return nil
+	}
+	p := &Problem{Response: *r}
+	var members map[string]json.RawMessage
+	if json.Unmarshal(r.Data, &members) != nil {
+		p.Detail = "the problem is not JSON"
+		return p
+	}
+	for name, member := range map[string]any{
+		"type": &p.Type, "title": &p.Title, "status": &p.Status, "detail": &p.Detail, "instance": &p.Instance,
+	} {
+		if raw, ok := members[name]; ok {
+			_ = json.Unmarshal(raw, member) // a member of the wrong type stays empty
 		}
-		return event.Errorf(event.CodeUnavailable, "%s", rpc.Message()) // omit the Connect error code
 	}
-	if rpc.Code() == connect.CodeUnimplemented {
-		return event.Errorf(fromStatus(rpc.Code()), "the server does not know this call; upgrade it if it runs an older version: %s", rpc.Message())
-	}
-	return event.Errorf(fromStatus(rpc.Code()), "%s", rpc.Message())
-}
-
-// answered reports whether the error is a node's own answer. A proxy may answer in the
-// node's place, even after the node has executed the call. Such an answer does not count.
-func answered(err error) bool {
-	var own *event.Error
-	return errors.As(err, &own) || wire.ErrorDetail(err) != nil
-}
-
-// fromStatus maps a Connect code to an edri code. It is used for errors without edri's details, which come from the
-// server's Connect library or from a proxy.
-func fromStatus(code connect.Code) event.Code {
-	switch code {
-	case connect.CodeInvalidArgument, connect.CodeOutOfRange:
-		return event.CodeInvalid
-	case connect.CodeResourceExhausted:
-		return event.CodeTooLarge
-	case connect.CodeUnauthenticated:
-		return event.CodeUnauthenticated
-	case connect.CodePermissionDenied:
-		return event.CodeDenied
-	case connect.CodeUnimplemented, connect.CodeNotFound:
-		// The server is not an edri node, or runs another version of edri.
-		return event.CodeInternal
-	default:
-		return event.CodeUnavailable
-	}
-}
-
-// retryable reports whether a call that failed with this code, and had no effect, may succeed later or at another node.
-func retryable(code event.Code) bool {
-	switch code {
-	case event.CodeNotLeader, event.CodeUnavailable, event.CodeOverloaded, event.CodeDeadlineExceeded:
-		return true
-	}
-	return false
-}
-
-// decodeError decodes the error in a result. If decoding fails, it returns an error with the code internal.
-func decodeError(b []byte) *event.Error {
-	e, err := event.DecodeError(b)
-	if err != nil {
-		return event.Errorf(event.CodeInternal, "decode the server's error: %v", err)
-	}
-	return e
-}
-
-// withCause wraps both errors, so that errors.As finds e and errors.Is finds cause.
-func withCause(e *event.Error, cause error) error {
-	if cause == nil {
-		return e
-	}
-	return fmt.Errorf("%w: %w", e, cause)
+	return p
 }

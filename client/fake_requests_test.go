@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
@@ -26,7 +27,7 @@ type fakeRequest struct {
 
 func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOption) {
 	mux.Handle(edriv1connect.RequestsSendProcedure, connect.NewUnaryHandler(edriv1connect.RequestsSendProcedure,
-		func(ctx context.Context, r *connect.Request[sendFrame]) (*connect.Response[edriv1.RequestSent], error) {
+		func(ctx context.Context, r *connect.Request[nodes.SendFrame]) (*connect.Response[edriv1.RequestSent], error) {
 			request, err := n.request(ctx, r.Msg)
 			if err != nil {
 				return nil, err
@@ -34,7 +35,7 @@ func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOpti
 			return connect.NewResponse(&edriv1.RequestSent{Position: request.outcome.Position}), nil
 		}, options))
 	mux.Handle(edriv1connect.RequestsCallProcedure, connect.NewUnaryHandler(edriv1connect.RequestsCallProcedure,
-		func(ctx context.Context, r *connect.Request[sendFrame]) (*connect.Response[outcomeFrame], error) {
+		func(ctx context.Context, r *connect.Request[nodes.SendFrame]) (*connect.Response[nodes.OutcomeFrame], error) {
 			request, err := n.request(ctx, r.Msg)
 			if err != nil {
 				return nil, err
@@ -42,7 +43,7 @@ func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOpti
 			return n.cluster.await(ctx, request, true)
 		}, options))
 	mux.Handle(edriv1connect.RequestsAttachProcedure, connect.NewUnaryHandler(edriv1connect.RequestsAttachProcedure,
-		func(ctx context.Context, r *connect.Request[edriv1.AttachRequest]) (*connect.Response[outcomeFrame], error) {
+		func(ctx context.Context, r *connect.Request[edriv1.AttachRequest]) (*connect.Response[nodes.OutcomeFrame], error) {
 			n.cluster.mu.Lock()
 			var request *fakeRequest
 			for _, q := range n.cluster.router.requests {
@@ -59,7 +60,7 @@ func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOpti
 }
 
 // request records a request, or finds the one with its source and id.
-func (n *fakeNode) request(ctx context.Context, frame *sendFrame) (*fakeRequest, error) {
+func (n *fakeNode) request(ctx context.Context, frame *nodes.SendFrame) (*fakeRequest, error) {
 	m, err := frame.Message()
 	if err != nil {
 		return nil, err
@@ -127,7 +128,7 @@ func (q *fakeRequest) end(state edriv1.RequestOutcome_State) {
 	close(q.changed)
 }
 
-func (c *fakeCluster) await(ctx context.Context, q *fakeRequest, wait bool) (*connect.Response[outcomeFrame], error) {
+func (c *fakeCluster) await(ctx context.Context, q *fakeRequest, wait bool) (*connect.Response[nodes.OutcomeFrame], error) {
 	c.mu.Lock()
 	changed, state := q.changed, q.outcome.State
 	c.mu.Unlock()
@@ -141,7 +142,7 @@ func (c *fakeCluster) await(ctx context.Context, q *fakeRequest, wait bool) (*co
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b, err := proto.Marshal(q.outcome)
-	return connect.NewResponse(&outcomeFrame{Bytes: b}), err
+	return connect.NewResponse(&nodes.OutcomeFrame{Bytes: b}), err
 }
 
 // change is a call that changes a subscription, as a fake node executes it.

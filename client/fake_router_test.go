@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
@@ -103,7 +104,7 @@ func (c *fakeCluster) subscribe(name string, n int) *fakeSubscription {
 	return s
 }
 
-func (n *fakeNode) deliver(ctx context.Context, s *connect.BidiStream[memberFrame, deliveriesFrame]) error {
+func (n *fakeNode) deliver(ctx context.Context, s *connect.BidiStream[wire.Frame[edriv1.DeliverRequest], wire.Frame[edriv1.DeliverResponse]]) error {
 	c := n.cluster
 	m := &fakeMember{wake: make(chan struct{}, 1)}
 	frame, err := s.Receive()
@@ -136,7 +137,7 @@ func (n *fakeNode) deliver(ctx context.Context, s *connect.BidiStream[memberFram
 			return err
 		}
 		if len(out) > 0 {
-			if err := s.Send(&deliveriesFrame{Bytes: out}); err != nil {
+			if err := s.Send(&wire.Frame[edriv1.DeliverResponse]{Bytes: out}); err != nil {
 				cancel(err)
 			}
 		}
@@ -202,7 +203,7 @@ func (s *fakeSubscription) signalAll() {
 	}
 }
 
-func (n *fakeNode) receive(ctx context.Context, stream *connect.BidiStream[memberFrame, deliveriesFrame], sub *fakeSubscription, m *fakeMember) error {
+func (n *fakeNode) receive(ctx context.Context, stream *connect.BidiStream[wire.Frame[edriv1.DeliverRequest], wire.Frame[edriv1.DeliverResponse]], sub *fakeSubscription, m *fakeMember) error {
 	for {
 		frame, err := stream.Receive()
 		if err != nil {

@@ -11,14 +11,17 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Messages with file data are passed as raw bytes (anyFrame), which saves a copy and an allocation.
 const (
-	filesOffer unary[anyFrame, edriv1.OfferFilesResponse] = edriv1connect.FilesOfferProcedure
-	filesRead  unary[edriv1.ReadFileRequest, anyFrame]    = edriv1connect.FilesReadProcedure
+	filesOffer nodes.Unary[nodes.AnyFrame, edriv1.OfferFilesResponse] = edriv1connect.FilesOfferProcedure
+	filesRead  nodes.Unary[edriv1.ReadFileRequest, nodes.AnyFrame]    = edriv1connect.FilesReadProcedure
 )
 
 const (
@@ -48,7 +51,7 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 	var offer func(first bool)
 	offer = func(first bool) {
 		var buffer []byte
-		var encoded anyFrame
+		var encoded nodes.AnyFrame
 		request := &edriv1.OfferFilesRequest{Stream: stream, Key: key}
 		for offering.Err() == nil {
 			var wanted *edriv1.OfferFilesResponse
@@ -108,26 +111,26 @@ type fileTransfer struct {
 }
 
 // callForFile makes a call of the service Files. It returns an empty response if the cluster is unavailable.
-func callForFile[Req, Res any](ctx context.Context, l *fileTransfer, p unary[Req, Res], request *Req) (response *Res, _ error) {
+func callForFile[Req, Res any](ctx context.Context, l *fileTransfer, p nodes.Unary[Req, Res], request *Req) (response *Res, _ error) {
 	c := l.client
-	err := c.askLeader(ctx, func(ctx context.Context, n *server) (err error) {
+	err := c.cluster.AskLeader(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
 		defer cancel()
 		if !l.slow.Load() {
-			ctx = inBulk(ctx)
+			ctx = transport.InBulk(ctx)
 		}
-		if response, err = p.call(ctx, n, request); err != nil && wasSilent(err) {
+		if response, err = p.Call(ctx, n, request); err != nil && transport.WasSilent(err) {
 			l.slow.Store(true)
 		}
 		return err
 	})
-	if err == nil || !retryable(event.CodeOf(err)) || c.ctx.Err() != nil {
+	if err == nil || !rpcerr.Retryable(event.CodeOf(err)) || c.cluster.Life.Err() != nil {
 		return response, err
 	}
 	select {
 	case <-ctx.Done():
 		return nil, err
-	case <-time.After(maxReadWait):
+	case <-time.After(nodes.MaxReadWait):
 		return new(Res), nil
 	}
 }

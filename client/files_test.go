@@ -11,6 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client/internal/transport"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // slowHolder answers the reads of a file as a node does whose holder cannot deliver a large piece in time.
@@ -39,12 +41,28 @@ func (h slowHolder) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestAFileArrivesOverANetworkThatIsTooSlowForLargePieces(t *testing.T) {
 	t.Parallel()
-	holder := slowHolder{make([]byte, 2*pieceBytes+7), newHTTPClient(nil).Transport}
+	holder := slowHolder{make([]byte, 2*pieceBytes+7), transport.NewHTTPClient(nil).Transport}
 	_, _ = rand.NewChaCha8([32]byte{}).Read(holder.content)
 	c := newFakeCluster(t, 1).client(t, Config{HTTPClient: &http.Client{Transport: holder}})
 	file := c.OpenFile(t.Context(), "sub", "key", "", int64(len(holder.content)))
 	defer file.Close()
 	if got, err := io.ReadAll(file); err != nil || !bytes.Equal(got, holder.content) {
 		t.Errorf("got %d bytes, %v; want the file's %d", len(got), err, len(holder.content))
+	}
+}
+
+func TestEachReadOfAFileReportsProgress(t *testing.T) {
+	t.Parallel()
+	const size = 100
+	reported := false
+	ctx := foreign.WithProgress(t.Context(), func() { reported = true })
+	file := new(Client).OpenFile(ctx, "sub", "key", "", size).(*fileReader)
+	defer file.Close()
+	file.data = make([]byte, size) // the piece has arrived
+	for n := range size {
+		reported = false
+		if _, err := file.Read(make([]byte, 1)); err != nil || !reported {
+			t.Fatalf("read %d: got %v, or no progress", n, err)
+		}
 	}
 }

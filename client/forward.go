@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
@@ -76,9 +77,9 @@ func (f forwarding) Forward(ctx context.Context, r *forward.Request) (event.Reco
 		}
 	}
 	var outcome Outcome
-	err = c.repeatAt(ctx, c.servers.towardsLeader, lasting, func(ctx context.Context, n *server) error {
+	err = c.cluster.RepeatAt(ctx, c.cluster.Servers.TowardsLeader, nodes.Lasting, func(ctx context.Context, n *nodes.Server) error {
 		request.Timeout = int64(timeLeft(ctx)) // each retry has less time left
-		encoded, err := c.callsOf(n).call(ctx, &sendFrame{Bytes: wire.AppendSendRequest(nil, &request)})
+		encoded, err := c.cluster.CallsOf(n).Call(ctx, &nodes.SendFrame{Bytes: wire.AppendSendRequest(nil, &request)})
 		if err == nil {
 			outcome, err = newOutcome(encoded)
 		}

@@ -55,7 +55,7 @@ func FuzzResolve(f *testing.F) {
 		if err != nil {
 			return
 		}
-		l := newLane(c, "")
+		l := newLane(&c.cluster, "")
 		defer l.stop()
 		l.session, l.next = 7, 1
 		calls := make([]*call, 4)

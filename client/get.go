@@ -6,13 +6,18 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/event"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
+type recordedFrame = wire.Frame[edriv1.RecordedEvent]
+
 const (
-	eventsGet         unary[edriv1.GetRequest, recordedFrame]                      = edriv1connect.EventsGetProcedure
-	eventsListStreams unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = edriv1connect.EventsListStreamsProcedure
+	eventsGet         nodes.Unary[edriv1.GetRequest, recordedFrame]                      = edriv1connect.EventsGetProcedure
+	eventsListStreams nodes.Unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = edriv1connect.EventsListStreamsProcedure
 )
 
 // ReadOptions say how fresh an answer must be.
@@ -27,13 +32,13 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 	request := &edriv1.GetRequest{Position: uint64(position)}
 	var recorded event.Recorded
 	ask := c.askJournal(o, &request.Consistency, &request.MinPosition)
-	err := ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := eventsGet.call(ctx, n, request)
+	err := ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := eventsGet.Call(ctx, n, request)
 		if err != nil {
 			return err
 		}
 		recorded, err = runwire.DecodeRecorded(response.Bytes)
-		c.epochs.saw(c.epochs.of(n), revisedStream(recorded.Stream), uint64(recorded.Revision))
+		c.cluster.Epochs.Saw(n.LastEpoch(), revisions.Stream(recorded.Stream), uint64(recorded.Revision))
 		return err
 	})
 	return recorded, err
@@ -99,14 +104,14 @@ func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream
 
 func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsRequest, o ReadOptions) (page *edriv1.ListStreamsResponse, err error) {
 	ask := c.askJournal(o, &request.Consistency, &request.MinPosition)
-	err = ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := eventsListStreams.call(ctx, n, request)
+	err = ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := eventsListStreams.Call(ctx, n, request)
 		if err == nil {
 			page = response
 		}
-		epoch := c.epochs.of(n)
+		epoch := n.LastEpoch()
 		for _, s := range page.GetStreams() {
-			c.epochs.saw(epoch, revisedStream(s.Name), s.Revision)
+			c.cluster.Epochs.Saw(epoch, revisions.Stream(s.Name), s.Revision)
 		}
 		return err
 	})
@@ -115,70 +120,4 @@ func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsReq
 
 func newStream(s *edriv1.Stream) Stream {
 	return Stream{Name: s.Name, Revision: event.Revision(s.Revision), Position: event.Position(s.Position)}
-}
-
-// ask tries one server after another until the call succeeds, the error is permanent, or ctx ends. Use it only for
-// calls without side effects.
-func (c *Client) ask(ctx context.Context, call func(context.Context, *server) error) error {
-	return c.askFrom(ctx, c.servers.any, call)
-}
-
-// askLeader retries a read-only call like Client.ask, but prefers the leader, which sees changes before the followers
-// do. If the leader is unknown, it uses any server.
-func (c *Client) askLeader(ctx context.Context, call func(context.Context, *server) error) error {
-	return c.askFrom(ctx, c.servers.towardsLeader, call)
-}
-
-func (c *Client) askFrom(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
-	return c.retry(ctx, next, brief, call)
-}
-
-// await retries a read-only call that may wait indefinitely, such as for the end of a run. A callback (next) chooses
-// the server for each attempt.
-func (c *Client) await(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
-	defer c.wrote(nil) // the program expects to read the results of the work that it has waited for
-	return c.retry(ctx, next, lasting, call)
-}
-
-func (c *Client) retry(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
-	if err := c.checkLevel(ctx); err != nil {
-		return err
-	}
-	return c.retryAtAnyLevel(ctx, next, length, call)
-}
-
-func (c *Client) retryAtAnyLevel(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
-	pause := c.newBackoff(maxReadWait)
-	ctx, end := c.until(ctx)
-	defer end()
-	var tried tries
-	for {
-		if c.ctx.Err() != nil {
-			return withCause(event.Errorf(event.CodeUnavailable, "not sent"), ErrClosed)
-		}
-		c.learnMembers()
-		n := next()
-		e, said := c.vet(ctx, n), false
-		if e == nil {
-			err := pause.try(ctx, n, length, call)
-			if err == nil {
-				return nil
-			}
-			e, said = fromRPC(err), answered(err)
-		}
-		tried.failed(ctx, failure{n, e, said})
-		if ctx.Err() != nil {
-			return tried.ended(ctx)
-		}
-		if !retryable(e.Code) {
-			return e
-		}
-		c.lost(n, e, said)
-		if !pause.pause(ctx, e) {
-			if ctx.Err() != nil {
-				return tried.ended(ctx)
-			}
-			return tried.last
-		}
-	}
 }

@@ -6,14 +6,15 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	inspectWhoAmI    unary[edriv1.WhoAmIRequest, edriv1.Identity]             = edriv1connect.InspectWhoAmIProcedure
-	inspectRates     unary[edriv1.RatesRequest, edriv1.RatesResponse]         = edriv1connect.InspectRatesProcedure
-	inspectCountRuns unary[edriv1.CountRunsRequest, edriv1.CountRunsResponse] = edriv1connect.InspectCountRunsProcedure
+	inspectWhoAmI    nodes.Unary[edriv1.WhoAmIRequest, edriv1.Identity]             = edriv1connect.InspectWhoAmIProcedure
+	inspectRates     nodes.Unary[edriv1.RatesRequest, edriv1.RatesResponse]         = edriv1connect.InspectRatesProcedure
+	inspectCountRuns nodes.Unary[edriv1.CountRunsRequest, edriv1.CountRunsResponse] = edriv1connect.InspectCountRunsProcedure
 )
 
 // Identity describes the principal as which the client is authenticated, and its permissions.
@@ -31,7 +32,7 @@ type Identity struct {
 
 // Identity returns the client's principal and permissions. Any authenticated client may call it, even without a role.
 func (c *Client) Identity(ctx context.Context) (Identity, error) {
-	m, err := invoke(ctx, c.ask, inspectWhoAmI, &edriv1.WhoAmIRequest{})
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, inspectWhoAmI, &edriv1.WhoAmIRequest{})
 	return Identity{
 		Principal: m.GetPrincipal(), Roles: m.GetRoles(), Everything: m.GetEverything(),
 		Grants: grantsOf(m.GetGrants()), Person: personOf(m.GetPerson()),
@@ -56,7 +57,7 @@ type RateSample struct {
 // Rates returns the cluster's throughput samples of the last hour, oldest first. Each node keeps its own samples in
 // memory, and Rates returns the leader's. Samples are missing for times at which that node was down or not ready.
 func (c *Client) Rates(ctx context.Context) ([]RateSample, error) {
-	m, err := invoke(ctx, c.ask, inspectRates, &edriv1.RatesRequest{})
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, inspectRates, &edriv1.RatesRequest{})
 	var list []RateSample
 	for _, s := range m.GetSamples() {
 		list = append(list, RateSample{
@@ -92,7 +93,7 @@ func (c *Client) CountRuns(ctx context.Context) (RunCounts, error) {
 // CountMatchingRuns is CountRuns for the runs that match a filter; see RunPages. The node reads up to
 // 100,000 runs for it. If that is not enough, Complete is false.
 func (c *Client) CountMatchingRuns(ctx context.Context, filter string) (RunCounts, error) {
-	m, err := invoke(ctx, c.askCaughtUp, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
+	m, err := nodes.Invoke(ctx, c.askCaughtUp, inspectCountRuns, &edriv1.CountRunsRequest{Filter: filter})
 	counts := RunCounts{Complete: m.GetComplete()}
 	for _, n := range m.GetCounts() {
 		counts.Counts = append(counts.Counts, RunCount{Type: n.Type, Status: runwire.StatusOf(n.Status), Paused: n.Paused, Runs: n.Runs})

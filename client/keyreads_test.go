@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -191,7 +192,7 @@ func TestAReadDoesNotWaitForASilentNode(t *testing.T) {
 	cluster := newFakeCluster(t, 2)
 	cluster.leader = -1
 	c, ctx := cluster.client(t, Config{}), testContext(t)
-	c.silenceAfter = 20 * time.Millisecond
+	c.cluster.SilenceAfter = 20 * time.Millisecond
 	cluster.found = func(n *fakeNode, keys []string) ([]wire.KeyFound, error) {
 		if n.index == 0 {
 			return nil, nil
@@ -324,5 +325,34 @@ func eventuallyTrue(t *testing.T, what string, holds func() bool) {
 		if time.Now().After(deadline) {
 			t.Fatalf("not in time: %s", what)
 		}
+	}
+}
+
+func TestReadsOfKeysMoveToTheChosenServer(t *testing.T) {
+	t.Parallel()
+	cluster := newFakeCluster(t, 2)
+	var once sync.Once
+	moved := make(chan struct{})
+	cluster.found = func(n *fakeNode, keys []string) ([]wire.KeyFound, error) {
+		if n.index == 1 {
+			once.Do(func() { close(moved) })
+		}
+		return foundKeys(keys...), nil
+	}
+	c, ctx := cluster.client(t, Config{}), testContext(t)
+	second := c.cluster.Servers.Named(cluster.nodes[1].url)
+	for i := range 100 {
+		if _, err := c.Bucket("b").Get(ctx, strconv.Itoa(i), KeyReadOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		c.cluster.Servers.Chosen.Store(second)
+	}
+	select {
+	case <-moved:
+	default:
+		t.Error("the stream of keys has stayed at the first server")
+	}
+	if status, err := c.Status(ctx); err != nil || status.NodeID != "n0" {
+		t.Errorf("got the status of %q, %v, want the status of the first server", status.NodeID, err)
 	}
 }

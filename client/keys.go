@@ -7,16 +7,17 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	keysGet       unary[edriv1.GetKeyRequest, edriv1.KeyEntry]               = edriv1connect.KeysGetProcedure
-	keysGetStream twoWay[getManyFrame, foundFrame]                           = edriv1connect.KeysGetStreamProcedure
-	keysList      unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]     = edriv1connect.KeysListProcedure
-	keysHistory   unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse] = edriv1connect.KeysHistoryProcedure
+	keysGet       nodes.Unary[edriv1.GetKeyRequest, edriv1.KeyEntry]               = edriv1connect.KeysGetProcedure
+	keysGetStream nodes.TwoWay[getManyFrame, foundFrame]                           = edriv1connect.KeysGetStreamProcedure
+	keysList      nodes.Unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]     = edriv1connect.KeysListProcedure
+	keysHistory   nodes.Unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse] = edriv1connect.KeysHistoryProcedure
 )
 
 // KeyEntry is a key at one of its revisions.
@@ -128,7 +129,7 @@ func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 	if err != nil {
 		return KeyTxnResult{}, err
 	}
-	if c.checking {
+	if c.cluster.Checking {
 		return KeyTxnResult{Succeeded: true, Steps: make([]KeyStepResult, len(t.Then))}, nil
 	}
 	if result.Results[0].Txn == nil {
@@ -146,8 +147,8 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 	}
 	request := &edriv1.GetKeyRequest{Bucket: b.name, Key: key, At: uint64(o.At)}
 	ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
-	err = ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := keysGet.call(ctx, n, request)
+	err = ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := keysGet.Call(ctx, n, request)
 		if err == nil {
 			e = newKeyEntry(response)
 			b.saw(n, e)
@@ -159,8 +160,8 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 
 // saw records the revisions of keys that a server has just returned. After a restore, the client lets a write expect
 // only revisions that it has seen since; see the type epochs.
-func (b *Bucket) saw(n *server, entries ...KeyEntry) {
-	b.client.epochs.sawKeys(b.client.epochs.of(n), b.name, entries...)
+func (b *Bucket) saw(n *nodes.Server, entries ...KeyEntry) {
+	sawKeys(&b.client.cluster.Epochs, n.LastEpoch(), b.name, entries...)
 }
 
 // ReadKey reads a key like Bucket.Get. It implements managers.KeyReader, through which handlers read keys.
@@ -203,8 +204,8 @@ func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, l
 		Bucket: b.name, Prefix: prefix, After: after, Reverse: reverse, Limit: uint32(max(limit, 0)),
 	}
 	ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
-	err = ask(ctx, func(ctx context.Context, n *server) error {
-		m, err := keysList.call(ctx, n, request)
+	err = ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+		m, err := keysList.Call(ctx, n, request)
 		if err != nil {
 			return err
 		}
@@ -250,8 +251,8 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 	for more := true; more; {
 		var page *edriv1.KeyHistoryResponse
 		ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
-		err := ask(ctx, func(ctx context.Context, n *server) error {
-			response, err := keysHistory.call(ctx, n, request)
+		err := ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+			response, err := keysHistory.Call(ctx, n, request)
 			if err == nil {
 				page = response
 				b.saw(n, KeyEntry{Key: key})

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/sending"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
@@ -17,11 +19,10 @@ const (
 	maxCalls     = 256
 	maxCallOps   = 2500
 	maxCallBytes = 8 << 20
-	maxFrame     = 1 << 20 // a larger commit is sent in its own frame
 )
 
 // A lane is a queue of commits that many callers share. Its commits are numbered within one session, so that the
-// cluster recognizes a resent commit. The method run sends the commits, and the code in settle.go removes the finished
+// cluster recognizes a resent commit. The method run sends the commits, and lane_results.go removes the finished
 // commits.
 //
 // The queue is ordered by sequence number:
@@ -30,7 +31,7 @@ const (
 //	 written to the stream│ this stream (again)│ sequence
 //	0 ─────────────────▶ sent ────────────▶ assigned ───▶ len
 type lane struct {
-	client   *Client
+	cluster  *nodes.Cluster
 	ctx      context.Context // the lane's own lifetime
 	stop     func()          // cancels ctx
 	producer string          // the producer's name, or "" for an anonymous session
@@ -42,7 +43,7 @@ type lane struct {
 	// The first channel is closed once a producer's session is open. The second is closed once the queue accepts no
 	// more commits.
 	opened, gone chan struct{}
-	patience
+	nodes.Patience
 
 	mu      sync.Mutex
 	epoch   []byte
@@ -53,9 +54,9 @@ type lane struct {
 	sent    int
 	assigned,
 	ops, bytes int
-	startAt uint64  // the last sequence number that the producer had used before it was opened
-	dead    error   // why the lane accepts no more calls, or nil while it accepts them
-	server  *server // the server of the most recent stream
+	startAt uint64        // the last sequence number that the producer had used before it was opened
+	dead    error         // why the lane accepts no more calls, or nil while it accepts them
+	server  *nodes.Server // the server of the most recent stream
 	// located is the epoch that the current server has reported. A server refuses sessions from other epochs.
 	located event.Epoch
 	// draining is true if nothing more may be written to the current stream. The method run then waits for the
@@ -63,13 +64,13 @@ type lane struct {
 	draining bool
 	// refused is true if the server has refused a commit, so that the lane will abandon this stream.
 	refused bool
-	tried   tries // the attempts since the last stream that returned results
+	tried   nodes.Tries // the attempts since the last stream that returned results
 }
 
-func newLane(c *Client, producer string) *lane {
-	ctx, cancel := context.WithCancelCause(c.ctx)
+func newLane(c *nodes.Cluster, producer string) *lane {
+	ctx, cancel := context.WithCancelCause(c.Life)
 	return &lane{
-		client:   c,
+		cluster:  c,
 		ctx:      ctx,
 		stop:     func() { cancel(ErrClosed) },
 		producer: producer,
@@ -77,7 +78,7 @@ func newLane(c *Client, producer string) *lane {
 		wake:     make(chan struct{}, 1),
 		opened:   make(chan struct{}),
 		gone:     make(chan struct{}),
-		patience: patience{first: &c.silenceAfter},
+		Patience: c.NewPatience(),
 	}
 }
 
@@ -114,7 +115,7 @@ func (l *lane) idle() bool {
 //
 // A commit whose caller no longer waits is resent without its operations, only to use up its sequence number. A
 // producer's commits keep their operations, because each of its sequence numbers identifies specific operations.
-func (l *lane) rewind(n *server) {
+func (l *lane) rewind(n *nodes.Server) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.server, l.sent, l.draining, l.refused = n, 0, false, false
@@ -153,11 +154,11 @@ func (l *lane) take(dst []byte) []byte {
 // refuseStaleLocked fails each unsent commit whose expected revision may date from before a restore. A producer
 // checks its own commits, because its sequence numbers must have no gaps.
 func (l *lane) refuseStaleLocked() {
-	if l.producer != "" || !l.client.epochs.moved() {
+	if l.producer != "" || !l.cluster.Epochs.Moved() {
 		return
 	}
 	for _, c := range slices.Clone(l.queue[l.assigned:]) {
-		if err := l.client.epochs.checkRevisions(l.located, c.ops); err != nil {
+		if err := l.cluster.Epochs.CheckRevisions(l.located, c.ops); err != nil {
 			c.finish(Result{}, err)
 			l.removeLocked(c)
 		}
@@ -171,7 +172,7 @@ func (l *lane) takeLocked(dst []byte) []byte {
 		if c.finished {
 			continue
 		}
-		if len(dst) > 0 && len(dst)+len(c.ops) > maxFrame {
+		if len(dst) > 0 && len(dst)+len(c.ops) > sending.MaxFrame {
 			break
 		}
 		if l.sent == l.assigned {

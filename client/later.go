@@ -2,12 +2,15 @@ package client
 
 import (
 	"context"
+	"iter"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -16,8 +19,8 @@ import (
 )
 
 const (
-	schedulesAppendLater unary[edriv1.AppendLater, edriv1.AppendsLater]        = edriv1connect.SchedulesAppendLaterProcedure
-	schedulesCancelLater unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = edriv1connect.SchedulesCancelLaterProcedure
+	schedulesAppendLater nodes.Unary[edriv1.AppendLater, edriv1.AppendsLater]        = edriv1connect.SchedulesAppendLaterProcedure
+	schedulesCancelLater nodes.Unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = edriv1connect.SchedulesCancelLaterProcedure
 )
 
 // AppendLater makes the cluster append an event to a stream at the given time, or at once if that time has passed. The
@@ -34,14 +37,14 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 	if err != nil {
 		return false, err
 	}
-	request.IdPerTime = e.ID != "" && c.defaults(ctx) >= defaults.V07
+	request.IdPerTime = e.ID != "" && c.cluster.Defaults(ctx) >= defaults.V07
 	unsure := false
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := schedulesAppendLater.call(ctx, n, request)
+	err = c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := schedulesAppendLater.Call(ctx, n, request)
 		if err == nil {
 			duplicate = response.Duplicate && !unsure
 		}
-		unsure = unsure || mayHaveHappened(err)
+		unsure = unsure || rpcerr.MayHaveHappened(err)
 		return err
 	})
 	return duplicate, err
@@ -78,7 +81,53 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 // CancelLater cancels the delayed events with a source and id. If no such event is waiting, it may have been appended
 // already. That is no error with the defaults of 0.7, and otherwise not_found.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
-	request := &edriv1.CancelLater{Source: source, Id: id, MissingOk: c.defaults(ctx) >= defaults.V07}
-	_, err := invoke(ctx, c.once, schedulesCancelLater, request)
+	request := &edriv1.CancelLater{Source: source, Id: id, MissingOk: c.cluster.Defaults(ctx) >= defaults.V07}
+	_, err := nodes.Invoke(ctx, c.cluster.Once, schedulesCancelLater, request)
 	return err
+}
+
+const delayedList nodes.Unary[edriv1.ListLaterRequest, edriv1.ListLaterResponse] = edriv1connect.DelayedListProcedure
+
+// DelayedEvent is an event that waits to be appended to Stream at the time At.
+type DelayedEvent struct {
+	Event  event.Event
+	Stream string
+	At     time.Time
+}
+
+// DelayedQuery selects delayed events by their streams. An empty field matches all events.
+type DelayedQuery struct {
+	Stream, StreamPrefix string      // events of this stream, or of all streams with this prefix
+	Consistency          Consistency // how fresh the answer must be
+}
+
+// DelayedEvents lists the events that AppendLater has scheduled and that are not appended yet, in no particular order.
+// It leaves out the streams that the caller may not read. The sequence ends after the first error.
+func (c *Client) DelayedEvents(ctx context.Context, q DelayedQuery) iter.Seq2[DelayedEvent, error] {
+	return func(yield func(DelayedEvent, error) bool) {
+		request := &edriv1.ListLaterRequest{Stream: q.Stream, StreamPrefix: q.StreamPrefix}
+		for more := true; more; {
+			page, err := askIfKnown(ctx, c.askState(nodes.FromNode, q.Consistency, &request.Consistency), delayedList, request)
+			if err != nil {
+				yield(DelayedEvent{}, err)
+				return
+			}
+			for _, m := range page.Events {
+				if d, err := newDelayedEvent(m); !yield(d, err) || err != nil {
+					return
+				}
+			}
+			request.After = page.Next
+			more = len(page.Next) > 0
+		}
+	}
+}
+
+func newDelayedEvent(m *edriv1.AppendLater) (DelayedEvent, error) {
+	encoded, err := proto.Marshal(m.Event)
+	if err != nil {
+		return DelayedEvent{}, event.Errorf(event.CodeInternal, "decode delayed event: %v", err)
+	}
+	e, err := event.DecodeEvent(encoded)
+	return DelayedEvent{Event: e, Stream: m.Stream, At: timeOf(m.At)}, err
 }

@@ -6,19 +6,20 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	linksCreate unary[edriv1.CreateLinkRequest, edriv1.Link]             = edriv1connect.LinksCreateProcedure
-	linksUpdate unary[edriv1.UpdateLinkRequest, edriv1.Link]             = edriv1connect.LinksUpdateProcedure
-	linksGet    unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksGetProcedure
-	linksList   unary[edriv1.ListLinksRequest, edriv1.ListLinksResponse] = edriv1connect.LinksListProcedure
-	linksPause  unary[edriv1.PauseLinkRequest, edriv1.Link]              = edriv1connect.LinksPauseProcedure
-	linksResume unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksResumeProcedure
-	linksSkip   unary[edriv1.SkipLinkEventRequest, edriv1.Link]          = edriv1connect.LinksSkipProcedure
-	linksDelete unary[edriv1.LinkRequest, edriv1.DeleteLinkResponse]     = edriv1connect.LinksDeleteProcedure
+	linksCreate nodes.Unary[edriv1.CreateLinkRequest, edriv1.Link]             = edriv1connect.LinksCreateProcedure
+	linksUpdate nodes.Unary[edriv1.UpdateLinkRequest, edriv1.Link]             = edriv1connect.LinksUpdateProcedure
+	linksGet    nodes.Unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksGetProcedure
+	linksList   nodes.Unary[edriv1.ListLinksRequest, edriv1.ListLinksResponse] = edriv1connect.LinksListProcedure
+	linksPause  nodes.Unary[edriv1.PauseLinkRequest, edriv1.Link]              = edriv1connect.LinksPauseProcedure
+	linksResume nodes.Unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksResumeProcedure
+	linksSkip   nodes.Unary[edriv1.SkipLinkEventRequest, edriv1.Link]          = edriv1connect.LinksSkipProcedure
+	linksDelete nodes.Unary[edriv1.LinkRequest, edriv1.DeleteLinkResponse]     = edriv1connect.LinksDeleteProcedure
 )
 
 // LinkConfig has the settings of a link to another cluster. A pattern is an exact event type, or a prefix followed by
@@ -130,28 +131,28 @@ type LinkRefusal struct {
 // CreateLink succeeds even if the other cluster is unreachable: see the link's State. It fails with the error code
 // exists if the name is taken, or if the two clusters already have a link.
 func (c *Client) CreateLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
-	return callLinks(ctx, c.once, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from)})
+	return callLinks(ctx, c.cluster.Once, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from)})
 }
 
 // EnsureLink creates a link, or replaces its config. An existing link keeps its progress, and stays paused if it was
 // paused.
 func (c *Client) EnsureLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
-	return callLinks(ctx, c.repeat, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from), Ensure: true})
+	return callLinks(ctx, c.cluster.Repeat, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from), Ensure: true})
 }
 
 // UpdateLink replaces a link's config. New patterns apply only to events that the link has not passed yet.
 func (c *Client) UpdateLink(ctx context.Context, name string, config LinkConfig) (Link, error) {
-	return callLinks(ctx, c.repeat, linksUpdate, &edriv1.UpdateLinkRequest{Name: name, Config: config.message(), Fields: linkFields})
+	return callLinks(ctx, c.cluster.Repeat, linksUpdate, &edriv1.UpdateLinkRequest{Name: name, Config: config.message(), Fields: linkFields})
 }
 
 // Link returns a link.
 func (c *Client) Link(ctx context.Context, name string) (Link, error) {
-	return callLinks(ctx, c.ask, linksGet, &edriv1.LinkRequest{Name: name})
+	return callLinks(ctx, c.cluster.Ask, linksGet, &edriv1.LinkRequest{Name: name})
 }
 
 // Links returns the links in the order of their names, and the id of this cluster.
 func (c *Client) Links(ctx context.Context) (list []Link, cluster string, err error) {
-	response, err := invoke(ctx, c.ask, linksList, &edriv1.ListLinksRequest{})
+	response, err := nodes.Invoke(ctx, c.cluster.Ask, linksList, &edriv1.ListLinksRequest{})
 	if err != nil {
 		return nil, "", err
 	}
@@ -163,26 +164,26 @@ func (c *Client) Links(ctx context.Context) (list []Link, cluster string, err er
 
 // PauseLink stops a link. The note tells operators why.
 func (c *Client) PauseLink(ctx context.Context, name, note string) (Link, error) {
-	return callLinks(ctx, c.repeat, linksPause, &edriv1.PauseLinkRequest{Name: name, Note: note})
+	return callLinks(ctx, c.cluster.Repeat, linksPause, &edriv1.PauseLinkRequest{Name: name, Note: note})
 }
 
 // ResumeLink ends a pause. After a restore of either side, the link goes on from the last position that
 // both sides share.
 func (c *Client) ResumeLink(ctx context.Context, name string) (Link, error) {
-	return callLinks(ctx, c.repeat, linksResume, &edriv1.LinkRequest{Name: name})
+	return callLinks(ctx, c.cluster.Repeat, linksResume, &edriv1.LinkRequest{Name: name})
 }
 
 // SkipLinkEvent skips the refused event at a position in the source cluster. Position 0 skips whichever event is
 // refused. The destination gets the event edri.link.skipped in its place.
 func (c *Client) SkipLinkEvent(ctx context.Context, name string, position event.Position) (Link, error) {
-	return callLinks(ctx, c.once, linksSkip, &edriv1.SkipLinkEventRequest{Name: name, Position: uint64(position)})
+	return callLinks(ctx, c.cluster.Once, linksSkip, &edriv1.SkipLinkEventRequest{Name: name, Position: uint64(position)})
 }
 
 // DeleteLink removes a link. If this cluster opens the link's connection and can reach the other cluster, the link is
 // removed there too.
 func (c *Client) DeleteLink(ctx context.Context, name string) error {
-	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := linksDelete.call(ctx, n, &edriv1.LinkRequest{Name: name})
+	return c.cluster.DeleteOnce(ctx, func(ctx context.Context, n *nodes.Server) error {
+		_, err := linksDelete.Call(ctx, n, &edriv1.LinkRequest{Name: name})
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.Link(ctx, name)
@@ -190,10 +191,10 @@ func (c *Client) DeleteLink(ctx context.Context, name string) error {
 	})
 }
 
-// callLinks calls a procedure that returns a link. Pass Client.ask, Client.repeat or Client.once as the retry policy.
-func callLinks[Req any](ctx context.Context, try retryPolicy,
-	procedure unary[Req, edriv1.Link], request *Req) (l Link, err error) {
-	m, err := invoke(ctx, try, procedure, request)
+// callLinks calls a procedure that returns a link. Pass Cluster.Ask, Cluster.Repeat or Cluster.Once as the retry policy.
+func callLinks[Req any](ctx context.Context, try nodes.RetryPolicy,
+	procedure nodes.Unary[Req, edriv1.Link], request *Req) (l Link, err error) {
+	m, err := nodes.Invoke(ctx, try, procedure, request)
 	if err != nil {
 		return Link{}, err
 	}

@@ -7,13 +7,14 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
 const (
-	lossesList                  unary[edriv1.ListLossesRequest, edriv1.ListLossesResponse] = edriv1connect.LossesListProcedure
-	lossesDismissOfSubscription unary[edriv1.DismissLosses, edriv1.Dismissed]              = edriv1connect.LossesDismissOfSubscriptionProcedure
-	lossesDismissOfLink         unary[edriv1.DismissLosses, edriv1.Dismissed]              = edriv1connect.LossesDismissOfLinkProcedure
+	lossesList                  nodes.Unary[edriv1.ListLossesRequest, edriv1.ListLossesResponse] = edriv1connect.LossesListProcedure
+	lossesDismissOfSubscription nodes.Unary[edriv1.DismissLosses, edriv1.Dismissed]              = edriv1connect.LossesDismissOfSubscriptionProcedure
+	lossesDismissOfLink         nodes.Unary[edriv1.DismissLosses, edriv1.Dismissed]              = edriv1connect.LossesDismissOfLinkProcedure
 )
 
 // RecordedLoss says that a subscription or link will never get some events. The cluster keeps it until somebody
@@ -53,7 +54,7 @@ func (c *Client) Losses(ctx context.Context, q LossQuery) iter.Seq2[RecordedLoss
 	return func(yield func(RecordedLoss, error) bool) {
 		request := &edriv1.ListLossesRequest{Kind: q.Kind, Name: q.Name}
 		for more := true; more; {
-			page, err := askIfKnown(ctx, c.askState(fromNode, q.Consistency, &request.Consistency), lossesList, request)
+			page, err := askIfKnown(ctx, c.askState(nodes.FromNode, q.Consistency, &request.Consistency), lossesList, request)
 			if err != nil {
 				yield(RecordedLoss{}, err)
 				return
@@ -102,6 +103,6 @@ func (c *Client) dismissLosses(ctx context.Context, kind string, request *edriv1
 	} else if kind != "subscription" {
 		return 0, event.Errorf(event.CodeInvalid, "kind %.80q: is neither subscription nor link", kind)
 	}
-	response, err := askIfKnown(ctx, c.once, procedure, request)
+	response, err := askIfKnown(ctx, c.cluster.Once, procedure, request)
 	return int(response.GetCount()), err
 }

@@ -6,12 +6,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 )
 
 const (
-	clusterRemoveMember  unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]  = edriv1connect.ClusterRemoveMemberProcedure
-	clusterReplaceMember unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse] = edriv1connect.ClusterReplaceMemberProcedure
-	clusterResume        unary[edriv1.ResumeRequest, edriv1.ResumeResponse]        = edriv1connect.ClusterResumeProcedure
+	clusterRemoveMember  nodes.Unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]  = edriv1connect.ClusterRemoveMemberProcedure
+	clusterReplaceMember nodes.Unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse] = edriv1connect.ClusterReplaceMemberProcedure
+	clusterResume        nodes.Unary[edriv1.ResumeRequest, edriv1.ResumeResponse]        = edriv1connect.ClusterResumeProcedure
 )
 
 // MemberChange describes the addition, removal or replacement of a node while it is in progress.
@@ -28,7 +29,7 @@ type MemberChange struct {
 // true, it fails with check_failed if the cluster would lose its quorum. If another change of members is in progress,
 // it waits, up to Config.GiveUpAfter.
 func (c *Client) RemoveMember(ctx context.Context, member string, force bool) (serverID string, err error) {
-	response, err := invoke(ctx, c.repeat, clusterRemoveMember, &edriv1.RemoveMemberRequest{Member: member, Force: force})
+	response, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterRemoveMember, &edriv1.RemoveMemberRequest{Member: member, Force: force})
 	return response.GetServerId(), err
 }
 
@@ -44,14 +45,14 @@ func (c *Client) CancelReplacement(ctx context.Context, member, nodeName string)
 }
 
 func (c *Client) replaceMember(ctx context.Context, request *edriv1.ReplaceMemberRequest) (serverID string, err error) {
-	response, err := invoke(ctx, c.repeat, clusterReplaceMember, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterReplaceMember, request)
 	return response.GetServerId(), err
 }
 
 // ResumeCluster resumes a cluster that is paused after a restore. Its schedules, delayed events,
 // subscriptions and runs continue. It is safe to repeat.
 func (c *Client) ResumeCluster(ctx context.Context) error {
-	_, err := invoke(ctx, c.repeat, clusterResume, &edriv1.ResumeRequest{})
+	_, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterResume, &edriv1.ResumeRequest{})
 	return err
 }
 

@@ -13,6 +13,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 )
 
@@ -37,13 +39,13 @@ func (d *distantFirst) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // distantCluster returns a client of three nodes, whose leader n1 has lost a member. If aliased, the
 // cluster knows n0 by another URL than the client does. longCall takes ten seconds.
-func distantCluster(t *testing.T, lost string, aliased bool) (c *Client, network *distantFirst, longCall func(context.Context, *server) error) {
+func distantCluster(t *testing.T, lost string, aliased bool) (c *Client, network *distantFirst, longCall func(context.Context, *nodes.Server) error) {
 	cluster := &fakeCluster{t: t, epoch: []byte("0123456789abcdef"), leader: 1, lost: []string{lost}, losing: make(chan struct{})}
 	network = new(distantFirst)
 	for i, host := range []string{"n0.test", "n1.test", "n2.test"} {
 		n := &fakeNode{cluster: cluster, index: i, url: "http://" + host}
 		cluster.nodes = append(cluster.nodes, n)
-		network.nodes.Handle(host+string(clusterStatus), connect.NewUnaryHandler(string(clusterStatus), n.status))
+		network.nodes.Handle(host+string(nodes.ClusterStatus), connect.NewUnaryHandler(string(nodes.ClusterStatus), n.status))
 		network.nodes.Handle(host+edriv1connect.FailoverAwaitLossProcedure, connect.NewUnaryHandler(edriv1connect.FailoverAwaitLossProcedure, n.awaitLoss))
 	}
 	network.nodes.Handle(string(linksSkip), connect.NewUnaryHandlerSimple(string(linksSkip),
@@ -58,8 +60,8 @@ func distantCluster(t *testing.T, lost string, aliased bool) (c *Client, network
 	if aliased {
 		cluster.nodes[0].url = "http://n0.inner.test"
 	}
-	return c, network, func(ctx context.Context, n *server) error {
-		_, err := linksSkip.call(ctx, n, &edriv1.SkipLinkEventRequest{})
+	return c, network, func(ctx context.Context, n *nodes.Server) error {
+		_, err := linksSkip.Call(ctx, n, &edriv1.SkipLinkEventRequest{})
 		return err
 	}
 }
@@ -70,7 +72,7 @@ func TestADistantNodeKeepsItsCallsWhileAnotherMemberIsLost(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c, network, longCall := distantCluster(t, "n2", aliased)
 			network.delay.Store(int64(600 * time.Millisecond))
-			if err := longCall(t.Context(), c.servers.any()); err != nil {
+			if err := longCall(t.Context(), c.cluster.Servers.Any()); err != nil {
 				t.Errorf("aliased %v: %v", aliased, err)
 			}
 		})
@@ -82,8 +84,10 @@ func TestAMonitorLearnsThatItsNodeHasBecomeSlow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, network, longCall := distantCluster(t, "n0", false)
-		n := c.servers.any()
-		n.monitor.learn("n0", time.Millisecond)
+		n := c.cluster.Servers.Any()
+		if _, err := n.AskStatus(t.Context()); err != nil { // the monitor learns the id and a short round trip
+			t.Fatal(err)
+		}
 		network.delay.Store(int64(600 * time.Millisecond))
 		if longCall(t.Context(), n) == nil {
 			t.Fatal("the monitor has not failed the first call")
@@ -101,16 +105,16 @@ func TestALostNodeIsLeftAtOnce(t *testing.T) {
 	for _, aliased := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			c, network, longCall := distantCluster(t, "n0", aliased)
-			n := c.servers.any()
+			n := c.cluster.Servers.Any()
 			if aliased {
-				if _, err := n.askStatus(t.Context()); err != nil {
+				if _, err := n.AskStatus(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 			}
 			network.delay.Store(int64(time.Hour))
 			began := time.Now()
-			wantCode(t, fromRPC(longCall(t.Context(), n)), event.CodeUnavailable)
-			if took, want := time.Since(began), firstLook+2*leastPatience; took > want {
+			wantCode(t, rpcerr.From(longCall(t.Context(), n)), event.CodeUnavailable)
+			if took, want := time.Since(began), nodes.FirstLook+2*c.cluster.MonitorPatience; took > want {
 				t.Errorf("aliased %v: took %v, want %v", aliased, took, want)
 			}
 		})

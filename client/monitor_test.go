@@ -13,6 +13,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
@@ -86,7 +87,7 @@ func watchedCluster(t *testing.T) (*fakeCluster, *Client, *muted) {
 		Servers:    []string{cluster.nodes[0].url},
 		HTTPClient: &http.Client{Transport: &http.Transport{Protocols: protocols, DialContext: network.dial}},
 	})
-	c.silenceAfter = time.Hour
+	c.cluster.SilenceAfter = time.Hour
 	return cluster, c, network
 }
 
@@ -147,11 +148,11 @@ func TestACallThatMustNotRepeatHasAnUnknownOutcomeAtALostNode(t *testing.T) {
 	mustAppend(t, c, "s", "1")
 	network.on.Store(true)
 	tries := 0
-	wantCode(t, c.once(testContext(t), func(ctx context.Context, n *server) error {
+	wantCode(t, c.cluster.Once(testContext(t), func(ctx context.Context, n *nodes.Server) error {
 		if tries++; tries == 1 {
 			cluster.loseFirst()
 		}
-		_, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
+		_, err := nodes.ClusterStatus.Call(ctx, n, &edriv1.StatusRequest{})
 		return err
 	}), event.CodeOutcomeUnknown)
 }
@@ -164,7 +165,7 @@ func TestAMonitorNeitherPollsNorLeavesASlowNode(t *testing.T) {
 	mustAppend(t, c, "s", "1")
 	cluster.eventually(t, "the question", func() bool { return cluster.questions > 0 })
 	network.on.Store(true)
-	ctx, cancel := context.WithTimeout(t.Context(), 10*firstLook)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*nodes.FirstLook)
 	defer cancel()
 	if _, err := c.Append(ctx, "s", event.ExpectAny, testEvent("2")); err == nil {
 		t.Error("the client has left the node")
@@ -180,11 +181,11 @@ func TestAMonitorNeitherPollsNorLeavesASlowNode(t *testing.T) {
 func TestANodeThatAnswersIsKeptAlthoughItsClusterHasLostIt(t *testing.T) {
 	t.Parallel()
 	cluster, c, _ := watchedCluster(t)
-	c.monitorPatience = time.Minute
+	c.cluster.MonitorPatience = time.Minute
 	mustAppend(t, c, "s", "1")
 	cluster.loseFirst()
 	cluster.eventually(t, "several questions", func() bool { return cluster.questions > 2 })
-	if got := c.servers.any().url; got != cluster.nodes[0].url {
+	if got := c.cluster.Servers.Any().URL; got != cluster.nodes[0].url {
 		t.Errorf("the client has moved to %s", got)
 	}
 }

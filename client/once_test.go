@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 )
 
@@ -40,7 +41,7 @@ func TestACallWithoutAConnectionWasNeverSent(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer c.Close()
-			c.ownHTTP = name == "dialling" // the default client, but for the dial
+			c.cluster.OwnHTTP = name == "dialling" // the default client, but for the dial
 			for what, call := range map[string]func(context.Context) error{
 				"once":   func(ctx context.Context) error { _, err := c.Trigger(ctx, "s"); return err },
 				"repeat": func(ctx context.Context) error { return c.DeleteSchedule(ctx, "s") },
@@ -59,8 +60,8 @@ func TestACallWithoutAConnectionWasNeverSent(t *testing.T) {
 }
 
 func reachDial(_ *testing.T, cut func()) (string, *http.Client) {
-	h := newHTTPClient(nil)
-	h.Transport.(*ownTransport).DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+	h := transport.NewHTTPClient(nil)
+	h.Transport.(*transport.OwnTransport).DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		cut()
 		<-ctx.Done()
 		return nil, context.Cause(ctx)
@@ -86,7 +87,7 @@ func reachServer(tls bool) func(*testing.T, func()) (string, *http.Client) {
 		s.Config.Protocols = new(http.Protocols)
 		s.Config.Protocols.SetUnencryptedHTTP2(true)
 		s.Start()
-		return s.URL, newHTTPClient(nil)
+		return s.URL, transport.NewHTTPClient(nil)
 	}
 }
 

@@ -1,10 +1,11 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/encode"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -95,7 +96,7 @@ func newResult(r *wire.CommitResult) (Result, error) {
 	for i := range r.Ops {
 		op := &r.Ops[i]
 		if op.Error != nil {
-			result.Results[i].Err = decodeError(op.Error)
+			result.Results[i].Err = rpcerr.Decode(op.Error)
 			continue
 		}
 		result.Results[i].Appended = Appended{
@@ -121,22 +122,18 @@ func newResult(r *wire.CommitResult) (Result, error) {
 // joinOps concatenates the encoded operations. It fails if an operation is invalid, or if the commit exceeds the
 // highest limits that a node can have.
 func joinOps(ops []Op) ([]byte, error) {
-	limits := event.DefaultLimits()
-	if len(ops) > limits.Ops {
-		return nil, event.TooLarge("operations of a commit", int64(len(ops)), int64(limits.Ops))
+	if err := encode.CheckOpCount(len(ops)); err != nil {
+		return nil, err
 	}
 	size := 0
 	for i, op := range ops {
-		switch {
-		case op.err != nil && len(ops) == 1:
-			return nil, op.err
-		case op.err != nil:
-			return nil, fmt.Errorf("check operation %d: %w", i, op.err)
+		if op.err != nil {
+			return nil, encode.OpError(i, len(ops), op.err)
 		}
 		size += len(op.encoded)
 	}
-	if size+wire.MaxCommitHead > limits.Commit {
-		return nil, event.TooLarge("commit in bytes", int64(size+wire.MaxCommitHead), int64(limits.Commit))
+	if err := encode.CheckCommitSize(size); err != nil {
+		return nil, err
 	}
 	if len(ops) == 1 {
 		return ops[0].encoded, nil

@@ -2,8 +2,15 @@ package client
 
 import (
 	"context"
+	"iter"
 	"sync"
+	"time"
 
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/revisions"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -22,7 +29,7 @@ type Producer struct {
 	epoch event.Epoch
 	room  chan struct{}
 	// checking is true if the program only replays workflow histories. The producer then accepts every commit and
-	// sends nothing; see noCluster.
+	// sends nothing.
 	checking bool
 
 	mu   sync.Mutex
@@ -34,35 +41,31 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 	if err := event.CheckName("producer", name); err != nil {
 		return nil, err
 	}
-	if err := c.checkLevel(ctx); err != nil {
+	if err := c.cluster.CheckLevel(ctx); err != nil {
 		return nil, err
 	}
-	p := &Producer{name: name, lane: newLane(c, name), room: make(chan struct{}, 1), checking: c.checking, next: 1}
-	if c.checking {
+	p := &Producer{name: name, lane: newLane(&c.cluster, name), room: make(chan struct{}, 1), checking: c.cluster.Checking, next: 1}
+	if c.cluster.Checking {
 		return p, nil
 	}
 	p.lane.onRoom = func() {
 		wakeup.Send(p.room)
 	}
-	c.mu.Lock()
-	if c.closed {
-		c.mu.Unlock()
-		return nil, withCause(event.Errorf(event.CodeUnavailable, "producer not opened"), ErrClosed)
+	if !c.cluster.Launch(p.lane.run) {
+		return nil, rpcerr.WithCause(event.Errorf(event.CodeUnavailable, "producer not opened"), ErrClosed)
 	}
-	c.start(p.lane)
-	c.mu.Unlock()
 	select {
 	case <-p.lane.opened:
-		c.wrote(nil)
+		c.cluster.Wrote(nil)
 	case <-p.lane.gone:
 		return nil, p.lane.failure()
 	case <-ctx.Done():
 		p.Close()
-		return nil, ended(ctx, nil)
+		return nil, nodes.Ended(ctx, nil)
 	}
 	p.lane.mu.Lock()
 	defer p.lane.mu.Unlock()
-	p.last, p.epoch = p.lane.startAt, epochOf(p.lane.epoch)
+	p.last, p.epoch = p.lane.startAt, revisions.EpochOf(p.lane.epoch)
 	p.next = p.last + 1
 	return p, nil
 }
@@ -97,18 +100,18 @@ func (p *Producer) CommitSearched(ctx context.Context, searched event.Position, 
 }
 
 func (p *Producer) commit(ctx context.Context, unsearched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
-	encoded, err := joinOps(p.lane.client.completeOps(ctx, ops, each))
+	encoded, err := joinOps(completeOps(ctx, p.lane.cluster, ops, each))
 	if err != nil {
 		return nil, err
 	}
-	if err := p.lane.client.checkLevel(ctx); err != nil {
+	if err := p.lane.cluster.CheckLevel(ctx); err != nil {
 		return nil, err
 	}
-	if err := p.lane.client.epochs.checkRevisions(p.epoch, encoded); err != nil {
+	if err := p.lane.cluster.Epochs.CheckRevisions(p.epoch, encoded); err != nil {
 		return nil, err
 	}
 	if spans.On() && !p.checking {
-		encoded = p.lane.client.injectTrace(ctx, encoded, spans.Current(ctx), spans.Context{})
+		encoded = p.lane.cluster.InjectTrace(ctx, encoded, spans.Current(ctx), spans.Context{})
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,7 +131,7 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 		case <-p.room:
 		case <-p.lane.gone:
 		case <-ctx.Done():
-			return nil, ended(ctx, nil)
+			return nil, nodes.Ended(ctx, nil)
 		}
 	}
 	p.next = last + 1
@@ -163,6 +166,73 @@ func (p *Pending) Wait(ctx context.Context) (Result, error) {
 	case <-p.call.done:
 		return p.call.result, p.call.err
 	case <-ctx.Done():
-		return Result{}, outcomeUnknown("the commit has no result yet; call Wait again", context.Cause(ctx))
+		return Result{}, rpcerr.OutcomeUnknown("the commit has no result yet; call Wait again", context.Cause(ctx))
 	}
+}
+
+const (
+	eventsListProducers  nodes.Unary[edriv1.ListProducersRequest, edriv1.ListProducersResponse] = edriv1connect.EventsListProducersProcedure
+	eventsDeleteProducer nodes.Unary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]      = edriv1connect.EventsDeleteProducerProcedure
+)
+
+// ProducerInfo describes a named producer.
+type ProducerInfo struct {
+	Name string
+	// Last is the producer's last sequence number that the cluster has executed, or 0 if there is none.
+	Last uint64
+	// Used is the time of the producer's last commit, or of its creation if it has none.
+	Used time.Time
+}
+
+// Producers returns the producers whose names begin with prefix, sorted by name in byte order. The sequence ends after
+// the first error.
+func (c *Client) Producers(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[ProducerInfo, error] {
+	return func(yield func(ProducerInfo, error) bool) {
+		request := &edriv1.ListProducersRequest{Prefix: prefix}
+		for more := true; more; {
+			page, err := c.listProducers(ctx, consistency, request)
+			if err != nil {
+				yield(ProducerInfo{}, err)
+				return
+			}
+			for _, p := range page.Producers {
+				if !yield(ProducerInfo{Name: p.Name, Last: p.LastSequence, Used: time.Unix(0, p.LastUsed).UTC()}, nil) {
+					return
+				}
+				request.After = p.Name
+			}
+			more = page.More && len(page.Producers) > 0
+		}
+	}
+}
+
+func (c *Client) listProducers(ctx context.Context, consistency Consistency, request *edriv1.ListProducersRequest) (page *edriv1.ListProducersResponse, err error) {
+	return nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), eventsListProducers, request)
+}
+
+// DeleteProducer makes the cluster forget a producer's name and progress. Use it for finished
+// imports that will not be repeated. After outcome_unknown the name may still exist.
+//
+// An open Producer with that name ends. Its commits in progress fail with outcome_unknown, later
+// ones with session_expired.
+//
+// A new Producer with that name begins at sequence 1. If it resends events that are older than the
+// deduplication window (Retention.Window), they are stored twice. To avoid that, search for them
+// first and use CommitSearched.
+func (c *Client) DeleteProducer(ctx context.Context, name string) error {
+	if err := event.CheckName("producer", name); err != nil {
+		return err
+	}
+	request := &edriv1.DeleteProducer{Name: name}
+	return c.cluster.DeleteOnce(ctx, func(ctx context.Context, n *nodes.Server) error {
+		_, err := eventsDeleteProducer.Call(ctx, n, request)
+		return err
+	}, func(ctx context.Context) error {
+		// An exact match sorts first among the names with this prefix.
+		page, err := c.listProducers(ctx, Linearizable, &edriv1.ListProducersRequest{Prefix: name, Limit: 1})
+		if err == nil && (len(page.Producers) == 0 || page.Producers[0].Name != name) {
+			return event.Errorf(event.CodeNotFound, "producer %q does not exist", name)
+		}
+		return err
+	})
 }

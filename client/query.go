@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
@@ -109,7 +110,7 @@ func PrefixesOf(prefixes ...string) Prefixes {
 // List returns the prefixes, or nil if they select all streams.
 func (p Prefixes) List() []string { return split(p.joined) }
 
-func (q *Query) request(f freshness) *edriv1.ReadRequest {
+func (q *Query) request(f nodes.Freshness) *edriv1.ReadRequest {
 	typ, types := q.Type, q.Types.List()
 	if typ == "" && len(types) == 1 {
 		typ, types = types[0], nil // older servers understand Type, but not Types
@@ -121,7 +122,7 @@ func (q *Query) request(f freshness) *edriv1.ReadRequest {
 		From: uint64(q.From), To: uint64(q.To),
 		Since: max(timeBound(q.Since), 0), Until: timeBound(q.Until),
 		Reverse: q.Reverse, Limit: q.Limit, Cursor: q.Cursor,
-		Consistency: f.wire(), MinPosition: uint64(f.min),
+		Consistency: f.Wire(), MinPosition: uint64(f.Min),
 	}
 	if !q.Epoch.IsZero() {
 		request.Epoch = q.Epoch[:]

@@ -5,14 +5,15 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	queuesGet  unary[edriv1.GetQueueRequest, edriv1.Queue]                = edriv1connect.QueuesGetProcedure
-	queuesList unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = edriv1connect.QueuesListProcedure
+	queuesGet  nodes.Unary[edriv1.GetQueueRequest, edriv1.Queue]                = edriv1connect.QueuesGetProcedure
+	queuesList nodes.Unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = edriv1connect.QueuesListProcedure
 )
 
 // SetQueue creates a queue, or changes its limits. A value of 0 leaves a limit unchanged, and workflows.NoLimit
@@ -64,7 +65,7 @@ func (c *Client) DeleteQueue(ctx context.Context, name string) error {
 // Queue returns the status of a queue, with details for the given key. If key is empty, the status lists up to 20
 // keys with the most waiting work.
 func (c *Client) Queue(ctx context.Context, name, key string) (q workflows.QueueStatus, err error) {
-	m, err := invoke(ctx, c.ask, queuesGet, &edriv1.GetQueueRequest{Name: name, Key: key})
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, queuesGet, &edriv1.GetQueueRequest{Name: name, Key: key})
 	if err != nil {
 		return workflows.QueueStatus{}, err
 	}
@@ -73,7 +74,7 @@ func (c *Client) Queue(ctx context.Context, name, key string) (q workflows.Queue
 
 // Queues returns all queues in the order of their names, without their keys.
 func (c *Client) Queues(ctx context.Context) (list []workflows.QueueStatus, err error) {
-	response, err := invoke(ctx, c.ask, queuesList, new(edriv1.ListQueuesRequest))
+	response, err := nodes.Invoke(ctx, c.cluster.Ask, queuesList, new(edriv1.ListQueuesRequest))
 	for _, m := range response.GetQueues() {
 		list = append(list, runwire.QueueOf(m))
 	}

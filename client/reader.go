@@ -14,6 +14,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/revisions"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -21,9 +24,11 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
+type responseFrame = wire.Frame[edriv1.ReadResponse]
+
 const (
-	eventsRead download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsReadProcedure
-	eventsTail download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsTailProcedure
+	eventsRead nodes.Download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsReadProcedure
+	eventsTail nodes.Download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsTailProcedure
 )
 
 // Read returns the events that match and that were there when the read began.
@@ -55,14 +60,14 @@ type Reader struct {
 	client *Client
 	tail   bool
 	query  Query // the rest of the read; Cursor, Limit and MinPosition change with each batch
-	pause  backoff
-	tried  tries    // failures since the last batch
-	older  []string // URLs of the servers found too old for Query.Where since the last batch
+	pause  nodes.Backoff
+	tried  nodes.Tries // failures since the last batch
+	older  []string    // URLs of the servers found too old for Query.Where since the last batch
 
 	ctx    context.Context
 	cancel func()
 
-	server *server
+	server *nodes.Server
 	epoch  event.Epoch // epoch of the first batch; the cursor is valid in no other epoch
 
 	streamMu sync.Mutex // guards stream, because another goroutine may call Close
@@ -91,7 +96,7 @@ type Reader struct {
 func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 	r := &Reader{
 		client: c, tail: tail, query: q, before: q.Cursor,
-		pause: c.newBackoff(maxReadWait),
+		pause: c.cluster.NewBackoff(nodes.MaxReadWait),
 	}
 	r.warn = func(warning string) {
 		c.urgent.Warn(warnings.DeletedEvents, "a read lacks deleted events", "stream", q.Stream, "warning", warning)
@@ -101,7 +106,7 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 			c.urgent.Warn(warnings.DoubtfulWhere, "a read may select other events than you mean", "warning", warning)
 		}
 	}
-	r.ctx, r.cancel = c.until(ctx)
+	r.ctx, r.cancel = c.cluster.Until(ctx)
 	r.err = c.checkQuery(ctx, &q)
 	return r
 }
@@ -200,7 +205,7 @@ func (r *Reader) decode() bool {
 		return false
 	}
 	r.current = recorded
-	r.client.epochs.saw(r.epoch, revisedStream(recorded.Stream), uint64(recorded.Revision))
+	r.client.cluster.Epochs.Saw(r.epoch, revisions.Stream(recorded.Stream), uint64(recorded.Revision))
 	r.at++
 	return true
 }
@@ -215,14 +220,14 @@ func (r *Reader) receive() bool {
 	}
 	next := r.nextResponse
 	if r.stream == nil {
-		if err := r.client.checkLevel(r.ctx); err != nil {
+		if err := r.client.cluster.CheckLevel(r.ctx); err != nil {
 			if !r.done.Load() {
 				r.err = err
 			}
 			return false
 		}
-		r.server = r.client.servers.any()
-		if e := r.client.vet(r.ctx, r.server); e != nil {
+		r.server = r.client.cluster.Servers.Any()
+		if e := r.client.cluster.Verify(r.ctx, r.server); e != nil {
 			return r.again(e, false)
 		}
 		next = r.connect
@@ -234,7 +239,7 @@ func (r *Reader) receive() bool {
 	r.disconnect()
 	switch {
 	case err != nil:
-		return r.again(fromRPC(err), answered(err))
+		return r.again(rpcerr.From(err), rpcerr.Answered(err))
 	case r.tail && r.query.To == 0:
 		return r.again(event.Errorf(event.CodeUnavailable, "server closed the stream"), false)
 	}
@@ -251,9 +256,9 @@ func (r *Reader) nextResponse() (received bool, err error) {
 func (r *Reader) connect() (received bool, err error) {
 	o := ReadOptions{Consistency: r.query.Consistency, MinPosition: r.query.MinPosition}
 	if r.tail { // it gets every write in the end
-		return r.open(r.ctx, freshness{linearizable: o.Consistency == Linearizable, min: o.MinPosition})
+		return r.open(r.ctx, nodes.Freshness{Linearizable: o.Consistency == Linearizable, Min: o.MinPosition})
 	}
-	err = r.client.readAt(r.ctx, r.server, fromJournal, o, func(ctx context.Context, f freshness) (err error) {
+	err = r.client.readAt(r.ctx, r.server, nodes.FromJournal, o, func(ctx context.Context, f nodes.Freshness) (err error) {
 		r.disconnect()
 		received, err = r.open(ctx, f)
 		return err
@@ -261,7 +266,7 @@ func (r *Reader) connect() (received bool, err error) {
 	return received, err
 }
 
-func (r *Reader) open(ctx context.Context, f freshness) (received bool, err error) {
+func (r *Reader) open(ctx context.Context, f nodes.Freshness) (received bool, err error) {
 	procedure := eventsRead
 	if r.tail {
 		procedure = eventsTail
@@ -272,12 +277,12 @@ func (r *Reader) open(ctx context.Context, f freshness) (received bool, err erro
 		request.Header().Set(filter.StrictHeader, strconv.FormatBool(r.query.StrictWhere))
 	}
 	readrights.SetHeader(ctx, request.Header())
-	stream, err := procedure.openRequest(ctx, r.server, request)
+	stream, err := procedure.OpenRequest(ctx, r.server, request)
 	if err != nil {
 		return false, err
 	}
 	r.stream = stream
-	r.client.learnMembers()
+	r.client.cluster.LearnMembers()
 	return r.nextResponse()
 }
 
@@ -303,12 +308,12 @@ func (r *Reader) accept(b []byte) bool {
 			r.warnOfWhere(warnings)
 		}
 	}
-	r.pause.succeeded()
-	r.tried, r.older = tries{}, nil
+	r.pause.Succeeded()
+	r.tried, r.older = nodes.Tries{}, nil
 	if r.epoch.IsZero() {
-		r.epoch = r.client.epochs.of(r.server)
+		r.epoch = r.server.LastEpoch()
 		if len(batch) == 0 {
-			r.client.epochs.sawEmptyRead(r.epoch, r.query.Stream)
+			r.client.cluster.Epochs.SawEmptyRead(r.epoch, r.query.Stream)
 		}
 	}
 	r.batch, r.at, r.looked = batch, 0, event.Position(looked)
@@ -334,20 +339,20 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 	if r.query.Where != "" && e.Code == event.CodeInvalid && strings.HasSuffix(e.Message, "bytes of unknown fields") {
 		e = r.refusedByOlder()
 	}
-	r.tried.failed(r.ctx, failure{r.server, e, answered})
-	if r.ctx.Err() == nil && retryable(e.Code) {
-		r.client.lost(r.server, e, answered)
-		r.client.cfg.Logger.Debug("read goes on elsewhere", "server", r.server.url, "error", e)
-		if r.pause.pause(r.ctx, e) {
+	r.tried.Failed(r.ctx, nodes.Failure{Server: r.server, Err: e, Answered: answered})
+	if r.ctx.Err() == nil && rpcerr.Retryable(e.Code) {
+		r.client.cluster.Failed(r.server, e, answered)
+		r.client.cfg.Logger.Debug("read goes on elsewhere", "server", r.server.URL, "error", e)
+		if r.pause.Pause(r.ctx, e) {
 			return true
 		}
 	}
 	if r.done.Load() {
 		return false
 	}
-	r.err = r.tried.explain(e)
+	r.err = r.tried.Explain(e)
 	if r.ctx.Err() != nil {
-		r.err = ended(r.ctx, r.tried.last)
+		r.err = nodes.Ended(r.ctx, r.tried.Last)
 	}
 	return false
 }
@@ -355,13 +360,13 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 // refusedByOlder records that the current server is too old for Query.Where. While another server may still support
 // Where, the returned error is retryable (code unavailable). Otherwise the error is permanent (code invalid).
 func (r *Reader) refusedByOlder() *event.Error {
-	if !slices.Contains(r.older, r.server.url) {
-		r.older = append(r.older, r.server.url)
+	if !slices.Contains(r.older, r.server.URL) {
+		r.older = append(r.older, r.server.URL)
 	}
 	code := event.CodeUnavailable
-	if _, err := r.client.consult(r.ctx, r.server); err == nil && r.client.servers.allAmong(r.older) {
+	if _, err := r.client.cluster.Consult(r.ctx, r.server); err == nil && r.client.cluster.Servers.AllAmong(r.older) {
 		// All nodes are too old. The list of nodes is current, because it was just refreshed.
 		code = event.CodeInvalid
 	}
-	return event.Errorf(code, "where: the node at %s runs a release that cannot select by data; upgrade it", r.server.url)
+	return event.Errorf(code, "where: the node at %s runs a release that cannot select by data; upgrade it", r.server.URL)
 }

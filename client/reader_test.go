@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
@@ -194,7 +195,7 @@ func TestReaderOutlivesTheServerItWasToldOf(t *testing.T) {
 	cluster := newFakeCluster(t, 2)
 	cluster.fill(t, 1)
 	c := cluster.client(t, Config{Servers: []string{cluster.nodes[0].url}})
-	c.watchEvery = time.Hour
+	c.cluster.WatchEvery = time.Hour
 	r := c.OpenTail(testContext(t), Query{Stream: "s"})
 	defer r.Close()
 	if !r.Next() {
@@ -212,7 +213,7 @@ func TestQuestionsOutliveTheServerTheyWereToldOf(t *testing.T) {
 	t.Parallel()
 	cluster := newFakeCluster(t, 2)
 	c := cluster.client(t, Config{Servers: []string{cluster.nodes[0].url}})
-	c.watchEvery = time.Hour
+	c.cluster.WatchEvery = time.Hour
 	if _, err := c.Status(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -228,9 +229,7 @@ func awaitServers(t *testing.T, c *Client, n int) {
 	t.Helper()
 	ctx := testContext(t)
 	for {
-		c.servers.mu.Lock()
-		known := len(c.servers.urls)
-		c.servers.mu.Unlock()
+		known := c.cluster.Servers.Len()
 		if known >= n {
 			return
 		}
@@ -305,7 +304,7 @@ func TestAnotherGoroutineClosesATail(t *testing.T) {
 func TestDistantTimesDoNotOverflow(t *testing.T) {
 	t.Parallel()
 	q := Query{Since: time.Time{}.AddDate(1599, 0, 0), Until: time.Time{}.AddDate(9998, 0, 0)}
-	if r := q.request(freshness{}); r.Since != 0 || r.Until != math.MaxInt64 {
+	if r := q.request(nodes.Freshness{}); r.Since != 0 || r.Until != math.MaxInt64 {
 		t.Errorf("got the range %d to %d, want all times", r.Since, r.Until)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
@@ -58,13 +59,13 @@ func (c *Client) RequestOutcomeID(ctx context.Context, id RequestID) (Outcome, e
 // attach asks for the outcome of a request. See edri.v1.AttachRequest for the meaning of the epoch and of the waiting
 // time.
 func (c *Client) attach(ctx context.Context, request event.Position, epoch []byte, wait time.Duration) (outcome Outcome, err error) {
-	err = c.await(ctx, c.servers.any, func(ctx context.Context, n *server) error {
+	err = c.cluster.Await(ctx, c.cluster.Servers.Any, func(ctx context.Context, n *nodes.Server) error {
 		m := &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait), Epoch: epoch}
-		response, err := requestsAttach.call(ctx, n, m)
+		response, err := requestsAttach.Call(ctx, n, m)
 		if err != nil && epoch != nil && strings.Contains(err.Error(), "unknown fields") {
 			// The node runs an earlier release that does not know the Epoch field, so retry without it.
 			m.Epoch = nil
-			response, err = requestsAttach.call(ctx, n, m)
+			response, err = requestsAttach.Call(ctx, n, m)
 		}
 		if err == nil {
 			outcome, err = newOutcome(response.Bytes)

@@ -8,16 +8,16 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/encode"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	requestsSend       unary[sendFrame, edriv1.RequestSent]      = edriv1connect.RequestsSendProcedure
-	requestsCall       unary[sendFrame, outcomeFrame]            = edriv1connect.RequestsCallProcedure
-	requestsAttach     unary[edriv1.AttachRequest, outcomeFrame] = edriv1connect.RequestsAttachProcedure
-	requestsCallStream twoWay[callFrame, callResultFrame]        = edriv1connect.RequestsCallStreamProcedure
+	requestsSend   nodes.Unary[nodes.SendFrame, edriv1.RequestSent]      = edriv1connect.RequestsSendProcedure
+	requestsAttach nodes.Unary[edriv1.AttachRequest, nodes.OutcomeFrame] = edriv1connect.RequestsAttachProcedure
 )
 
 // DefaultRequestTimeout is how long responses to a request are accepted by default.
@@ -124,8 +124,8 @@ func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o Cal
 	if err != nil {
 		return id, err
 	}
-	err = c.repeat(ctx, func(ctx context.Context, n *server) error {
-		response, err := requestsSend.call(ctx, n, request)
+	err = c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := requestsSend.Call(ctx, n, request)
 		if err != nil {
 			return err
 		}
@@ -175,8 +175,8 @@ func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallO
 	ctx, cancel := context.WithTimeout(ctx, timeout+callSlack)
 	defer cancel()
 	// Prefer the leader, because it sees the response before the followers do.
-	err = c.repeatAt(ctx, c.servers.towardsLeader, lasting, func(ctx context.Context, n *server) error {
-		encoded, err := c.callsOf(n).call(ctx, request)
+	err = c.cluster.RepeatAt(ctx, c.cluster.Servers.TowardsLeader, nodes.Lasting, func(ctx context.Context, n *nodes.Server) error {
+		encoded, err := c.cluster.CallsOf(n).Call(ctx, request)
 		if err == nil {
 			outcome, err = newOutcome(encoded)
 		}
@@ -190,7 +190,7 @@ func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallO
 
 // sendRequest encodes a request. It gives the event its id now, so that the cluster treats all retries as one
 // request.
-func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) (*sendFrame, time.Duration, error) {
+func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) (*nodes.SendFrame, time.Duration, error) {
 	if o.Timeout < 0 {
 		return nil, 0, event.Errorf(event.CodeInvalid, "timeout %v is negative", o.Timeout)
 	}
@@ -204,7 +204,7 @@ func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) 
 	if err != nil {
 		return nil, 0, err
 	}
-	e = withKind(e, event.KindRequest)
+	e = encode.WithKind(e, event.KindRequest)
 	encoded, err := event.AppendValid(nil, &e)
 	if err != nil {
 		return nil, 0, err
@@ -216,7 +216,7 @@ func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) 
 	b := wire.AppendSendRequest(nil, &wire.SendRequest{
 		Stream: stream, Event: encoded, Timeout: int64(o.Timeout), Call: call, Gather: uint32(n), Once: once,
 	})
-	return &sendFrame{Bytes: b}, o.Timeout, nil
+	return &nodes.SendFrame{Bytes: b}, o.Timeout, nil
 }
 
 func newOutcome(b []byte) (Outcome, error) {

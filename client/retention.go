@@ -8,14 +8,15 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
-	clusterGetRetention unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterGetRetentionProcedure
-	clusterSetRetention unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterSetRetentionProcedure
-	clusterPurgeStream  unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse] = edriv1connect.ClusterPurgeStreamProcedure
+	clusterGetRetention nodes.Unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterGetRetentionProcedure
+	clusterSetRetention nodes.Unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterSetRetentionProcedure
+	clusterPurgeStream  nodes.Unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse] = edriv1connect.ClusterPurgeStreamProcedure
 )
 
 // Retention has the limits on the history, and the range of positions that is still kept. A limit
@@ -53,7 +54,7 @@ func (change RetentionChange) request() *edriv1.SetRetentionRequest {
 // Retention returns the cluster's retention limits, and the range of positions that it still keeps.
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
 	request := &edriv1.GetRetentionRequest{}
-	response, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), clusterGetRetention, request)
+	response, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), clusterGetRetention, request)
 	if err != nil {
 		return Retention{}, err
 	}
@@ -64,7 +65,7 @@ func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Rete
 // seconds. Reading them fails with the error code compacted.
 func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Retention, err error) {
 	request := change.request()
-	response, err := invoke(ctx, c.repeat, clusterSetRetention, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterSetRetention, request)
 	if err != nil {
 		return Retention{}, err
 	}
@@ -78,7 +79,7 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 // that still need the events lose them, and the cluster tells those readers. PreviewPurge lists the affected readers.
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
-	_, err := invoke(ctx, c.repeat, clusterPurgeStream, request)
+	_, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterPurgeStream, request)
 	return err
 }
 
@@ -162,4 +163,85 @@ func newRetention(m *edriv1.RetentionResponse) Retention {
 		Age: time.Duration(m.Age), Bytes: m.Bytes, Events: m.Events,
 		First: event.Position(m.FirstPosition), Last: event.Position(m.LastPosition), Window: m.Window,
 	}
+}
+
+const clusterSetRetentionRule nodes.Unary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse] = edriv1connect.ClusterSetRetentionRuleProcedure
+
+// RetentionRule removes the events of some streams or types at a given age. Other events stay.
+type RetentionRule struct {
+	// StreamPrefix and TypePrefix select events by stream and type. An empty prefix matches all,
+	// but at least one must be set. Together they identify the rule.
+	StreamPrefix, TypePrefix string
+	// Age is the maximum age of a matching event, measured from its commit. 0 means that the rule was unset, and
+	// removes no more events.
+	Age time.Duration
+	// Through is the position up to which the rule has removed its events, 0 if it has not begun.
+	Through event.Position
+}
+
+// RetentionRules returns the rules of retention, in the order of their prefixes. An unset rule
+// stays in the list until Retention.First has passed the events that it removed.
+func (c *Client) RetentionRules(ctx context.Context, consistency Consistency) (rules []RetentionRule, err error) {
+	request := &edriv1.GetRetentionRequest{}
+	response, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), clusterGetRetention, request)
+	if err != nil {
+		return nil, err
+	}
+	return newRules(response), nil
+}
+
+// SetRetentionRule creates a rule or changes its age, and returns all rules. It ignores Through.
+// Age 0 unsets the rule, but does not bring removed events back. A cluster has at most 100 rules.
+func (c *Client) SetRetentionRule(ctx context.Context, rule RetentionRule) (rules []RetentionRule, err error) {
+	request := &edriv1.SetRetentionRuleRequest{
+		StreamPrefix: rule.StreamPrefix, TypePrefix: rule.TypePrefix, Age: int64(rule.Age),
+	}
+	response, err := nodes.Invoke(ctx, c.cluster.Repeat, clusterSetRetentionRule, request)
+	if err != nil {
+		return nil, err
+	}
+	return newRules(response), nil
+}
+
+func newRules(m *edriv1.RetentionResponse) []RetentionRule {
+	rules := make([]RetentionRule, len(m.Rules))
+	for i, r := range m.Rules {
+		rules[i] = RetentionRule{
+			StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix,
+			Age: time.Duration(r.Age), Through: event.Position(r.Through),
+		}
+	}
+	return rules
+}
+
+// RetentionHolder is a reader that prevents the deletion of events that are past retention.
+type RetentionHolder struct {
+	// StreamPrefix and TypePrefix identify the retention rule that this reader blocks. Both are empty if the
+	// retention of the whole history is blocked.
+	StreamPrefix, TypePrefix string
+	// Position is the position of the first event that is kept.
+	Position event.Position
+	// Kind says what still needs the events: "subscription", "dead_letter", "request" or "run".
+	Kind string
+	// Name identifies the reader by a subscription's name, a request's position or a run's id. For a dead letter, it is
+	// the name of the subscription.
+	//
+	// Name is empty if the caller may not read that object. A caller with the right to control retention sees all names
+	// except the ids of runs.
+	Name string
+}
+
+// RetentionHolders returns the readers that keep retention from deleting old events. It lists the first such reader
+// for the whole history, and the first for each retention rule. When that reader no longer needs its events, another
+// reader may take its place.
+func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
+	request := &edriv1.GetRetentionRequest{Holders: true}
+	response, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), clusterGetRetention, request)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range response.Holders {
+		holders = append(holders, RetentionHolder{h.StreamPrefix, h.TypePrefix, event.Position(h.Position), h.Kind, h.Name})
+	}
+	return holders, nil
 }

@@ -10,20 +10,22 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 )
 
 const (
-	schedulesCreate       unary[edriv1.CreateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesCreateProcedure
-	schedulesUpdate       unary[edriv1.UpdateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesUpdateProcedure
-	schedulesDelete       unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]          = edriv1connect.SchedulesDeleteProcedure
-	schedulesPause        unary[edriv1.PauseSchedule, edriv1.Schedule]                         = edriv1connect.SchedulesPauseProcedure
-	schedulesTrigger      unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]                  = edriv1connect.SchedulesTriggerProcedure
-	schedulesBackfill     unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]                 = edriv1connect.SchedulesBackfillProcedure
-	schedulesStopBackfill unary[edriv1.StopBackfill, edriv1.Schedule]                          = edriv1connect.SchedulesStopBackfillProcedure
-	schedulesGet          unary[edriv1.GetScheduleRequest, edriv1.Schedule]                    = edriv1connect.SchedulesGetProcedure
-	schedulesList         unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]     = edriv1connect.SchedulesListProcedure
-	schedulesPreview      unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse] = edriv1connect.SchedulesPreviewProcedure
+	schedulesCreate       nodes.Unary[edriv1.CreateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesCreateProcedure
+	schedulesUpdate       nodes.Unary[edriv1.UpdateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesUpdateProcedure
+	schedulesDelete       nodes.Unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]          = edriv1connect.SchedulesDeleteProcedure
+	schedulesPause        nodes.Unary[edriv1.PauseSchedule, edriv1.Schedule]                         = edriv1connect.SchedulesPauseProcedure
+	schedulesTrigger      nodes.Unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]                  = edriv1connect.SchedulesTriggerProcedure
+	schedulesBackfill     nodes.Unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]                 = edriv1connect.SchedulesBackfillProcedure
+	schedulesStopBackfill nodes.Unary[edriv1.StopBackfill, edriv1.Schedule]                          = edriv1connect.SchedulesStopBackfillProcedure
+	schedulesGet          nodes.Unary[edriv1.GetScheduleRequest, edriv1.Schedule]                    = edriv1connect.SchedulesGetProcedure
+	schedulesList         nodes.Unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]     = edriv1connect.SchedulesListProcedure
+	schedulesPreview      nodes.Unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse] = edriv1connect.SchedulesPreviewProcedure
 )
 
 // CreateSchedule makes a schedule, or fails with the error code exists. If the client had to retry after a lost
@@ -56,7 +58,7 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 		return Schedule{}, err
 	}
 	get := &edriv1.GetScheduleRequest{Name: name, Consistency: Linearizable.wire()}
-	was, err := invoke(ctx, c.askBeforeReplacing, schedulesGet, get)
+	was, err := nodes.Invoke(ctx, c.askBeforeReplacing, schedulesGet, get)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -107,27 +109,27 @@ func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedul
 // changeSchedule calls an idempotent procedure that returns the schedule. The boolean result is true if a failed
 // attempt may have taken effect.
 func changeSchedule[Req any](ctx context.Context, c *Client,
-	procedure unary[Req, edriv1.Schedule], request *Req,
+	procedure nodes.Unary[Req, edriv1.Schedule], request *Req,
 ) (s Schedule, unsure bool, err error) {
 	var m *edriv1.Schedule
-	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
-		m, err = procedure.call(ctx, n, request)
-		unsure = unsure || mayHaveHappened(err)
+	err = c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
+		m, err = procedure.Call(ctx, n, request)
+		unsure = unsure || rpcerr.MayHaveHappened(err)
 		return err
 	})
 	if err != nil {
 		return s, unsure, err
 	}
 	s, err = newSchedule(m)
-	return s, unsure, tookEffect(err)
+	return s, unsure, rpcerr.TookEffect(err)
 }
 
 // DeleteSchedule deletes a schedule. After outcome_unknown it may still exist. Check before you
 // retry: a schedule with that name may also be a new one.
 func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 	request := &edriv1.DeleteSchedule{Name: name}
-	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := schedulesDelete.call(ctx, n, request)
+	return c.cluster.DeleteOnce(ctx, func(ctx context.Context, n *nodes.Server) error {
+		_, err := schedulesDelete.Call(ctx, n, request)
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.schedule(ctx, name, Linearizable)
@@ -139,7 +141,7 @@ func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 // repeat fires it again.
 func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) {
 	request := &edriv1.TriggerSchedule{Name: name}
-	response, err := invoke(ctx, c.once, schedulesTrigger, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Once, schedulesTrigger, request)
 	if err != nil {
 		return Fired{}, err
 	}
@@ -169,7 +171,7 @@ func (c *Client) BackfillWith(ctx context.Context, name string, from, to time.Ti
 	request := &edriv1.BackfillSchedule{
 		Name: name, From: nanoseconds(from), To: nanoseconds(to), Overlap: edriv1.ScheduleSpec_Overlap(o.Overlap),
 	}
-	response, err := invoke(ctx, c.once, schedulesBackfill, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Once, schedulesBackfill, request)
 	return response.GetBatch(), err
 }
 
@@ -198,7 +200,7 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 		return nil, err
 	}
 	request := &edriv1.GetScheduleRequest{Name: name}
-	return invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), schedulesGet, request)
+	return nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), schedulesGet, request)
 }
 
 // Schedules returns the schedules whose names begin with prefix, sorted by name in byte order. The sequence ends after
@@ -212,7 +214,7 @@ func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consi
 	return func(yield func(Schedule, error) bool) {
 		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after}
 		for more := true; more; {
-			page, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), schedulesList, request)
+			page, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), schedulesList, request)
 			if err != nil {
 				yield(Schedule{}, err)
 				return
@@ -252,7 +254,7 @@ func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.
 }
 
 func (c *Client) preview(ctx context.Context, request *edriv1.PreviewScheduleRequest) (times []time.Time, err error) {
-	response, err := invoke(ctx, c.ask, schedulesPreview, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Ask, schedulesPreview, request)
 	for _, t := range response.GetTimes() {
 		times = append(times, time.Unix(0, t).UTC())
 	}

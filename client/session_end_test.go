@@ -19,7 +19,7 @@ func TestCommitOfAnEarlierStreamIsNotSentAnewInAnotherSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := newLane(c, "")
+	l := newLane(&c.cluster, "")
 	l.session, l.next = 7, 1
 	a, b := newCall(make([]byte, 700<<10), 1), newCall(make([]byte, 700<<10), 1)
 	l.offer(a)
@@ -44,7 +44,7 @@ func TestEndOfAllSessionsLetsTheWaitingGoOn(t *testing.T) {
 	}
 	p := &c.pool
 	for range maxLanes {
-		l := newLane(c, "")
+		l := newLane(&c.cluster, "")
 		l.onRoom = p.refill
 		l.session, l.next = 7, 1
 		p.lanes = append(p.lanes, l)

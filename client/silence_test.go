@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
@@ -25,7 +26,7 @@ func TestAStreamThatAnswersNoMoreIsReplaced(t *testing.T) {
 		return execute
 	}
 	c := cluster.client(t, Config{})
-	c.silenceAfter = 20 * time.Millisecond
+	c.cluster.SilenceAfter = 20 * time.Millisecond
 	mustAppend(t, c, "s", "1")
 	if n := cluster.count()["1"]; n != 1 {
 		t.Errorf("event 1 is there %d times", n)
@@ -38,7 +39,7 @@ func TestSlowAnswersAreWaitedFor(t *testing.T) {
 	t.Parallel()
 	cluster := newFakeCluster(t, 2)
 	c := cluster.client(t, Config{})
-	c.silenceAfter = 100 * time.Millisecond
+	c.cluster.SilenceAfter = 100 * time.Millisecond
 	mustAppend(t, c, "s", "0")
 	cluster.with(func() {
 		for len(cluster.asked) > 0 {
@@ -100,10 +101,10 @@ func TestANodeWithoutALeaderIsNotWaitedFor(t *testing.T) {
 		return execute
 	}
 	c := cluster.client(t, Config{})
-	c.silenceAfter = 50 * time.Millisecond
+	c.cluster.SilenceAfter = 50 * time.Millisecond
 	began := time.Now()
 	mustAppend(t, c, "s", "1")
-	if took := time.Since(began); took < c.silenceAfter {
+	if took := time.Since(began); took < c.cluster.SilenceAfter {
 		t.Errorf("left after %v, before the first look", took)
 	}
 }
@@ -115,28 +116,28 @@ func TestPatienceGrowsWithoutResultsAndStartsOverWithOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close() }()
-	l := newLane(c, "")
+	l := newLane(&c.cluster, "")
 	defer l.stop()
 	for _, want := range []time.Duration{1, 2, 4, 4} {
-		if got := l.patienceNow(); got != want*firstPatience {
-			t.Errorf("got patience %v, want %v", got, want*firstPatience)
+		if got := l.PatienceNow(); got != want*nodes.FirstPatience {
+			t.Errorf("got patience %v, want %v", got, want*nodes.FirstPatience)
 		}
-		l.growPatience()
+		l.GrowPatience()
 	}
 	l.session, l.next = 7, 1
 	l.offer(newCall([]byte("op"), 1))
 	l.take(nil)
 	refused := wire.AppendOpenResult(nil, 7, 1, event.AppendError(nil, event.Errorf(event.CodeUnavailable, "later")))
 	var scratch wire.CommitResult
-	if l.resolve([][]byte{refused}, &scratch); l.patienceNow() != maxPatience*firstPatience {
-		t.Errorf("a refusal brought the patience to %v", l.patienceNow())
+	if l.resolve([][]byte{refused}, &scratch); l.PatienceNow() != nodes.MaxPatience*nodes.FirstPatience {
+		t.Errorf("a refusal brought the patience to %v", l.PatienceNow())
 	}
 	result, err := proto.Marshal(&edriv1.CommitResult{Session: 7, Sequence: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
 	l.resolve([][]byte{result}, &scratch)
-	if got := l.patienceNow(); got != firstPatience {
-		t.Errorf("after a result the patience is %v, want %v", got, firstPatience)
+	if got := l.PatienceNow(); got != nodes.FirstPatience {
+		t.Errorf("after a result the patience is %v, want %v", got, nodes.FirstPatience)
 	}
 }

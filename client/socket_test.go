@@ -80,7 +80,7 @@ func TestNoMemberIsASocket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := cfg.memberURL("unix:/run/other.sock"); err == nil {
+	if got, err := cfg.addresses().MemberURL("unix:/run/other.sock"); err == nil {
 		t.Errorf("%s is called", got)
 	}
 }

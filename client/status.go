@@ -5,12 +5,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/origin"
 )
-
-const clusterStatus unary[edriv1.StatusRequest, edriv1.StatusResponse] = edriv1connect.ClusterStatusProcedure
 
 // Status is one node's view of itself and the cluster.
 type Status struct {
@@ -108,7 +107,7 @@ type Pulse struct {
 
 // Status returns the status of the first server that answers.
 func (c *Client) Status(ctx context.Context) (status Status, err error) {
-	err = c.retryAtAnyLevel(ctx, c.servers.inOrder, brief, func(ctx context.Context, n *server) error {
+	err = c.cluster.RetryAtAnyLevel(ctx, c.cluster.Servers.InOrder, nodes.Brief, func(ctx context.Context, n *nodes.Server) error {
 		status, err = c.statusOf(ctx, n)
 		return err
 	})
@@ -118,16 +117,16 @@ func (c *Client) Status(ctx context.Context) (status Status, err error) {
 // StatusOf asks one server for its status, without retries. url is one of Servers, or the URL of a
 // member.
 func (c *Client) StatusOf(ctx context.Context, url string) (Status, error) {
-	base, err := c.cfg.memberURL(url)
+	n, err := c.cluster.Untracked(url)
 	if err != nil {
 		return Status{}, event.Errorf(event.CodeInvalid, "%v", err)
 	}
-	status, err := c.statusOf(ctx, newServer(c.callers, base))
+	status, err := c.statusOf(ctx, n)
 	if err != nil && ctx.Err() != nil {
-		return Status{}, ended(ctx, fromRPC(err))
+		return Status{}, nodes.Ended(ctx, rpcerr.From(err))
 	}
 	if err != nil {
-		return Status{}, fromRPC(err)
+		return Status{}, rpcerr.From(err)
 	}
 	return status, nil
 }
@@ -135,14 +134,14 @@ func (c *Client) StatusOf(ctx context.Context, url string) (Status, error) {
 // Servers returns the configured servers' URLs.
 func (c *Client) Servers() []string { return append([]string(nil), c.cfg.Servers...) }
 
-func (c *Client) statusOf(ctx context.Context, n *server) (Status, error) {
-	response, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
+func (c *Client) statusOf(ctx context.Context, n *nodes.Server) (Status, error) {
+	response, err := nodes.ClusterStatus.Call(ctx, n, &edriv1.StatusRequest{})
 	if err != nil {
 		return Status{}, err
 	}
 	m := response
 	status := Status{
-		Server: n.url, NodeID: m.NodeId, Version: m.Version, Role: m.Role, Term: m.Term,
+		Server: n.URL, NodeID: m.NodeId, Version: m.Version, Role: m.Role, Term: m.Term,
 		LeaderID: m.LeaderId, LeaderURL: m.LeaderUrl,
 		CommitIndex: m.CommitIndex, AppliedIndex: m.AppliedIndex, DurableIndex: m.DurableIndex,
 		FirstPosition: event.Position(m.FirstPosition), LastPosition: event.Position(m.LastPosition),

@@ -6,12 +6,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-const inspectStory unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1connect.InspectStoryProcedure
+const inspectStory nodes.Unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1connect.InspectStoryProcedure
 
 // Story is the causal history of an event: the events that caused it, the event itself, and the events that it
 // caused.
@@ -79,7 +80,7 @@ type OpenDelivery struct {
 // may not read. The error code is compacted if retention has deleted the event.
 func (c *Client) Story(ctx context.Context, p event.Position, consistency Consistency) (Story, error) {
 	request := &edriv1.StoryRequest{Position: uint64(p)}
-	m, err := invoke(ctx, c.askState(fromNode, consistency, &request.Consistency), inspectStory, request)
+	m, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, consistency, &request.Consistency), inspectStory, request)
 	story := Story{Missing: int(m.GetMissing()), More: m.GetMore(), DeletedCause: event.Position(m.GetDeletedCause())}
 	for _, e := range m.GetEvents() {
 		story.Events = append(story.Events, newStoryEvent(e))

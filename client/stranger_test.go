@@ -22,7 +22,7 @@ func movedMember(t *testing.T) (ours, other *fakeCluster, c *Client) {
 	})
 	t.Cleanup(func() { ours.nodes = ours.nodes[:1] }) // before they are stopped
 	c = ours.client(t, Config{Servers: []string{configured}})
-	c.watchEvery = 10 * time.Millisecond
+	c.cluster.WatchEvery = 10 * time.Millisecond
 	return ours, other, c
 }
 

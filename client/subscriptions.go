@@ -10,20 +10,21 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	subscriptionsDeliver twoWay[memberFrame, deliveriesFrame]                                     = edriv1connect.SubscriptionsDeliverProcedure
-	subscriptionsCreate  unary[edriv1.CreateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsCreateProcedure
-	subscriptionsUpdate  unary[edriv1.UpdateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsUpdateProcedure
-	subscriptionsDelete  unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]      = edriv1connect.SubscriptionsDeleteProcedure
-	subscriptionsPause   unary[edriv1.PauseSubscription, edriv1.Subscription]                     = edriv1connect.SubscriptionsPauseProcedure
-	subscriptionsSeek    unary[edriv1.SeekSubscription, edriv1.Subscription]                      = edriv1connect.SubscriptionsSeekProcedure
-	subscriptionsGet     unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]                = edriv1connect.SubscriptionsGetProcedure
-	subscriptionsList    unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse] = edriv1connect.SubscriptionsListProcedure
+	subscriptionsCreate nodes.Unary[edriv1.CreateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsCreateProcedure
+	subscriptionsUpdate nodes.Unary[edriv1.UpdateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsUpdateProcedure
+	subscriptionsDelete nodes.Unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]      = edriv1connect.SubscriptionsDeleteProcedure
+	subscriptionsPause  nodes.Unary[edriv1.PauseSubscription, edriv1.Subscription]                     = edriv1connect.SubscriptionsPauseProcedure
+	subscriptionsSeek   nodes.Unary[edriv1.SeekSubscription, edriv1.Subscription]                      = edriv1connect.SubscriptionsSeekProcedure
+	subscriptionsGet    nodes.Unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]                = edriv1connect.SubscriptionsGetProcedure
+	subscriptionsList   nodes.Unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse] = edriv1connect.SubscriptionsListProcedure
 )
 
 // SubscriptionInfo is a subscription and its progress.
@@ -121,7 +122,7 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 		return nil, nil, err
 	}
 	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
-	was, err = invoke(ctx, c.askBeforeReplacing, subscriptionsGet, request)
+	was, err = nodes.Invoke(ctx, c.askBeforeReplacing, subscriptionsGet, request)
 	config = configMessage(c.completeSubscription(ctx, s))
 	keepUnknown(config, was.GetConfig())
 	return config, was, err
@@ -193,12 +194,12 @@ func (c *Client) pauseSubscription(ctx context.Context, request *edriv1.PauseSub
 // also drops the deliveries that began in between.
 func (c *Client) SeekSubscription(ctx context.Context, name string, start managers.Start) (info SubscriptionInfo, err error) {
 	request := &edriv1.SeekSubscription{Name: name, Start: startMessage(start)}
-	m, err := invoke(ctx, c.once, subscriptionsSeek, request)
+	m, err := nodes.Invoke(ctx, c.cluster.Once, subscriptionsSeek, request)
 	if err != nil {
 		return info, err
 	}
 	info, err = newSubscriptionInfo(m)
-	return info, tookEffect(err)
+	return info, rpcerr.TookEffect(err)
 }
 
 // DeleteSubscription deletes a subscription and its pending deliveries. After outcome_unknown it
@@ -206,8 +207,8 @@ func (c *Client) SeekSubscription(ctx context.Context, name string, start manage
 func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 	c.warnOfMembers(ctx, name)
 	request := &edriv1.DeleteSubscription{Name: name}
-	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
-		_, err := subscriptionsDelete.call(ctx, n, request)
+	return c.cluster.DeleteOnce(ctx, func(ctx context.Context, n *nodes.Server) error {
+		_, err := subscriptionsDelete.Call(ctx, n, request)
 		return err
 	}, func(ctx context.Context) error {
 		_, err := c.Subscription(ctx, name, Linearizable)
@@ -221,7 +222,7 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 	if !c.cfg.Logger.Enabled(ctx, slog.LevelWarn) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, nodes.LocateTimeout)
 	defer cancel()
 	if s, err := c.Subscription(ctx, name, Linearizable); err == nil && s.Members > 0 && s.Target == nil {
 		c.advice.Warn(warnings.SubscriptionHasMembers, "deleting a subscription that has members; if their program creates it again, it may handle all events again",
@@ -232,19 +233,19 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 // changeSubscription calls an idempotent procedure that returns the subscription. The boolean result is true if a
 // failed attempt may have taken effect.
 func changeSubscription[Req any](ctx context.Context, c *Client,
-	procedure unary[Req, edriv1.Subscription], request *Req,
+	procedure nodes.Unary[Req, edriv1.Subscription], request *Req,
 ) (info SubscriptionInfo, unsure bool, err error) {
 	var m *edriv1.Subscription
-	err = c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
-		m, err = procedure.call(ctx, n, request)
-		unsure = unsure || mayHaveHappened(err)
+	err = c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
+		m, err = procedure.Call(ctx, n, request)
+		unsure = unsure || rpcerr.MayHaveHappened(err)
 		return err
 	})
 	if err != nil {
 		return info, unsure, explainUnknownSetting(err)
 	}
 	info, err = newSubscriptionInfo(m)
-	return info, unsure, tookEffect(err)
+	return info, unsure, rpcerr.TookEffect(err)
 }
 
 // explainUnknownSetting replaces the error with which a node of an earlier release refuses a setting. The new error
@@ -273,9 +274,9 @@ func (c *Client) Subscription(ctx context.Context, name string, consistency Cons
 }
 
 func (c *Client) getSubscription(ctx context.Context, consistency Consistency, request *edriv1.GetSubscriptionRequest) (info SubscriptionInfo, err error) {
-	ask := c.askState(fromLeader, consistency, &request.Consistency)
-	err = ask(ctx, func(ctx context.Context, n *server) error {
-		response, err := subscriptionsGet.call(ctx, n, request)
+	ask := c.askState(nodes.FromLeader, consistency, &request.Consistency)
+	err = ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := subscriptionsGet.Call(ctx, n, request)
 		if err == nil {
 			info, err = newSubscriptionInfo(response)
 		}
@@ -295,7 +296,7 @@ func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, c
 	return func(yield func(SubscriptionInfo, error) bool) {
 		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after}
 		for more := true; more; {
-			page, err := invoke(ctx, c.askState(fromLeader, consistency, &request.Consistency), subscriptionsList, request)
+			page, err := nodes.Invoke(ctx, c.askState(nodes.FromLeader, consistency, &request.Consistency), subscriptionsList, request)
 			if err != nil {
 				yield(SubscriptionInfo{}, err)
 				return

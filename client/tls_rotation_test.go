@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -20,14 +21,14 @@ func TestARefusalOfAReplacedCertificateIsNotFinal(t *testing.T) {
 	source := tlsFolder(t, dir)
 	old, _ := source()
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if bytes.Equal(r.TLS.PeerCertificates[0].Raw, certificateOf(old)) {
+		if bytes.Equal(r.TLS.PeerCertificates[0].Raw, old.Certificates[0].Certificate[0]) {
 			w.WriteHeader(http.StatusUnauthorized)
 		}
 	}))
 	s.EnableHTTP2, s.TLS = true, configOf(t, a, tls.RequireAndVerifyClientCert)
 	s.StartTLS()
 	defer s.Close()
-	h := newHTTPClient(source)
+	h := transport.NewHTTPClient(source)
 	defer h.CloseIdleConnections()
 	status := func() (int, error) {
 		r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL, nil)
@@ -42,7 +43,7 @@ func TestARefusalOfAReplacedCertificateIsNotFinal(t *testing.T) {
 	}
 	writeFolder(t, dir, pki.Client, a, a)
 	got, err := status()
-	if !errors.Is(err, errReplaced) || !neverSent(err) {
+	if !errors.Is(err, transport.ErrReplaced) || !transport.NeverSent(err) {
 		t.Fatalf("with a replaced certificate: got %d, %v, want an error that allows a retry", got, err)
 	}
 	for i := 0; err != nil && i < 10; i++ { // the pool may still offer the closed connection

@@ -3,9 +3,6 @@ package client
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,9 +10,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
@@ -112,11 +109,11 @@ func TestAllCallsOnARefusedConnectionLearnWhy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for range 50 {
-				h := newHTTPClient(tlsFolder(t, dir))
+				h := transport.NewHTTPClient(tlsFolder(t, dir))
 				var calls sync.WaitGroup
 				for range 8 {
 					calls.Go(func() {
-						if _, err := h.Post(url, "text/plain", strings.NewReader("call")); refusalOfTLS(err) == nil {
+						if _, err := h.Post(url, "text/plain", strings.NewReader("call")); transport.RefusalOfTLS(err) == nil {
 							t.Errorf("got %v, want a refusal", err)
 						}
 					})
@@ -125,40 +122,6 @@ func TestAllCallsOnARefusedConnectionLearnWhy(t *testing.T) {
 			}
 		})
 	}
-}
-
-// brokenWriter is a connection whose first write fails.
-type brokenWriter struct {
-	net.Conn
-	writes int
-}
-
-func (c *brokenWriter) Write(b []byte) (int, error) {
-	if c.writes++; c.writes == 1 {
-		return 0, errors.New("no buffer space")
-	}
-	return len(b), nil
-}
-
-func TestAConnectionEndsAfterAFailedWrite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ours, theirs := net.Pipe()
-		defer theirs.Close()
-		broken := &brokenWriter{Conn: ours}
-		conn := &quietWriter{Conn: broken}
-		for range 2 {
-			if _, err := conn.Write([]byte("call")); err != nil {
-				t.Fatalf("write: %v, want that only the reader fails", err)
-			}
-		}
-		if broken.writes != 1 {
-			t.Error("bytes were sent after a gap")
-		}
-		go io.WriteString(theirs, "refused")
-		if said, err := io.ReadAll(conn); string(said) != "refused" || !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("read %q, %v; want the server's last words, then the end", said, err)
-		}
-	})
 }
 
 // madeAt is the configuration of a server whose certificate was made at a time.

@@ -19,6 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
@@ -99,7 +100,7 @@ func TestATokenIsNotSentInPlainTextOverTheNetwork(t *testing.T) {
 	if _, err := New(Config{Servers: []string{"http://10.0.0.1:7420"}, Token: sends(secret)}); err == nil || strings.Contains(err.Error(), secret) {
 		t.Errorf("got %v", err)
 	}
-	h := withToken(&http.Client{Transport: refusing{t}}, sends(secret))
+	h := transport.WithToken(&http.Client{Transport: refusing{t}}, sends(secret))
 	r, err := h.Post("http://10.0.0.1:7420/x", "", strings.NewReader("body"))
 	if err == nil {
 		_ = r.Body.Close()
@@ -115,7 +116,7 @@ func TestATokenIsNotSentInPlainTextOverTheNetwork(t *testing.T) {
 	for named, want := range map[string]string{
 		"http://10.0.0.2:7420": "https://10.0.0.2:7420", "http://127.0.0.1:7421": "http://127.0.0.1:7421",
 	} {
-		if got, err := cfg.memberURL(named); err != nil || got != want {
+		if got, err := cfg.addresses().MemberURL(named); err != nil || got != want {
 			t.Errorf("member %s: %q, %v, want %q", named, got, err, want)
 		}
 	}
@@ -131,7 +132,7 @@ func TestATokenDoesNotFollowARedirect(t *testing.T) {
 		http.Redirect(w, r, other.URL, http.StatusTemporaryRedirect)
 	}))
 	defer s.Close()
-	r, err := withToken(s.Client(), sends(secret)).Get(s.URL)
+	r, err := transport.WithToken(s.Client(), sends(secret)).Get(s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -257,7 +258,7 @@ func TestACallGoesOnWithANewerToken(t *testing.T) {
 		}
 	}))
 	defer s.Close()
-	h := withToken(s.Client(), func(context.Context) (string, error) { return *token.Load(), nil })
+	h := transport.WithToken(s.Client(), func(context.Context) (string, error) { return *token.Load(), nil })
 	for path, want := range map[string]int{"/rotate": http.StatusOK, "/keep": http.StatusUnauthorized} {
 		token.Store(&old)
 		r, err := h.Post(s.URL+path, "", strings.NewReader("body"))

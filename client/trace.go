@@ -3,42 +3,11 @@ package client
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/spans"
-	"github.com/edri-io/edri/managers"
 )
-
-// Before the client starts a run with a trace, it asks for the cluster's feature level. levelTimeout is the timeout
-// for that request. A level that is too low for traces is cached for lowLevelTime.
-const (
-	levelTimeout = 5 * time.Second
-	lowLevelTime = time.Second
-)
-
-// tracesRuns reports whether the cluster accepts a trace context in the start of a run. An older node would refuse it.
-func (c *Client) tracesRuns(ctx context.Context) bool {
-	s := c.servers
-	if asked := s.levelAsked.Load(); s.level.Load() < feature.Traces && (asked == nil || time.Since(*asked) > lowLevelTime) {
-		brief, cancel := context.WithTimeout(ctx, levelTimeout)
-		defer cancel()
-		if status, err := c.Status(brief); err == nil {
-			s.level.Store(status.FeatureLevel)
-		}
-		if ctx.Err() == nil {
-			s.levelAsked.Store(new(time.Now()))
-		}
-	}
-	return s.level.Load() >= feature.Traces
-}
-
-// injectTrace adds a trace context to the encoded operations that append events or start runs; see spans.Carry.
-func (c *Client) injectTrace(ctx context.Context, encoded []byte, trace, inherited spans.Context) []byte {
-	return spans.Carry(encoded, trace, inherited, func() bool { return c.tracesRuns(ctx) })
-}
 
 // commitInSpan executes a commit inside a tracing span. The span is named after the first event that the commit
 // appends, or the first run that it starts.
@@ -68,7 +37,7 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 		o.Parent = first.Trace
 	}
 	_, span := spans.Start(ctx, o)
-	result, err := c.pool.do(ctx, newCall(c.injectTrace(ctx, encoded, span.Context(), spans.Context{}), n))
+	result, err := c.pool.do(ctx, newCall(c.cluster.InjectTrace(ctx, encoded, span.Context(), spans.Context{}), n))
 	span.End(spans.Failure(err))
 	return result, err
 }
@@ -92,37 +61,4 @@ func (o *Outcome) failure(err error) error {
 		_, err = o.response()
 	}
 	return err
-}
-
-// handleInSpan calls the handler inside a tracing span. It saves the span, so that the handler's effects continue the
-// same trace.
-func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlement {
-	ctx, span := spans.Start(ctx, spans.Options{
-		Name: "process " + m.subscription, Kind: spans.Consumer, Parent: spans.OfEvent(&d.Event), Root: true,
-		Attributes: spans.Messaging("process", "process", d.Type, d.ID, spans.Delivery(m.subscription, d.Position, d.Attempt)...),
-	})
-	s := m.consumer.Handle(ctx, d.Delivery)
-	d.span = span
-	switch {
-	case s.Verb == managers.Nak && !s.Hosted.GivesBack():
-		span.End("nak")
-	case s.Verb == managers.Park:
-		span.End("park")
-	default:
-		span.End("")
-	}
-	return s
-}
-
-// traceEffects adds the trace context of the handler's span to a delivery's encoded effects. Without a span, started
-// runs inherit the delivered event's trace, as appended events do.
-func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte {
-	if len(effects) == 0 || d.span == nil && !mayStart {
-		return effects
-	}
-	cause := spans.OfEvent(&d.Event)
-	if d.span == nil {
-		return m.client.injectTrace(&d.ctx, effects, cause, spans.Context{})
-	}
-	return m.client.injectTrace(&d.ctx, effects, d.span.Context(), cause)
 }

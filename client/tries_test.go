@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
@@ -25,11 +26,11 @@ func TestACallThatEndedTellsWhatAServerSaid(t *testing.T) {
 		call func(ctx context.Context, c *Client) error
 	}{
 		"ask": {"no leader", func(ctx context.Context, c *Client) error {
-			return c.ask(ctx, func(ctx context.Context, n *server) error {
-				if n.url == cluster.nodes[0].url {
+			return c.cluster.Ask(ctx, func(ctx context.Context, n *nodes.Server) error {
+				if n.URL == cluster.nodes[0].url {
 					return event.Errorf(event.CodeUnavailable, "no leader")
 				}
-				_, err := clusterStatus.call(ctx, n, &edriv1.StatusRequest{})
+				_, err := nodes.ClusterStatus.Call(ctx, n, &edriv1.StatusRequest{})
 				return err
 			})
 		}},
@@ -57,8 +58,8 @@ func TestACallThatAServerHasHasNoLastTry(t *testing.T) {
 	cluster := newFakeCluster(t, 1)
 	ctx, cancel := context.WithCancel(testContext(t))
 	defer cancel()
-	err := cluster.client(t, Config{}).repeat(ctx, func(ctx context.Context, n *server) error {
-		if _, err := n.askStatus(ctx); err != nil {
+	err := cluster.client(t, Config{}).cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) error {
+		if _, err := n.AskStatus(ctx); err != nil {
 			t.Error(err)
 		}
 		cancel()
@@ -67,32 +68,5 @@ func TestACallThatAServerHasHasNoLastTry(t *testing.T) {
 	wantCode(t, err, event.CodeOutcomeUnknown)
 	if last := LastTry(err); last != nil {
 		t.Errorf("last try %v, want none", last)
-	}
-}
-
-// A server's answer is the reason until that server is lost too: "the node is stopping" must not
-// explain an outage of hours.
-func TestAnAnswerExplainsUntilItsServerIsLost(t *testing.T) {
-	t.Parallel()
-	living, dead := &server{}, &server{}
-	stopping := event.Errorf(event.CodeUnavailable, "the node is stopping")
-	refused := event.Errorf(event.CodeUnavailable, "connection refused")
-	denied := event.Errorf(event.CodeDenied, "by a proxy")
-	var tried tries
-	for i, step := range []struct {
-		failure
-		want *event.Error
-	}{
-		{failure{dead, refused, false}, refused},
-		{failure{living, stopping, true}, stopping},
-		{failure{dead, refused, false}, stopping},
-		{failure{dead, denied, false}, denied},
-		{failure{living, refused, false}, refused},
-		{failure{dead, refused, false}, refused},
-	} {
-		tried.failed(t.Context(), step.failure)
-		if got := tried.explain(step.err); got.Error() != step.want.Error() {
-			t.Errorf("step %d: got %v, want %v", i, got, step.want)
-		}
 	}
 }

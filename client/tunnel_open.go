@@ -11,8 +11,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/encode"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/tunnelstream"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
@@ -20,8 +25,8 @@ import (
 )
 
 const (
-	tunnelsOpen  unary[edriv1.OpenTunnelRequest, edriv1.Tunnel]               = edriv1connect.TunnelsOpenProcedure
-	tunnelsWrite unary[edriv1.WriteTunnelRequest, edriv1.WriteTunnelResponse] = edriv1connect.TunnelsWriteProcedure
+	tunnelsOpen  nodes.Unary[edriv1.OpenTunnelRequest, edriv1.Tunnel]               = edriv1connect.TunnelsOpenProcedure
+	tunnelsWrite nodes.Unary[edriv1.WriteTunnelRequest, edriv1.WriteTunnelResponse] = edriv1connect.TunnelsWriteProcedure
 )
 
 // TunnelOptions say how a caller opens a tunnel, or attaches to it. The zero TunnelOptions has all
@@ -114,7 +119,7 @@ type attachment struct {
 // key o.Key and the given type.
 func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o TunnelOptions) (a attachment, err error) {
 	request := &edriv1.OpenTunnelRequest{
-		Key: cmp.Or(o.Key, rand.Text()), Ticket: newTicket(), Stream: o.Stream, Kept: o.Kept, Timeout: int64(o.Timeout),
+		Key: cmp.Or(o.Key, rand.Text()), Ticket: tunnelstream.NewTicket(), Stream: o.Stream, Kept: o.Kept, Timeout: int64(o.Timeout),
 		Type: typ, Repeatable: o.Input != nil,
 	}
 	if e != nil {
@@ -124,7 +129,7 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 			return a, err
 		}
 	}
-	t, err := invoke(ctx, c.repeat, tunnelsOpen, request)
+	t, err := nodes.Invoke(ctx, c.cluster.Repeat, tunnelsOpen, request)
 	if err != nil {
 		return a, err
 	}
@@ -135,15 +140,15 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 		}
 	}
 	a = attachment{id: event.Position(t.Id), key: request.Key, existed: t.Callers > 1}
-	a.end = c.joinTunnel(ctx, t, frames.Config{
+	a.end = c.tunnels.Join(ctx, t, frames.Config{
 		Ticket: request.Ticket, Again: a.existed, After: o.After, Confirm: o.Confirm, Input: o.Input, Problem: tunnelProblem,
-		Gentle: c.defaults(ctx) >= defaults.V07,
+		Gentle: c.cluster.Defaults(ctx) >= defaults.V07,
 	})
 	return a, nil
 }
 
 func openingEvent(e event.Event) (*edriv1.CloudEvent, error) {
-	e, err := runwire.WithID(withKind(e, event.KindTunnel))
+	e, err := runwire.WithID(encode.WithKind(e, event.KindTunnel))
 	if err != nil {
 		return nil, err
 	}
@@ -180,8 +185,25 @@ func (c *Client) WriteTunnel(ctx context.Context, key string, m schema.Message, 
 		return cmp.Or(err, f.Check())
 	}
 	request := &edriv1.WriteTunnelRequest{Key: key, Frame: &edriv1.TunnelFrame{Number: f.Number, Kind: edriv1.TunnelFrame_Kind(f.Kind), Data: f.Data}}
-	return c.repeatAt(ctx, c.servers.any, lasting, func(ctx context.Context, n *server) error {
-		_, err := tunnelsWrite.call(ctx, n, request)
+	return c.cluster.RepeatAt(ctx, c.cluster.Servers.Any, nodes.Lasting, func(ctx context.Context, n *nodes.Server) error {
+		_, err := tunnelsWrite.Call(ctx, n, request)
 		return err
 	})
+}
+
+// commitTunnel commits a write to a tunnel, together with any effects of the handler. It implements
+// frames.Config.Commit.
+func (c *Client) commitTunnel(ctx context.Context, write []byte, effects frames.Effects) error {
+	list := []Op{{encoded: wire.AppendOp(nil, ops.WriteTunnel, write, nil)}}
+	if effects != nil {
+		encoded, err := effects()
+		if err != nil {
+			return err
+		}
+		for _, op := range encoded {
+			list = append(list, Op{encoded: op})
+		}
+	}
+	_, err := c.Commit(ctx, list...)
+	return err
 }

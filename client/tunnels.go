@@ -7,13 +7,14 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
 const (
-	tunnelsGet   unary[edriv1.GetTunnelRequest, edriv1.Tunnel]                = edriv1connect.TunnelsGetProcedure
-	tunnelsList  unary[edriv1.ListTunnelsRequest, edriv1.ListTunnelsResponse] = edriv1connect.TunnelsListProcedure
-	tunnelsClose unary[edriv1.CloseTunnel, edriv1.CloseTunnelResponse]        = edriv1connect.TunnelsCloseProcedure
+	tunnelsGet   nodes.Unary[edriv1.GetTunnelRequest, edriv1.Tunnel]                = edriv1connect.TunnelsGetProcedure
+	tunnelsList  nodes.Unary[edriv1.ListTunnelsRequest, edriv1.ListTunnelsResponse] = edriv1connect.TunnelsListProcedure
+	tunnelsClose nodes.Unary[edriv1.CloseTunnel, edriv1.CloseTunnelResponse]        = edriv1connect.TunnelsCloseProcedure
 )
 
 // TunnelInfo describes a tunnel for operators.
@@ -55,7 +56,7 @@ func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, 
 func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended bool) iter.Seq2[TunnelInfo, error] {
 	return func(yield func(TunnelInfo, error) bool) {
 		for request := (&edriv1.ListTunnelsRequest{After: uint64(after), Ended: ended}); ; {
-			page, err := invoke(ctx, c.ask, tunnelsList, request)
+			page, err := nodes.Invoke(ctx, c.cluster.Ask, tunnelsList, request)
 			if err != nil {
 				yield(TunnelInfo{}, err)
 				return
@@ -75,7 +76,7 @@ func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended b
 
 // TunnelInfo describes a tunnel, until an hour after its end.
 func (c *Client) TunnelInfo(ctx context.Context, id event.Position) (info TunnelInfo, err error) {
-	t, err := invoke(ctx, c.ask, tunnelsGet, &edriv1.GetTunnelRequest{Id: uint64(id)})
+	t, err := nodes.Invoke(ctx, c.cluster.Ask, tunnelsGet, &edriv1.GetTunnelRequest{Id: uint64(id)})
 	if err != nil {
 		return TunnelInfo{}, err
 	}
@@ -85,7 +86,7 @@ func (c *Client) TunnelInfo(ctx context.Context, id event.Position) (info Tunnel
 // CloseTunnel ends a tunnel. Both ends get an error with the code "broken" and the given reason. A tunnel that has
 // ended stays as it is.
 func (c *Client) CloseTunnel(ctx context.Context, id event.Position, reason string) error {
-	_, err := invoke(ctx, c.repeat, tunnelsClose, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})
+	_, err := nodes.Invoke(ctx, c.cluster.Repeat, tunnelsClose, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 )
 
@@ -14,11 +15,11 @@ import (
 
 // askBeforeReplacing reads the settings that a call is about to replace. It succeeds even if the settings are missing
 // or may not be read, because the later call reports a wrong name or a missing right.
-func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Context, *server) error) error {
-	if err := c.checkLevel(ctx); err != nil {
+func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Context, *nodes.Server) error) error {
+	if err := c.cluster.CheckLevel(ctx); err != nil {
 		return err
 	}
-	err := c.ask(ctx, get)
+	err := c.cluster.Ask(ctx, get)
 	switch event.CodeOf(err) {
 	case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
 		return nil

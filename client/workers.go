@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/runstreams"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -22,7 +24,7 @@ type ConnectedWorker struct {
 
 // Workers returns the workers of the workflows that the client may read, sorted by name and then by Joined.
 func (c *Client) Workers(ctx context.Context) ([]ConnectedWorker, error) {
-	m, err := invoke(ctx, c.ask, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
 	var list []ConnectedWorker
 	for _, w := range m.GetWorkers() {
 		worker := ConnectedWorker{Name: w.Name, Joined: timeOf(w.Joined), Runs: w.Runs, Slots: int(w.Slots), SDK: w.Sdk}
@@ -32,4 +34,9 @@ func (c *Client) Workers(ctx context.Context) ([]ConnectedWorker, error) {
 		list = append(list, worker)
 	}
 	return list, err
+}
+
+// Work implements workflows.Cluster.
+func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+	return runstreams.OpenWork(ctx, &c.cluster, w)
 }

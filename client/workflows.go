@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"iter"
 	"time"
@@ -10,7 +11,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ids"
@@ -20,23 +22,16 @@ import (
 )
 
 const (
-	workflowsDefine          unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]             = edriv1connect.WorkflowsDefineProcedure
-	workflowsListDefinitions unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse] = edriv1connect.WorkflowsListDefinitionsProcedure
-	workflowsUpdate          unary[edriv1.UpdateRun, edriv1.UpdateOutcome]                    = edriv1connect.WorkflowsUpdateProcedure
-	workflowsQuery           unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]           = edriv1connect.WorkflowsQueryProcedure
-	workflowsWait            unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = edriv1connect.WorkflowsWaitProcedure
-	workflowsWaitMany        twoWay[waitsFrame, outcomesFrame]                                = edriv1connect.WorkflowsWaitManyProcedure
-	workflowsWork            twoWay[workFrame, workedFrame]                                   = edriv1connect.WorkflowsWorkProcedure
+	workflowsDefine          nodes.Unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]             = edriv1connect.WorkflowsDefineProcedure
+	workflowsListDefinitions nodes.Unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse] = edriv1connect.WorkflowsListDefinitionsProcedure
+	workflowsUpdate          nodes.Unary[edriv1.UpdateRun, edriv1.UpdateOutcome]                    = edriv1connect.WorkflowsUpdateProcedure
+	workflowsQuery           nodes.Unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]           = edriv1connect.WorkflowsQueryProcedure
+	workflowsWait            nodes.Unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = edriv1connect.WorkflowsWaitProcedure
 )
 
 var (
 	_ workflows.Cluster = (*Client)(nil)
 	_ workflows.Client  = (*Client)(nil)
-)
-
-type (
-	workFrame   = wire.Frame[edriv1.WorkRequest]
-	workedFrame = wire.Frame[edriv1.WorkResponse]
 )
 
 // RunID identifies a run by its ID and its number. The number 0 means the latest run with that ID.
@@ -159,17 +154,17 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 		id = uuid.Must(uuid.NewV7()).String()
 	}
 	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
-	request.SameName = c.defaults(ctx) >= defaults.V07
+	request.SameName = c.cluster.Defaults(ctx) >= defaults.V07
 	var m *edriv1.UpdateOutcome
-	err := c.repeatAt(ctx, c.servers.any, lasting, func(ctx context.Context, n *server) error {
-		response, err := workflowsUpdate.call(ctx, n, request)
+	err := c.cluster.RepeatAt(ctx, c.cluster.Servers.Any, nodes.Lasting, func(ctx context.Context, n *nodes.Server) error {
+		response, err := workflowsUpdate.Call(ctx, n, request)
 		if err == nil {
 			m = response
 		}
 		return err
 	})
 	if event.CodeOf(err) == event.CodeOutcomeUnknown {
-		err = explainSlowRun(ctx, err, fmt.Sprintf("run %s has not answered update %s yet, and may still take it", run.ID, name))
+		err = nodes.ExplainSlowRun(ctx, err, fmt.Sprintf("run %s has not answered update %s yet, and may still take it", run.ID, name))
 	}
 	if err != nil {
 		return nil, err
@@ -181,9 +176,9 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 // version. If there is none before ctx ends, the error is unavailable.
 func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error) {
 	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
-	m, err := invoke(ctx, c.ask, workflowsQuery, request)
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, workflowsQuery, request)
 	if err != nil {
-		return nil, unavailable(ctx, err)
+		return nil, nodes.Unavailable(ctx, err)
 	}
 	return answerOf(m.Result, m.Error)
 }
@@ -199,43 +194,17 @@ func answerOf(result, failure string) ([]byte, error) {
 	return []byte(result), nil
 }
 
-// RunOutcome is how a run ended.
-type RunOutcome = workflows.RunOutcome
-
-// WaitRun waits until a run and all runs that continue it have ended, or until ctx ends. A change
-// of leader does not interrupt it.
-func (c *Client) WaitRun(ctx context.Context, run RunID) (RunOutcome, error) {
-	request := &edriv1.WaitRunRequest{Id: run.ID, Number: run.Number}
-	var m *edriv1.RunOutcome
-	err := c.await(ctx, c.servers.towardsLeader, func(ctx context.Context, n *server) error {
-		response, err := workflowsWait.call(ctx, n, request)
-		if err == nil {
-			m = response
-		}
-		return err
-	})
-	if err != nil {
-		return RunOutcome{}, notEnded(ctx, run, err)
-	}
-	return newOutcomeOf(run.ID, m)
-}
-
-func newOutcomeOf(id string, m *edriv1.RunOutcome) (RunOutcome, error) {
-	e, err := runwire.ParseError(m.Error)
-	return RunOutcome{Run: RunID{ID: id, Number: m.Number}, Status: runwire.StatusOf(m.Status), Result: []byte(m.Result), Err: e}, err
-}
-
 // Define implements workflows.Cluster.
 func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 	return runwire.Define(d, func(m *edriv1.DefineWorkflow) (kept bool, err error) {
-		response, err := invoke(ctx, c.repeat, workflowsDefine, m)
+		response, err := nodes.Invoke(ctx, c.cluster.Repeat, workflowsDefine, m)
 		return response.GetKeptQueue() != "", err
 	})
 }
 
 // Definitions returns the workflows that are known, in the order of their names.
 func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error) {
-	response, err := invoke(ctx, c.ask, workflowsListDefinitions, &edriv1.ListWorkflowsRequest{})
+	response, err := nodes.Invoke(ctx, c.cluster.Ask, workflowsListDefinitions, &edriv1.ListWorkflowsRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -288,4 +257,53 @@ func (c *Client) History(ctx context.Context, run string, ranges []workflows.Ran
 			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read its workflow (on a node of an earlier release, all workflows)", run))
 		}
 	}
+}
+
+const workflowsComplete nodes.Unary[edriv1.CompleteStep, edriv1.StepCompleted] = edriv1connect.WorkflowsCompleteProcedure
+
+// Completion is a result or an error that a person supplies for a step, instead of the step's
+// function.
+type Completion struct {
+	Step string // name of the step
+	// Seq is the step's sequence number. It may be 0 if only one step with that name is open.
+	Seq uint64
+	// Result is JSON of the type that the step returns. If it is nil, the code gets Err as the
+	// step's error, without another attempt.
+	Result json.RawMessage
+	Err    *workflows.Error
+	Note   string // the reason, for operators
+}
+
+// CompleteStep gives an open step of a run its result or its error. A running attempt ends, and its
+// result is dropped. CompleteStep returns the step's sequence number, or 0 if no worker could say
+// which step is open. In that case, the next worker of the run completes the first open step with
+// that name. Errors:
+//
+//   - check_failed: the run has no open step with that name, or has several. The error lists their
+//     numbers.
+//   - invalid: the code cannot decode the result.
+//   - outcome_unknown: an answer was lost, and the step is no longer open.
+func (c *Client) CompleteStep(ctx context.Context, run RunID, with Completion) (seq uint64, err error) {
+	m := &edriv1.CompleteStep{Id: run.ID, Number: run.Number, Step: with.Step, Seq: with.Seq, Result: string(with.Result), Note: with.Note}
+	if with.Err != nil {
+		failure, err := json.Marshal(with.Err)
+		if err != nil {
+			return 0, event.Errorf(event.CodeInvalid, "error of step %s: %v", with.Step, err)
+		}
+		m.Error = string(failure)
+	}
+	unsure := false
+	err = c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) error {
+		response, err := workflowsComplete.Call(ctx, n, m)
+		if err != nil {
+			unsure = unsure || rpcerr.MayHaveHappened(err)
+			return err
+		}
+		seq = response.Seq
+		return nil
+	})
+	if code := event.CodeOf(err); unsure && (code == event.CodeCheckFailed || code == event.CodeRunEnded) {
+		err = event.Errorf(event.CodeOutcomeUnknown, "step %s of run %s may have been completed by a call whose answer was lost: %v", with.Step, run.ID, err)
+	}
+	return seq, err
 }

@@ -54,7 +54,7 @@ func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do fu
 				yield(BatchPage{}, err)
 				return
 			}
-			stayed := c.epochs.stay("earlier changes may be lost; begin again without a cursor")
+			stayed := c.cluster.Epochs.Stay("earlier changes may be lost; begin again without a cursor")
 			if !yield(BatchPage{doAll(ctx, page.Runs, workers, do), page.Cursor}, nil) {
 				return
 			}

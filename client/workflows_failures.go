@@ -4,17 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
 
-const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
+const repairsListFailures nodes.Unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
 
 // Failures summarizes the unresolved failures of runs. A retry, a reset or DismissRun resolves the failure of an ended
 // run.
@@ -59,8 +63,8 @@ type FailureGroup struct {
 // If the node is too old for this call, the error wraps errors.ErrUnsupported.
 func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error) {
 	var m *edriv1.ListFailuresResponse
-	err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
-		m, err = repairsListFailures.call(ctx, n, &edriv1.ListFailuresRequest{Workflow: workflow})
+	err := c.cluster.Ask(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
+		m, err = repairsListFailures.Call(ctx, n, &edriv1.ListFailuresRequest{Workflow: workflow})
 		if connect.CodeOf(err) == connect.CodeUnimplemented {
 			return nil
 		}
@@ -114,4 +118,88 @@ func failureGroupOf(m *edriv1.FailureGroup) FailureGroup {
 func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DismissRun, &edriv1.DismissRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err
+}
+
+// DismissForgottenFailures dismisses failed runs that retention has deleted. It subtracts the given number from the
+// workflow's count in Failures.Forgotten. Pass the count that you have seen, so that later failures stay counted. If
+// the cluster's count is lower than that, the error is check_failed.
+func (c *Client) DismissForgottenFailures(ctx context.Context, workflow string, runs uint64) error {
+	_, err := c.commitOne(ctx, keyOp(ops.DismissForgottenFailures, &edriv1.DismissForgottenFailures{Workflow: workflow, Runs: runs}))
+	return err
+}
+
+func (c *Client) warnOfStarts(results []OpResult) {
+	for i := range results {
+		if r := &results[i]; r.warning != "" {
+			c.urgent.Warn(warnings.DoubtfulStart, "the start of a run has returned a warning", "number", r.Run, "warning", r.warning)
+		}
+	}
+}
+
+func unfinishedOf(messages []*edriv1.UnfinishedWork) (list []workflows.Unfinished) {
+	for _, m := range messages {
+		list = append(list, workflows.Unfinished{Kind: m.Kind, Name: m.Name, Count: m.Count})
+	}
+	return list
+}
+
+func describeUnfinished(messages []*edriv1.UnfinishedWork) string {
+	var texts []string
+	for _, u := range unfinishedOf(messages) {
+		texts = append(texts, u.String())
+	}
+	return strings.Join(texts, "; ")
+}
+
+// PreviewBulkRepair tells what StartBulkRepair would do, and changes nothing. To repair only the previewed runs, give
+// the repair the preview's Cutoff. If the leader is too old for this call, the error wraps errors.ErrUnsupported.
+func (c *Client) PreviewBulkRepair(ctx context.Context, b workflows.BulkRepair) (workflows.BulkPreview, error) {
+	answer, err := c.askPreview(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Bulk{Bulk: bulkMessage(b, "")}})
+	m := answer.GetBulk()
+	p := workflows.BulkPreview{
+		Runs: m.GetRuns(), Cutoff: cutoffOf(m.GetCutoff()), Unfinished: unfinishedOf(m.GetUnfinished()),
+		Checked: m.GetChecked(), Continuing: m.GetContinuing(), StartingOver: m.GetStartingOver(), Refused: m.GetRefused(), Refusal: m.GetRefusal(),
+		Skipped: m.GetSkipped(), Compensated: m.GetCompensated(), Compensations: m.GetCompensations(),
+	}
+	for _, step := range m.GetSteps() {
+		p.Steps = append(p.Steps, workflows.RepeatedStep{Name: step.Name, Runs: step.Runs, NewID: step.NewId})
+	}
+	for _, risk := range m.GetRisks() {
+		p.Risks = append(p.Risks, workflows.BulkRisk{Example: riskOf(risk.Example), Runs: risk.Runs})
+	}
+	return p, unsupportedIfUnknown(err)
+}
+
+// StartBulkRepair makes the cluster retry or dismiss failed runs in the background, with the client's rights. It
+// returns the repair's number, under which Failures reports its progress. If the same repair is already running, it
+// returns the number of that repair. A repair with a Cutoff is refused until all nodes are upgraded.
+func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
+	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, bulkMessage(b, note)))
+	return r.bulkRepair, unsupportedIfUnknown(err)
+}
+
+// StopBulkRepair stops a bulk repair after at most 128 more runs.
+func (c *Client) StopBulkRepair(ctx context.Context, workflow string, number uint64) error {
+	_, err := c.commitOne(ctx, keyOp(ops.StopBulkRepair, &edriv1.StopBulkRepair{Workflow: workflow, Number: number}))
+	return err
+}
+
+// unsupportedIfUnknown explains the error with which an older node refuses a field that it does not know.
+func unsupportedIfUnknown(err error) error {
+	if event.CodeOf(err) == event.CodeInvalid && strings.Contains(err.Error(), "unknown field") {
+		return fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
+	}
+	return err
+}
+
+func bulkMessage(b workflows.BulkRepair, note string) *edriv1.StartBulkRepair {
+	m := &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note, Accept: b.Accept.Names()}
+	if b.Cutoff != (workflows.BulkCutoff{}) {
+		m.Cutoff = &edriv1.BulkCutoff{Stamp: b.Cutoff.Stamp, Position: uint64(b.Cutoff.Position)}
+	}
+	return m
+}
+
+func cutoffOf(m *edriv1.BulkCutoff) workflows.BulkCutoff {
+	return workflows.BulkCutoff{Stamp: m.GetStamp(), Position: event.Position(m.GetPosition())}
 }

@@ -9,14 +9,16 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
 
 const (
-	workflowsList  unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse] = edriv1connect.WorkflowsListProcedure
-	workflowsReset unary[edriv1.ResetRun, edriv1.RunStarted]              = edriv1connect.WorkflowsResetProcedure
-	workflowsRetry unary[edriv1.RetryRun, edriv1.RunChanged]              = edriv1connect.WorkflowsRetryProcedure
+	workflowsList  nodes.Unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse] = edriv1connect.WorkflowsListProcedure
+	workflowsReset nodes.Unary[edriv1.ResetRun, edriv1.RunStarted]              = edriv1connect.WorkflowsResetProcedure
+	workflowsRetry nodes.Unary[edriv1.RetryRun, edriv1.RunChanged]              = edriv1connect.WorkflowsRetryProcedure
 )
 
 // ListOptions say how runs are listed.
@@ -51,7 +53,7 @@ func (c *Client) RunPages(ctx context.Context, filter string, o ListOptions) ite
 			Filter: filter, Limit: uint32(max(o.Page, 0)), Cursor: o.Cursor, OldestFirst: o.OldestFirst,
 		}
 		for {
-			m, err := invoke(ctx, c.askState(fromNode, o.Consistency, &request.Consistency), workflowsList, request)
+			m, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, o.Consistency, &request.Consistency), workflowsList, request)
 			var page RunPage
 			if err == nil {
 				page, err = newRunPage(m)
@@ -125,8 +127,8 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 	if err := checkPreview(p, err, to.Strict); err != nil {
 		return RunID{}, err
 	}
-	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := workflowsReset.call(ctx, n, request)
+	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
+		response, err := workflowsReset.Call(ctx, n, request)
 		return response.GetNumber(), err
 	})
 	if err == nil {
@@ -156,12 +158,12 @@ func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1
 
 // replaceRun makes a call that replaces a run with a new run. run.Number must be set, so that a retry cannot replace
 // the new run.
-func (c *Client) replaceRun(ctx context.Context, run RunID, call func(context.Context, *server) (uint64, error)) (RunID, error) {
+func (c *Client) replaceRun(ctx context.Context, run RunID, call func(context.Context, *nodes.Server) (uint64, error)) (RunID, error) {
 	var next uint64
 	unsure := false
-	err := c.repeat(ctx, func(ctx context.Context, n *server) (err error) {
+	err := c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
 		next, err = call(ctx, n)
-		unsure = unsure || mayHaveHappened(err)
+		unsure = unsure || rpcerr.MayHaveHappened(err)
 		return err
 	})
 	if unsure && event.CodeOf(err) == event.CodeCheckFailed {

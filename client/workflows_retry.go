@@ -11,12 +11,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/workflows"
 )
 
-const repairsPreview unary[edriv1.PreviewRepairRequest, edriv1.RepairPreview] = edriv1connect.RepairsPreviewProcedure
+const repairsPreview nodes.Unary[edriv1.PreviewRepairRequest, edriv1.RepairPreview] = edriv1connect.RepairsPreviewProcedure
 
 // RunRetry says how a failed run is retried.
 type RunRetry struct {
@@ -106,8 +107,8 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 	if err := checkPreview(p, err, with.Strict); err != nil {
 		return RunID{}, err
 	}
-	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
-		response, err := workflowsRetry.call(ctx, n, with.message(run))
+	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
+		response, err := workflowsRetry.Call(ctx, n, with.message(run))
 		return response.GetNumber(), err
 	})
 	if err == nil {
@@ -165,8 +166,8 @@ func (c *Client) previewReset(ctx context.Context, request *edriv1.ResetRun) (Re
 
 func (c *Client) askPreview(ctx context.Context, request *edriv1.PreviewRepairRequest) (*edriv1.RepairPreview, error) {
 	var m *edriv1.RepairPreview
-	err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
-		m, err = repairsPreview.call(ctx, n, request)
+	err := c.cluster.Ask(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
+		m, err = repairsPreview.Call(ctx, n, request)
 		if connect.CodeOf(err) == connect.CodeUnimplemented {
 			return nil
 		}

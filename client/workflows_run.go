@@ -7,13 +7,14 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-const workflowsGet unary[edriv1.GetRunRequest, edriv1.WorkflowRun] = edriv1connect.WorkflowsGetProcedure
+const workflowsGet nodes.Unary[edriv1.GetRunRequest, edriv1.WorkflowRun] = edriv1connect.WorkflowsGetProcedure
 
 // Run is the state of a run.
 type Run struct {
@@ -97,7 +98,7 @@ type OpenItem struct {
 // Run returns the state of a run.
 func (c *Client) Run(ctx context.Context, run RunID, consistency Consistency) (Run, error) {
 	request := &edriv1.GetRunRequest{Id: run.ID, Number: run.Number}
-	m, err := invoke(ctx, c.askState(fromLeader, consistency, &request.Consistency), workflowsGet, request)
+	m, err := nodes.Invoke(ctx, c.askState(nodes.FromLeader, consistency, &request.Consistency), workflowsGet, request)
 	if err != nil {
 		return Run{}, err
 	}

@@ -36,6 +36,8 @@ var groups = map[string]string{
 	"API_NODE":     "MACHINES PROTO consensus internal/node/wake internal/worker/... api/internal/apierror api/internal/auth api/internal/filerelay api/internal/lists api/internal/runevents",
 	"API_HANDLERS": "API_NODE consensus/backup schema/... workflows workflows/wire api/internal/backend api/internal/rpc api/internal/reading",
 
+	"CLIENT_BASE": "FORMATS PROTO client/internal/encode client/internal/revisions client/internal/sending client/internal/transport client/internal/rpcerr",
+
 	"ENGINE_FORMATS":  "STATE workflows " + inEngine("limits jsonread check attr rows queuerows note history runop"),
 	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
 }
@@ -142,9 +144,20 @@ var layers = map[string]string{
 	"managers":       "FORMATS schema internal/worker/foreign internal/worker/middleware internal/worker/hosted",
 	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware",
 	"workflows/wire": "FORMATS PROTO managers workflows",
-	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted",
+	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted client/internal/...",
 	"decider":        "FORMATS SDK",
 	"traces":         "FORMATS",
+
+	// The inside of the client. None of these may import the client itself.
+	"client/internal/encode":       "FORMATS PROTO",
+	"client/internal/revisions":    "FORMATS PROTO",
+	"client/internal/sending":      "FORMATS",
+	"client/internal/transport":    "FORMATS PROTO",
+	"client/internal/rpcerr":       "FORMATS PROTO client/internal/transport",
+	"client/internal/nodes":        "CLIENT_BASE",
+	"client/internal/tunnelstream": "CLIENT_BASE client/internal/nodes schema",
+	"client/internal/runstreams":   "CLIENT_BASE client/internal/nodes workflows workflows/wire",
+	"client/internal/consumer":     "CLIENT_BASE client/internal/nodes client/internal/tunnelstream managers workflows/wire internal/worker/foreign internal/worker/hosted",
 
 	// The services of a node.
 	"managers/push":          "FORMATS managers internal/worker/hosted",
@@ -256,14 +269,14 @@ var external = map[string][]string{
 	"github.com/hashicorp/raft":              folders("consensus consensus/raftlog consensus/transport " + inConsensus("datadir disk files health leader packing peercall proposer reads shared succession")),
 	"github.com/hashicorp/raft-wal":          {"consensus/raftlog"},
 	"github.com/hashicorp/raft-boltdb/v2":    {"consensus/raftlog"},
-	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/...", "client", "server", "traces", "integration/collector"},
+	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/...", "client", "client/internal/...", "server", "traces", "integration/collector"},
 	"connectrpc.com/grpcreflect":             {"api"},
 	"github.com/prometheus/client_golang":    {"api", "api/internal/auth", "api/internal/backend", "server"},
 	"github.com/spf13/cobra":                 {"cmd/..."},
 	"github.com/anishathalye/porcupine":      {},
 	"github.com/rogpeppe/go-internal":        {},
 	"pgregory.net/rapid":                     {},
-	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router/internal/routerop", "router/internal/subconfig", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/...", "client", "traces", "integration/collector"},
+	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router/internal/routerop", "router/internal/subconfig", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/...", "client", "client/internal/...", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},

@@ -65,7 +65,7 @@ func TestGoModAllowsGoInstall(t *testing.T) {
 	}
 }
 
-// Go compiles generic methods again in each package that reaches their type: see client/procedure.go.
+// Go compiles generic methods again in each package that reaches their type: see client/internal/nodes/procedure.go.
 func TestASmallProgramCompilesToASmallPackage(t *testing.T) {
 	t.Parallel()
 	archive, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", "./examples/invoices").Output()

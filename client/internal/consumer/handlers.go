@@ -1,0 +1,142 @@
+package consumer
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/managers"
+)
+
+// beginLocked starts the handler for a new delivery, or queues the delivery. The given time is when the delivery
+// arrived.
+func (m *member) beginLocked(d *delivery, now time.Time) {
+	m.credits = max(0, m.credits-1)
+	if old := m.held[d.Position]; old != nil {
+		// The event was redelivered, so the earlier attempt is no longer valid.
+		m.goneLocked(old, event.Errorf(event.CodeStaleToken, "position %d was delivered again", d.Position))
+	}
+	d.renewed = now
+	d.ctx.parent = m.base
+	m.held[d.Position] = d
+	switch {
+	case m.endingLocked():
+		m.giveBackLocked(d)
+	case m.busy >= m.consumer.Concurrency:
+		m.waiting = append(m.waiting, d)
+	default:
+		m.busy++
+		m.workerLocked().beginLocked(d)
+	}
+}
+
+// A worker is a goroutine that handles one delivery after another, until its channel is closed. A new goroutine for
+// each delivery would have to grow its stack each time, which costs more than a small handler.
+type worker struct {
+	deliveries chan *delivery // has room for one
+	current    *delivery      // nil while the worker is idle; the member's mu guards it
+}
+
+func (w *worker) beginLocked(d *delivery) {
+	w.current = d
+	w.deliveries <- d
+}
+
+// workerLocked returns a goroutine that can run a handler. It reuses the goroutine that became idle last, or starts a
+// new one.
+func (m *member) workerLocked() *worker {
+	if last := len(m.idle) - 1; last >= 0 {
+		w := m.idle[last]
+		m.idle = m.idle[:last]
+		return w
+	}
+	w := &worker{deliveries: make(chan *delivery, 1)}
+	m.workers[w] = struct{}{}
+	m.handles.Add(1)
+	go m.work(w)
+	return w
+}
+
+// releaseLocked gives a worker the next waiting delivery, or makes the worker idle.
+func (m *member) releaseLocked(w *worker) {
+	if len(m.waiting) > 0 {
+		w.beginLocked(m.waiting[0])
+		m.waiting = m.waiting[1:]
+		return
+	}
+	w.current = nil
+	m.busy--
+	m.idle = append(m.idle, w)
+	if m.ending {
+		m.endIdleLocked()
+	}
+}
+
+// endIdleLocked stops the handler goroutines that have no delivery.
+func (m *member) endIdleLocked() {
+	for _, w := range m.idle {
+		close(w.deliveries)
+	}
+	m.idle = nil
+}
+
+// retireLocked stops waiting for a worker that has ended or hangs. A second call does nothing.
+func (m *member) retireLocked(w *worker) {
+	if _, awaited := m.workers[w]; awaited {
+		delete(m.workers, w)
+		m.handles.Done()
+	}
+}
+
+func (m *member) work(w *worker) {
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.retireLocked(w)
+	}()
+	for d := range w.deliveries {
+		s := m.handle(d)
+		s.Effects = completeEffects(m.base, m.cluster, s.Effects)
+		effects, err := encodeEffects(d, s)
+		isHosted := s.Hosted.Ops() != nil
+		if isHosted {
+			effects = s.Hosted.Ops()
+		} else if err == nil {
+			// Refuse effects that expect a revision from before a restore, but only for Go handlers. A handler in
+			// another language reads through its own client, so this client does not know which revisions that handler
+			// has seen.
+			err = m.cluster.Epochs.CheckEffects(effects)
+		}
+		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
+	}
+}
+
+func (m *member) handle(d *delivery) managers.Settlement {
+	if m.gate != nil {
+		if !d.IsRecorded() {
+			// Keep the member on this host for a while. A request that is not stored in the journal waits only
+			// briefly for a member to reconnect.
+			m.gate.Pin()
+		}
+		if !m.gate.Enter() {
+			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+		}
+		defer m.gate.Leave()
+	}
+	base := context.Context(&d.ctx)
+	if m.consumer.Await != nil {
+		base = m.consumer.Await(base, d.Delivery)
+	}
+	ctx, cancel := m.limitTime(base, d)
+	defer cancel()
+	if kind, ok := d.Extensions[event.AttrKind]; ok && kind.String() == event.KindTunnel {
+		ctx = frames.WithAttacher(ctx, frames.Attacher[managers.Effects]{Attach: m.attacher(d), Encode: m.encodeTunnelEffects})
+	}
+	if spans.On() && !spans.IsHosted(ctx) {
+		return m.handleInSpan(ctx, d)
+	}
+	return m.consumer.Handle(ctx, d.Delivery)
+}
