@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // Work says whether a call in new code means the work of the unfinished call that a run's history records.

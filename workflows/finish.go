@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // continued is the error that a workflow's function returns to continue as a new run.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // Every ending settles the run's open work: its steps, requests and children (ADR 130). A function that succeeds waits

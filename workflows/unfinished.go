@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // Unfinished counts the work of one kind and name that a run leaves undone. A run that ends with such work

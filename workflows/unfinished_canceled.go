@@ -3,7 +3,7 @@ package workflows
 import (
 	"slices"
 
-	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // If a run is canceled or fails in the middle of a step or request, the code gets no result, and so registers no

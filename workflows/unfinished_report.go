@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // A run can be terminated without a worker. So each commit of the run's progress reports what the run

@@ -38,7 +38,7 @@ var groups = map[string]string{
 
 	"CLIENT_BASE": "FORMATS PROTO client/internal/encode client/internal/revisions client/internal/sending client/internal/transport client/internal/rpcerr",
 
-	"ENGINE_FORMATS":  "STATE workflows " + inEngine("limits jsonread check attr rows queuerows note history runop"),
+	"ENGINE_FORMATS":  "STATE workflows workflows/internal/unfinished " + inEngine("limits jsonread check attr rows queuerows note history runop"),
 	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
 }
 
@@ -114,7 +114,7 @@ var layers = map[string]string{
 	"router/tunnels":   "STATE schema timers router",
 	"managers/kv":      "STATE timers",
 	"cron":             "STATE timers router managers/kv",
-	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign workflows/engine/internal/...",
+	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign workflows/internal/unfinished workflows/engine/internal/...",
 
 	// The router's inner packages. Only the first two set timers, and none sees the leader's memory.
 	"router/internal/deliveries": "ROUTER_FORMATS timers router/internal/effectid router/internal/requests",
@@ -142,7 +142,7 @@ var layers = map[string]string{
 	// What users' programs link.
 	".":              "SDK",
 	"managers":       "FORMATS schema internal/worker/foreign internal/worker/middleware internal/worker/hosted",
-	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware",
+	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware workflows/internal/unfinished",
 	"workflows/wire": "FORMATS PROTO managers workflows",
 	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted client/internal/...",
 	"decider":        "FORMATS SDK",
@@ -158,6 +158,9 @@ var layers = map[string]string{
 	"client/internal/tunnelstream": "CLIENT_BASE client/internal/nodes schema",
 	"client/internal/runstreams":   "CLIENT_BASE client/internal/nodes workflows workflows/wire",
 	"client/internal/consumer":     "CLIENT_BASE client/internal/nodes client/internal/tunnelstream managers workflows/wire internal/worker/foreign internal/worker/hosted",
+
+	// The inside of package workflows. None of these may import that package.
+	"workflows/internal/unfinished": "FORMATS",
 
 	// The services of a node.
 	"managers/push":          "FORMATS managers internal/worker/hosted",
@@ -231,7 +234,7 @@ var layers = map[string]string{
 	"core/coretest":             "event core",
 	"managers/managerstest":     "BASE managers",
 	"workflows/workflowstest":   "MACHINES PROTO internal/node/machines client managers workflows workflows/wire workflows/internal/hooks",
-	"workflows/internal/...":    "event workflows workflows/engine workflows/internal/hooks",
+	"workflows/internal/...":    "event workflows workflows/engine workflows/internal/hooks workflows/internal/unfinished",
 	"client/clienttest":         "SDK managers/managerstest workflows/workflowstest",
 	"server/servertest":         "BASE server",
 	"integration/...":           "BASE SDK internal/ui/console server bench integration/...",

@@ -6,9 +6,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 func TestASignalThatNoRunWillReadIsReported(t *testing.T) {

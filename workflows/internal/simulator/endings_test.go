@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // grace is the default grace period of a workflow.

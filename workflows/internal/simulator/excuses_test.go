@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // harms has the rules that a repair with a risk may break.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // judge checks the other invariants at the end of a scenario. The bank checks 1 and 2 at each call.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // FailedAt returns the name of the step, request or child whose failure has ended a run, and whether the run has then

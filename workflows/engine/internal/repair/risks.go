@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -17,6 +16,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // This file checks the finished plan of a retry or reset, independently of the planner. Every history event that the

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // UnfinishedWork lists what a run would leave undone if it ended now, such as compensations. Only a run with

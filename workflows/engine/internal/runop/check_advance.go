@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // kinds maps each kind of history event that workers may send to the command that belongs to it.

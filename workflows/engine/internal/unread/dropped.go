@@ -6,11 +6,11 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // WatchFirstSignal tracks the signal that starts a run, so that ReportDroppedSignals can report it if the code never
