@@ -124,7 +124,7 @@ func (r *live) callOnce(a *Advance) {
 	// The run's first steps began without a commit, so the workflow's code must ask for them again. It would not ask if
 	// it saw a cancel at the same time. So first run the code with only the inputs that are left over from the replay.
 	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
-	m.callAt(r.h.clock.now())
+	m.callAt(r.h.clock.Now())
 	for bytes := 0; m.halt == nil; {
 		if alone || isAgain && !r.nextIsEntry() {
 			break // a step's result must wait until the code has asked for the step

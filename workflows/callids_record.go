@@ -45,7 +45,7 @@ func (r *live) recordIDs(a *Advance) {
 	for i, words := range m.formatCalls(m.takeUnrecorded(r.recording.begun)) {
 		if place < 0 || i > 0 {
 			place = max(place, 0)
-			a.Records = slices.Insert(a.Records, place, Record{Kind: KindIDsRecorded, Time: r.h.clock.now(), Data: []byte("{}")})
+			a.Records = slices.Insert(a.Records, place, Record{Kind: KindIDsRecorded, Time: r.h.clock.Now(), Data: []byte("{}")})
 		}
 		a.Records[place].addWords(words)
 	}

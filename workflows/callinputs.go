@@ -227,7 +227,7 @@ func (r *live) noteChangedInputs(a *Advance) {
 			r.h.cfg.reporter().Warn(warnings.ChangedCallInput, "the workflow's code has changed the input of a recorded call; check that the run skips or repeats no work",
 				"run", r.run.ID, "workflow", r.run.Type, "call", call.String())
 			data := mustMarshal(InputChange{Kind: call.kind, Name: call.name, First: call.seq})
-			notes = append(notes, Record{Kind: KindInputChanged, Time: r.h.clock.now(), Data: data})
+			notes = append(notes, Record{Kind: KindInputChanged, Time: r.h.clock.Now(), Data: data})
 		}
 	}
 	a.Records = slices.Insert(a.Records, 0, notes...)

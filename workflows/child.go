@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // Child is a run that this run started.
@@ -103,7 +104,7 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 // idOf returns the default ID of a child or spawned run. seq is the number of the operation that starts it.
 func (m *machine) idOf(seq uint64) string {
 	own := fmt.Sprintf("/%08x", uint32(m.seedOf(seq)))
-	return cut(m.run.ID, maxRunID-len(own)) + own
+	return errortext.Cut(m.run.ID, maxRunID-len(own)) + own
 }
 
 // lastingIDOf returns the default ID for a run that outlives a reset of this run, such as a spawned run. After a

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/edri-io/edri/workflows/internal/goroutines"
 )
 
 // coroutines runs functions one at a time. Each function has its own goroutine, which runs only while the
@@ -161,7 +163,7 @@ func (s *coroutines) run(co *coroutine) {
 }
 
 func (co *coroutine) main() {
-	growStack()
+	goroutines.GrowStack()
 	co.set.running.Store(co)
 	defer func() {
 		if p := recover(); p != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // incomplete begins the note in the message of an error whose details have lost data.
@@ -87,7 +88,7 @@ func asError(err error) *Error {
 		made.toWrap = appendWrapped(nil, err)
 		return &made
 	}
-	made := &Error{Type: typeName(err), Message: err.Error(), stack: stackOfError(err)}
+	made := &Error{Type: typeName(err), Message: err.Error(), stack: errortext.Stack(err)}
 	if e, ok := errors.AsType[*event.Error](err); ok {
 		made.Type = "edri." + string(e.Code)
 	}

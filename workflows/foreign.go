@@ -7,11 +7,12 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
-	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // Foreign code is a workflow's code in another language, which an SDK runs behind a socket (docs/host-protocol.md).
@@ -186,7 +187,7 @@ func (c *foreignCode) receive() *foreign.Did {
 }
 
 func (c *foreignCode) crash(reason, typ, text, stack string) {
-	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: cut(text, maxMessage)}})
+	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: errortext.Cut(text, maxMessage)}})
 }
 
 // execute executes the commands in an SDK's answer, and reports whether another part of the answer follows.
@@ -244,18 +245,16 @@ func newsOf(o *op) news {
 	if number, ok := o.value.(uint64); ok && o.opened.kind == KindRunStarted {
 		n.Value = mustMarshal(map[string]string{"id": identityOf(o.opened.data).ID, "number": strconv.FormatUint(number, 10)})
 	}
-	if o.kind == opRequest && len(n.Value) > 0 && !isJSON(n.Value) {
+	if o.kind == opRequest && len(n.Value) > 0 && !jsonvalue.Valid(n.Value) {
 		n.Value, n.Error = nil, invalid("result of %s: is no JSON", o.name)
 	}
 	return n
 }
 
-func isJSON(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
-
 // look sends a read-only question to the workflow's code, such as a query or the validation of an update.
 // The error is an *Error.
 func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMessage, error) {
-	if len(input) > 0 && !isJSON(input) {
+	if len(input) > 0 && !jsonvalue.Valid(input) {
 		return nil, invalid("input of %s %s: is no JSON", kind, name)
 	}
 	c.copy.Send("look", mustMarshal(struct {

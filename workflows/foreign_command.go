@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // The method do executes an SDK's command through the Go API. The flag says whether the command answers replayed
@@ -18,7 +19,7 @@ import (
 func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	defer func() {
 		if p := recover(); p != nil { // treat it like a panic in Go workflow code
-			c.crash(reasonPanic, ErrorPanic, fmt.Sprintf("command %s: %v", cut(do.Op, event.MaxNameBytes), p), "")
+			c.crash(reasonPanic, ErrorPanic, fmt.Sprintf("command %s: %v", errortext.Cut(do.Op, event.MaxNameBytes), p), "")
 		}
 	}()
 	c.trace.begin(do.At)
@@ -183,8 +184,8 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 			c.crash(reasonPanic, ErrorPanic, do.Message, do.Stack)
 			return true
 		}
-		e := invalid("%s", cut(do.Message, maxMessage))
-		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, cut(do.Signal, event.MaxNameBytes)}, err: e})
+		e := invalid("%s", errortext.Cut(do.Message, maxMessage))
+		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, errortext.Cut(do.Signal, event.MaxNameBytes)}, err: e})
 		return true
 	default:
 		return false

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // A replay of a workflow in another language would cost one round trip for each turn, which is a message with
@@ -114,7 +115,7 @@ func (t *trace) anew() *trace {
 
 func (t *trace) begin(at string) {
 	if t != nil {
-		t.current = cut(at, event.MaxNameBytes)
+		t.current = errortext.Cut(at, event.MaxNameBytes)
 	}
 }
 

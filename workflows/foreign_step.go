@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // foreignStep returns a step whose function runs in the SDK.
@@ -60,7 +61,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		return nil, refusedResult{errorOf(r.Error)}
 	case r.Error != nil:
 		failure := errorOf(r.Error)
-		failure.stack = cut(r.Stack, maxStepStack)
+		failure.stack = errortext.Cut(r.Stack, errortext.MaxStack)
 		if r.RetryMs != nil {
 			failure.retryIn = max(r.RetryMs.Duration(), time.Millisecond)
 		}

@@ -115,7 +115,7 @@ func (t *task) recordHeartbeat() {
 	r := t.r
 	r.results = slices.DeleteFunc(r.results, func(res *result) bool { return res.goesOn && res.suspect == "" && res.seq == t.seq })
 	r.results = append(r.results, &result{
-		seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.lastDetails(), goesOn: true,
+		seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.Now(), heartbeat: t.lastDetails(), goesOn: true,
 	})
 }
 

@@ -19,6 +19,8 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/clustertime"
+	"github.com/edri-io/edri/workflows/internal/goroutines"
 )
 
 const (
@@ -53,9 +55,9 @@ type host struct {
 	alwaysReplays bool
 
 	gate    *foreign.Gate // can hold back new steps of an SDK in another language; nil for a worker in Go
-	clock   clock
+	clock   clustertime.Clock
 	contact contact
-	turns   *turnPool // the goroutines that process runs and queries
+	turns   *goroutines.Pool // the goroutines that process runs and queries
 	tasks   sync.WaitGroup
 
 	base context.Context // the context for work that continues while the worker shuts down
@@ -76,7 +78,7 @@ type host struct {
 
 func newHost(r *Runner, c Cluster) *host {
 	return &host{
-		Runner: r, cluster: c, defs: make(map[Workflow]*definition), turns: newTurnPool(),
+		Runner: r, cluster: c, defs: make(map[Workflow]*definition), turns: goroutines.NewPool(),
 		runs: make(map[uint64]*live), idle: list.New(), emptied: make(chan struct{}),
 	}
 }
@@ -184,7 +186,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 			h.leaderless.End()
 			for i := range messages {
 				if now := messages[i].Now; !now.IsZero() {
-					h.clock.set(now)
+					h.clock.Set(now)
 				}
 				h.receive(&messages[i])
 			}
@@ -225,7 +227,7 @@ func (h *host) begin(s Session) {
 	if s == nil {
 		return
 	}
-	h.clock.change()
+	h.clock.ChangeLeader()
 	for _, r := range runs {
 		r.post(r.resendToNewLeader)
 	}
@@ -303,7 +305,7 @@ func (h *host) leave() {
 	for _, r := range runs {
 		r.post(r.drop)
 	}
-	h.turns.close()
+	h.turns.Close()
 	done := make(chan struct{})
 	go func() {
 		h.tasks.Wait()

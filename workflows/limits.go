@@ -13,6 +13,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // The cluster enforces these limits. The worker checks them first, so that it can return an error to the
@@ -45,24 +47,7 @@ func note(s string) string {
 		}
 		return r
 	}, s)
-	return cut(s, maxNote)
-}
-
-// cut shortens s to at most n bytes, and replaces invalid UTF-8.
-func cut(s string, n int) string {
-	// A replacement character can be longer than the bytes that it replaces, so truncate a second time.
-	return truncate(strings.ToValidUTF8(truncate(s, n), "\uFFFD"), n)
-}
-
-// truncate returns at most n bytes of s, without splitting a character.
-func truncate(s string, n int) string {
-	if len(s) > n {
-		for n > 0 && !utf8.RuneStart(s[n]) {
-			n--
-		}
-		s = s[:n]
-	}
-	return s
+	return errortext.Cut(s, maxNote)
 }
 
 // check returns an error if the cluster would refuse the start.
@@ -154,7 +139,7 @@ func CheckAttributes(attributes map[string]any) error {
 
 // bounded returns the error, shortened to fit into an event. Details that are not valid JSON become a JSON string.
 func (e *Error) bounded() *Error {
-	if e != nil && len(e.Details) > 0 && !isJSON(e.Details) {
+	if e != nil && len(e.Details) > 0 && !jsonvalue.Valid(e.Details) {
 		quoted := *e
 		quoted.Details = mustMarshal(string(e.Details))
 		e = &quoted
@@ -163,7 +148,7 @@ func (e *Error) bounded() *Error {
 		return e
 	}
 	made := *e
-	made.Type, made.Message = cut(e.Type, event.MaxNameBytes), cut(e.Message, maxMessage)
+	made.Type, made.Message = errortext.Cut(e.Type, event.MaxNameBytes), errortext.Cut(e.Message, maxMessage)
 	if len(e.Details) > maxDetails {
 		// The message does not mention the loss, because a replay must make the same error as earlier releases.
 		warnings.Process().Warn(warnings.ErrorDetailsTooLarge, "an error is recorded without its details, which are too large", "type", made.Type, "bytes", len(e.Details), "limit", maxDetails)

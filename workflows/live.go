@@ -127,7 +127,7 @@ func (r *live) postOr(f, gone func()) bool {
 	r.box = append(r.box, mail{f, gone})
 	if !r.active {
 		r.active = true
-		r.h.turns.start(r.turn)
+		r.h.turns.Start(r.turn)
 	}
 	return true
 }
@@ -280,7 +280,7 @@ func (r *live) load() bool {
 	}
 	err := r.h.loadRepairs(m, &r.run)
 	if err == nil {
-		err = m.replayAll(r.history(), r.h.clock.now())
+		err = m.replayAll(r.history(), r.h.clock.Now())
 	}
 	if err != nil {
 		r.h.closeMachine(m)

@@ -116,7 +116,7 @@ func (t *task) awaitSlot() bool {
 	}
 	t.r.waits.Add(1)
 	defer t.r.waits.Add(-1)
-	t.began = t.r.h.clock.now()
+	t.began = t.r.h.clock.Now()
 	var late, over <-chan time.Time
 	if d := t.step.options.ScheduleToStart; d > 0 {
 		late = time.After(d)

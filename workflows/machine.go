@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 const (
@@ -187,7 +188,7 @@ type stackDetails struct {
 }
 
 func newStackDetails(text string, stack []byte) stackDetails {
-	return stackDetails{cut(text, maxMessage), cut(string(stack), maxDetails)}
+	return stackDetails{errortext.Cut(text, maxMessage), errortext.Cut(string(stack), maxDetails)}
 }
 
 const (

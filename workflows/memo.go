@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/internal/worker/middleware"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // Memo returns the memo (the JSON metadata) of a step's run, or nil if the run has none. The caller must not change it.
@@ -26,7 +27,7 @@ func (t *task) callWithMiddleware(ctx context.Context) (json.RawMessage, error) 
 // inheritMemo copies the fields that Options.Inherit names from this run's memo (its JSON metadata) to the
 // memo of a child or a spawned run.
 func (m *machine) inheritMemo(start *Start) error {
-	members := membersOf(m.begun.Memo, m.def.options.Inherit)
+	members := jsonvalue.Members(m.begun.Memo, m.def.options.Inherit)
 	if len(members) == 0 {
 		return nil
 	}
@@ -37,22 +38,4 @@ func (m *machine) inheritMemo(start *Start) error {
 	maps.Copy(members, own)
 	start.Memo = mustMarshal(members)
 	return nil
-}
-
-// membersOf returns the named fields of a run's memo. It returns nil if the memo is not a JSON object.
-func membersOf(memo []byte, names []string) map[string]json.RawMessage {
-	if len(names) == 0 {
-		return nil
-	}
-	var all map[string]json.RawMessage
-	if json.Unmarshal(memo, &all) != nil {
-		return nil
-	}
-	members := map[string]json.RawMessage{}
-	for _, name := range names {
-		if value, ok := all[name]; ok {
-			members[name] = value
-		}
-	}
-	return members
 }

@@ -28,7 +28,7 @@ func (h *host) queryCopy(q *Query) {
 	if h.closing {
 		return
 	}
-	h.turns.start(func() {
+	h.turns.Start(func() {
 		result, err := h.replayQuery(q)
 		h.send(Reply{Answer: &Answer{ID: q.ID, Result: result, Err: err}})
 	})
@@ -44,7 +44,7 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	if q.Name == replayrules.TrialQuery && len(q.Input) > 0 {
 		return h.answerTrial(def, run, q.Input)
 	}
-	now := h.clock.now()
+	now := h.clock.Now()
 	m := newMachine(def, run, h.cfg.StuckAfter)
 	result, err := h.answerAt(m, q, now)
 	if !m.readClock || run.Feature < feature.RunKeys || q.Name == QueryOpenSteps {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // DefaultRequestTimeout is the default of RequestOptions.Timeout.
@@ -184,7 +185,7 @@ func (m *machine) failRequest(o *op, err *Error) {
 		return
 	}
 	o.leaveAsked(opBackoff)
-	failed := &FailedRequest{Name: o.name, Attempt: o.attempt, Error: cut(err.Error(), maxRequestErrorBytes)}
+	failed := &FailedRequest{Name: o.name, Attempt: o.attempt, Error: errortext.Cut(err.Error(), maxRequestErrorBytes)}
 	m.emitOpen(o, KindTimerSet, mustMarshal(TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), SetTimer{o.seq, wait})
 }
 

@@ -119,7 +119,7 @@ func (t *task) turnWait() time.Duration {
 		wait = min(wait, longestTurnWait)
 	}
 	if total := t.step.options.ScheduleToClose; total > 0 {
-		wait = min(wait, t.asked.Add(total).Sub(t.r.h.clock.now())/2)
+		wait = min(wait, t.asked.Add(total).Sub(t.r.h.clock.Now())/2)
 	}
 	return wait
 }
@@ -175,7 +175,7 @@ func (t *task) endsUnbegun() bool {
 	if t.ctx.Err() == nil || t.attached {
 		return false
 	}
-	t.began = t.r.h.clock.now()
+	t.began = t.r.h.clock.Now()
 	t.report(nil, context.Cause(t.ctx))
 	return true
 }
@@ -198,7 +198,7 @@ func (t *task) recordSuspect(state string) <-chan struct{} {
 }
 
 func (t *task) addSuspectResult(state string) {
-	now := t.r.h.clock.now()
+	now := t.r.h.clock.Now()
 	t.r.results = append(t.r.results, &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, goesOn: true, suspect: state})
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/goroutines"
 )
 
 // The causes with which the context of a step is canceled.
@@ -91,7 +92,7 @@ type result struct {
 
 // resultOf returns a result for the step's current attempt, without running the step.
 func (r *live) resultOf(o *op, err *Error) *result {
-	now := r.h.clock.now()
+	now := r.h.clock.Now()
 	return &result{seq: o.seq, attempt: o.attempt, began: now, ended: now, err: err}
 }
 
@@ -139,7 +140,7 @@ func (r *live) start(t *task) {
 
 // run is the goroutine of a task.
 func (t *task) run() {
-	growStack()
+	goroutines.GrowStack()
 	defer close(t.returned)
 	defer t.cancel(nil)
 	if gate := t.r.h.gate; gate != nil {
@@ -160,7 +161,7 @@ func (t *task) run() {
 	stats := &t.r.h.stats
 	stats.steps.Add(1)
 	defer stats.steps.Add(-1)
-	t.began = t.r.h.clock.now().Add(-t.age)
+	t.began = t.r.h.clock.Now().Add(-t.age)
 	t.called.Store(true)
 	ctx, release := t.limited()
 	defer release()
@@ -218,7 +219,7 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 func (t *task) report(out json.RawMessage, err error) (first bool) {
 	t.once.Do(func() {
 		first = true
-		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.lastDetails(), foreign: t.foreign}
+		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.Now(), heartbeat: t.lastDetails(), foreign: t.foreign}
 		if err == nil {
 			res.out, res.effects = out, t.effects
 		} else {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // If a step's values or effects are refused permanently, the step is not retried, because each retry would repeat its
@@ -58,29 +59,9 @@ const maxResultNesting = 499
 
 // checkNesting pauses the run at a step whose result the cluster would refuse as nested too deeply.
 func (t *task) checkNesting(result json.RawMessage) error {
-	if len(result) <= 2*maxResultNesting || nesting(result) <= maxResultNesting {
+	if len(result) <= 2*maxResultNesting || jsonvalue.Nesting(result) <= maxResultNesting {
 		return nil
 	}
 	return refusedResult{invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
-		t.step.name, nesting(result), maxResultNesting)}
-}
-
-// nesting returns the greatest depth of arrays and objects in valid JSON.
-func nesting(data []byte) (deepest int) {
-	depth, inString := 0, false
-	for i := 0; i < len(data); i++ {
-		switch c := data[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case inString:
-		case c == '[' || c == '{':
-			depth++
-			deepest = max(deepest, depth)
-		case c == ']' || c == '}':
-			depth--
-		}
-	}
-	return deepest
+		t.step.name, jsonvalue.Nesting(result), maxResultNesting)}
 }

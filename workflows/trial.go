@@ -37,7 +37,7 @@ func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (jso
 // replaysWithout simulates a retry of the run that discards the given failures. It replays the resulting history,
 // and reports whether the workflow's code matches it.
 func (h *host) replaysWithout(def *definition, run Run, cut event.Revision, failures []event.Revision) (bool, error) {
-	now := h.clock.now()
+	now := h.clock.Now()
 	retry := event.Recorded{Revision: cut + 1}
 	retry.Type, retry.Time = HistoryPrefix+KindReset, now
 	retry.Data = mustMarshal(ResetRecord{Revision: cut, Failures: failures, Retry: true})

@@ -3,6 +3,7 @@ package workflows
 import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // Code that cannot decode a new value gets an error, and may catch it. But if an earlier deploy of the workflow has
@@ -77,7 +78,7 @@ func (m *machine) judgeDoubt() {
 }
 
 func (m *machine) pauseByValue(message string) {
-	e := invalid("the code cannot decode the recorded %s", cut(message, maxMessage))
+	e := invalid("the code cannot decode the recorded %s", errortext.Cut(message, maxMessage))
 	m.fail(&fault{reason: reasonUndecodable, details: Note{Reason: e.Message}, err: e})
 }
 

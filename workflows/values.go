@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // encodeWhole encodes v as JSON within the size limit, and checks with lossless.Admit whether the encoding loses
@@ -135,3 +136,19 @@ func (m *machine) eventData(typ string, data any) any {
 	m.mustArrive("data of event "+typ, data, lossless.Public)
 	return json.RawMessage(encoded)
 }
+
+// decode unmarshals JSON. Empty data leaves the target unchanged.
+func decode(data json.RawMessage, into any) error {
+	if len(data) == 0 {
+		return nil
+	}
+	if raw, ok := into.(*json.RawMessage); ok {
+		*raw = data
+		return nil
+	}
+	return lossless.Unmarshal(data, into)
+}
+
+// undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because
+// the sender does not know the Go types.
+func undecodable(what string, err error) *Error { return invalid("%s", jsonvalue.Explain(what, err)) }

@@ -36,7 +36,8 @@ var groups = map[string]string{
 	"API_NODE":     "MACHINES PROTO consensus internal/node/wake internal/worker/... api/internal/apierror api/internal/auth api/internal/filerelay api/internal/lists api/internal/runevents",
 	"API_HANDLERS": "API_NODE consensus/backup schema/... workflows workflows/wire api/internal/backend api/internal/rpc api/internal/reading",
 
-	"CLIENT_BASE": "FORMATS PROTO client/internal/encode client/internal/revisions client/internal/sending client/internal/transport client/internal/rpcerr",
+	"CLIENT_BASE":    "FORMATS PROTO client/internal/encode client/internal/revisions client/internal/sending client/internal/transport client/internal/rpcerr",
+	"WORKFLOW_PARTS": "workflows/internal/clustertime workflows/internal/errortext workflows/internal/goroutines workflows/internal/jsonvalue workflows/internal/stepoutput workflows/internal/unfinished",
 
 	"ENGINE_FORMATS":  "STATE workflows workflows/internal/unfinished " + inEngine("limits jsonread check attr rows queuerows note history runop"),
 	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
@@ -142,7 +143,7 @@ var layers = map[string]string{
 	// What users' programs link.
 	".":              "SDK",
 	"managers":       "FORMATS schema internal/worker/foreign internal/worker/middleware internal/worker/hosted",
-	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware workflows/internal/unfinished",
+	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware WORKFLOW_PARTS",
 	"workflows/wire": "FORMATS PROTO managers workflows",
 	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted client/internal/...",
 	"decider":        "FORMATS SDK",
@@ -160,7 +161,12 @@ var layers = map[string]string{
 	"client/internal/consumer":     "CLIENT_BASE client/internal/nodes client/internal/tunnelstream managers workflows/wire internal/worker/foreign internal/worker/hosted",
 
 	// The inside of package workflows. None of these may import that package.
-	"workflows/internal/unfinished": "FORMATS",
+	"workflows/internal/clustertime": "",
+	"workflows/internal/errortext":   "",
+	"workflows/internal/goroutines":  "",
+	"workflows/internal/jsonvalue":   "",
+	"workflows/internal/stepoutput":  "FORMATS",
+	"workflows/internal/unfinished":  "FORMATS",
 
 	// The services of a node.
 	"managers/push":          "FORMATS managers internal/worker/hosted",

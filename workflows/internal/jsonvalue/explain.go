@@ -1,30 +1,16 @@
-package workflows
+package jsonvalue
 
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"strings"
 	"time"
-
-	"github.com/edri-io/edri/internal/base/lossless"
 )
 
-// decode unmarshals JSON. Empty data leaves the target unchanged.
-func decode(data json.RawMessage, into any) error {
-	if len(data) == 0 {
-		return nil
-	}
-	if raw, ok := into.(*json.RawMessage); ok {
-		*raw = data
-		return nil
-	}
-	return lossless.Unmarshal(data, into)
-}
-
-// undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because
-// the sender does not know the Go types.
-func undecodable(what string, err error) *Error {
+// Explain words an error of decoding in terms of JSON. what names the value, such as "input".
+func Explain(what string, err error) string {
 	var mismatch *json.UnmarshalTypeError
 	var syntax *json.SyntaxError
 	var notTime *time.ParseError
@@ -33,13 +19,13 @@ func undecodable(what string, err error) *Error {
 		if mismatch.Field != "" {
 			what += ", field " + mismatch.Field
 		}
-		return invalid("%s: is %s, and not %s", what, jsonValue(mismatch.Value), jsonType(mismatch.Type))
+		return fmt.Sprintf("%s: is %s, and not %s", what, jsonValue(mismatch.Value), jsonType(mismatch.Type))
 	case errors.As(err, &syntax):
-		return invalid("%s: is no JSON", what)
+		return fmt.Sprintf("%s: is no JSON", what)
 	case errors.As(err, &notTime):
-		return invalid("%s: has a text that is no time of RFC 3339", what)
+		return fmt.Sprintf("%s: has a text that is no time of RFC 3339", what)
 	}
-	return invalid("%s: %s", what, strings.TrimPrefix(err.Error(), "json: "))
+	return fmt.Sprintf("%s: %s", what, strings.TrimPrefix(err.Error(), "json: "))
 }
 
 // jsonValue describes a value for an error message. v is json.UnmarshalTypeError.Value, such as "string" or

@@ -1,4 +1,4 @@
-package workflows
+package errortext
 
 import "testing"
 
@@ -11,7 +11,7 @@ func TestCutReturnsValidTextWithinTheLimit(t *testing.T) {
 		"a\xffb\xffc\xffd":          "a\uFFFDb",
 		"\xff\xff\xff\xff\xff\xffa": "\uFFFD",
 	} {
-		if got := cut(text, 6); got != want {
+		if got := Cut(text, 6); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

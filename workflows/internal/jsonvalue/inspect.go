@@ -1,0 +1,46 @@
+package jsonvalue
+
+import (
+	"encoding/json"
+	"unicode/utf8"
+)
+
+func Valid(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
+
+// Nesting returns the greatest depth of arrays and objects in valid JSON.
+func Nesting(data []byte) (deepest int) {
+	depth, inString := 0, false
+	for i := 0; i < len(data); i++ {
+		switch c := data[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case inString:
+		case c == '[' || c == '{':
+			depth++
+			deepest = max(deepest, depth)
+		case c == ']' || c == '}':
+			depth--
+		}
+	}
+	return deepest
+}
+
+// Members returns the named fields of a run's memo. It returns nil if the memo is not a JSON object.
+func Members(memo []byte, names []string) map[string]json.RawMessage {
+	if len(names) == 0 {
+		return nil
+	}
+	var all map[string]json.RawMessage
+	if json.Unmarshal(memo, &all) != nil {
+		return nil
+	}
+	members := map[string]json.RawMessage{}
+	for _, name := range names {
+		if value, ok := all[name]; ok {
+			members[name] = value
+		}
+	}
+	return members
+}
