@@ -85,11 +85,32 @@
 // The remaining sections describe the implementation. The package knows the cluster only as
 // [Cluster], so that the same code runs in a server and in a process of the user's own.
 //
+// # Where the code is
+//
+// Files with these prefixes implement the worker. Most other files have one part of the API each.
+//
+//	host        the worker's session with the leader, and its set of runs
+//	live        one run in a worker: its inputs and its commits
+//	machine     the state of a run's code, without clock or network
+//	replay      comparing code with a history
+//	deploy      unfinished calls that new code has changed
+//	callids     the hashes behind effect ids
+//	unfinished  reports of work that a run leaves undone
+//	task        one attempt of a step
+//	foreign     workflows in other languages
+//
+// These parts cannot be packages, so the folder has over 40 files. They use released types such as [Error], [Record]
+// and [Run], while [Context], [Future] and [Runner] call them: the imports would form a cycle. Recorded stack traces
+// also name their functions.
+//
+// The folder internal has the parts that need no such type: clustertime, errortext, goroutines, jsonvalue, stepoutput
+// and unfinished.
+//
 // # The loop
 //
-// A worker gives the code all inputs that have arrived for its run, and the code runs until it waits. The worker
-// then records the inputs, and the operations that the code asked for, in one atomic commit. Such a commit is
-// called an advance. Package internal/format/replayrules has the rules by which the code is called, and ask.go
+// A worker gives the code all inputs that have arrived for its run, and the code runs until it waits. The worker then
+// records the inputs, and the operations that the code asked for, in one atomic commit. Such a commit is called an
+// advance. Package internal/format/replayrules has the rules by which the code is called, and live_ask_leader.go
 // explains how no signal is missed.
 //
 //	       entries (signals, timers, responses …)
@@ -111,9 +132,9 @@
 // history. The operations that the code asks for are compared with the recorded ones. If they differ, the run is
 // paused, with both operations in the details, and nothing is committed.
 //
-// callinputs.go compares the inputs of the operations, and undecoded.go finds values that new code cannot decode.
-// signal_taken.go compares how many signals the code takes. deploy_questions.go finds changed unfinished calls.
-// arrival.go keeps timers in order with the other inputs.
+// replay_inputs.go compares the inputs of the operations, and replay_undecoded.go finds values that new code cannot
+// decode. replay_signals.go compares how many signals the code takes. deploy_questions.go finds changed unfinished
+// calls. machine_arrival_order.go keeps timers in order with the other inputs.
 //
 // The code may also be in another language, behind a socket: see foreign.go and package internal/worker/host.
 //
@@ -135,8 +156,8 @@
 //	¹ to be deduplicated by EffectID. With one attempt a step is never done
 //	twice: it fails with ErrorUnknown.
 //
-// If a worker crashes, only the step that caused the crash loses an attempt; suspect.go finds that step. An attempt
-// that a graceful stop interrupts does not count.
+// If a worker crashes, only the step that caused the crash loses an attempt; task_crash_suspects.go finds that step. An
+// attempt that a graceful stop interrupts does not count.
 //
 // Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the run's next commit after
 // a graceful stop. During an attempt they are recorded 10 s after the heartbeat, or later if the attempt is long.

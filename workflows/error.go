@@ -3,7 +3,12 @@ package workflows
 import (
 	"encoding/json"
 	"errors"
+	"reflect"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
@@ -75,4 +80,115 @@ func (e *Error) Is(target error) bool {
 func (e *Error) matches(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Type == e.Type && (t.Message == "" || t.Message == e.Message)
+}
+
+const (
+	// maxWrapped and maxWrappedBytes limit Error.Wrapped: the number of errors, and the type and message of each.
+	maxWrapped      = 8
+	maxWrappedBytes = 4 << 10
+	// changeWrapped names the change of behaviour (see Version) by which errors.Is finds an error that a child has
+	// wrapped. The parent's earlier worker may have ignored Error.Wrapped, so the parent records its first match.
+	changeWrapped = "edri.wrapped"
+)
+
+// WrappedError has the type and the own message of an Error that another error has wrapped.
+type WrappedError struct {
+	Type    string `json:"type"`
+	Message string `json:"message"`
+}
+
+// appendWrapped appends the program's own errors that err is or wraps. It leaves out edri's types, because a joined
+// cancellation must not make a failure count as canceled.
+func appendWrapped(list []WrappedError, err error) []WrappedError {
+	if e, ok := err.(*Error); ok && e != nil {
+		for _, w := range slices.Concat(e.toWrap, e.Wrapped, []WrappedError{{e.Type, e.Message}}) {
+			fits := len(list) < maxWrapped && len(w.Type)+len(w.Message) <= maxWrappedBytes
+			if fits && !strings.HasPrefix(w.Type, "edri.") && !slices.Contains(list, w) {
+				list = append(list, w)
+			}
+		}
+	}
+	for _, inner := range wrapped(err) {
+		list = appendWrapped(list, inner)
+	}
+	return list
+}
+
+// toRecorded is toError for an error that leaves a step or a run. Only such an error gets Error.Wrapped. An error that
+// stays in a workflow's code is created again by each replay, and must match as it did in earlier releases.
+func toRecorded(err error) *Error {
+	e := toError(err)
+	if e == nil || len(e.toWrap) == 0 {
+		return e
+	}
+	made := *e
+	made.Wrapped, made.toWrap = e.toWrap, nil
+	return &made
+}
+
+// childError returns a child's error as the parent's code gets it; see changeWrapped.
+func (m *machine) childError(err error) error {
+	e, _ := err.(*Error)
+	if e == nil || len(e.Wrapped) == 0 || m.defaults() >= defaults.V07 {
+		return err
+	}
+	made := *e
+	made.parent = m
+	return &made
+}
+
+// wraps reports whether target is among the errors in e.Wrapped.
+func (e *Error) wraps(target error) bool {
+	matches := func(w WrappedError) bool { return (&Error{Type: w.Type, Message: w.Message}).matches(target) }
+	return e != nil && slices.ContainsFunc(e.Wrapped, matches) && (e.parent == nil || e.parent.showsMatch(changeWrapped))
+}
+
+// changeErrors names the change of behaviour (see Version) by which errors.Is and errors.As find the error that a
+// coroutine has returned. A run records it at the first match. Error has no Unwrap, because Unwrap cannot see a match.
+const changeErrors = "edri.errors"
+
+// originalError is an error as a coroutine has returned it. It is not recorded, because each replay creates it again.
+type originalError struct {
+	m   *machine
+	err error
+}
+
+// coroutineError converts the error that a coroutine has returned.
+func (m *machine) coroutineError(err error) *Error {
+	e := toError(err)
+	if error(e) == err {
+		return e
+	}
+	made := *e
+	made.original = &originalError{m, err}
+	return &made
+}
+
+// As lets errors.As find the error that a coroutine has returned; see Go.
+func (e *Error) As(target any) bool {
+	if e == nil || e.original == nil {
+		return false
+	}
+	trial := reflect.New(reflect.TypeOf(target).Elem()).Interface() // target must not change without a match
+	return errors.As(e.original.err, trial) && e.original.isVisible() && errors.As(e.original.err, target)
+}
+
+func (o *originalError) isVisible() bool { return o.m.showsMatch(changeErrors) }
+
+// showsMatch reports whether the caller may see a match of errors that a change has added. A replay must take the
+// branch that the run took before.
+func (m *machine) showsMatch(change string) bool {
+	if m.co.closing.Load() || !onCoroutine() || m.enter().readOnly {
+		return true
+	}
+	return m.adopts(change)
+}
+
+// wrapsFailure reports whether err is or wraps the failure of an operation. Unlike errors.Is, it never records
+// changeErrors, so the worker's own checks leave the history unchanged.
+func wrapsFailure(err, failure error) bool {
+	if e, ok := err.(*Error); ok {
+		return e.matches(failure)
+	}
+	return slices.ContainsFunc(wrapped(err), func(inner error) bool { return wrapsFailure(inner, failure) })
 }

@@ -197,7 +197,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 	if _, ok := s.(nearby); ok {
 		tick.Stop()
 	} else {
-		h.send(Reply{Alive: true}) // running steps need the answer soon; see task_cutoff.go
+		h.send(Reply{Alive: true}) // running steps need the answer soon; see task_timeouts.go
 	}
 	for {
 		select {

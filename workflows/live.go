@@ -49,7 +49,7 @@ type live struct {
 	next    uint64
 	tasks   map[uint64]*task // steps that are running or waiting to run, by sequence number
 	waits   atomic.Int32     // number of steps that wait because the worker is at Config.Steps
-	steps   int              // number of steps that the run adds to the worker's load; see load.go
+	steps   int              // number of steps that the run adds to the worker's load; see host_load.go
 	trace   *runTrace        // nil if the run has no trace and the worker records no spans
 
 	recording idRecording
@@ -61,10 +61,10 @@ type live struct {
 	pauses  timing.Backoff // backoff for retrying a replay or a commit
 	insist  bool           // the cluster has once refused to end the run, because unread inputs were waiting
 	waiting bool           // the worker waits for the unread inputs that prevented the run's end
-	ahead   int            // number of signals already sent to the next run; see carry.go
+	ahead   int            // number of signals already sent to the next run; see live_carry_signals.go
 
 	// Before the workflow's code gets a step's result, the worker may ask the leader for missed signals (see
-	// ask.go). The flags say that the answer is outstanding (asking), and that the worker has missed a signal of
+	// live_ask_leader.go). The flags say that the answer is outstanding (asking), and that the worker has missed a signal of
 	// this run before (missedSignal). The counters are the number of step results that wait for the answer (asked),
 	// and the number that the last answer has released (sure).
 	asking, missedSignal bool
@@ -81,9 +81,9 @@ type live struct {
 	announced   bool // the start of a step is committed, but the step has not begun yet
 	evicted     bool
 	admitted    bool // live.fits has already checked the run's memory
-	// panicTrial is the outcome of the dry runs since the last commit; see unwinding.go.
+	// panicTrial is the outcome of the dry runs since the last commit; see machine_panic_dry_run.go.
 	panicTrial panicTrial
-	// caughtOversize is true if a dry run (see oversize.go) has shown that the run does not end because of an
+	// caughtOversize is true if a dry run (see machine_oversize.go) has shown that the run does not end because of an
 	// oversized step result. The worker then skips that check until the next commit.
 	caughtOversize bool
 	// replayDue tells a worker with host.alwaysReplays to replay the run now. It is set only after a commit. Until

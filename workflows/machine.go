@@ -14,7 +14,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 const (
@@ -98,26 +97,6 @@ type machine struct {
 	replay replay
 }
 
-// fault is the reason why a run's code cannot continue, such as a panic.
-type fault struct {
-	reason  string // becomes Block.Reason
-	details any
-	err     error
-	// kept is the number of records in machine.out that are committed despite the fault.
-	kept int
-	// keepsInputs makes the worker commit the records that fault.kept counts, even if the workflow's code differs
-	// from its history. After such a difference, the worker normally commits nothing.
-	keepsInputs bool
-}
-
-// encodeDetails returns the Block.Details.
-func (f *fault) encodeDetails() []byte {
-	if d, ok := f.details.(*Divergence); ok {
-		return mustMarshal(d.details())
-	}
-	return mustMarshal(f.details)
-}
-
 func newMachine(def *definition, run Run, limit time.Duration) *machine {
 	m := &machine{def: def, run: run, co: newCoroutines(limit), ops: make(map[uint64]*op)}
 	m.root = &scope{m: m}
@@ -167,49 +146,6 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 		m.halt.kept = len(m.out)
 	}
 	return out[:n:n], len(m.out) > 0
-}
-
-// fail stops the run's code because of a fault. If it is called on a coroutine, that coroutine exits, and
-// fail does not return.
-func (m *machine) fail(f *fault) {
-	if m.halt == nil {
-		m.halt = f
-	}
-	m.co.closing.Store(true)
-	if m.co.current != nil {
-		runtime.Goexit()
-	}
-}
-
-// stackDetails is the Block.Details for code that has panicked or is stuck.
-type stackDetails struct {
-	Text  string `json:"text"`
-	Stack string `json:"stack,omitempty"`
-}
-
-func newStackDetails(text string, stack []byte) stackDetails {
-	return stackDetails{errortext.Cut(text, maxMessage), errortext.Cut(string(stack), maxDetails)}
-}
-
-const (
-	reasonPanic = "panic"
-	reasonStuck = "stuck"
-)
-
-// panicked records a panic in the workflow's code as the reason why the run cannot continue.
-func (m *machine) panicked(text string, stack []byte) {
-	if m.halt == nil {
-		m.unwinding.notePanic()
-		err := &Error{Type: ErrorPanic, Message: text}
-		m.halt = &fault{reason: reasonPanic, details: newStackDetails(text, stack), err: err}
-	}
-}
-
-func (m *machine) stuck() {
-	co := m.co.running.Load()
-	text := fmt.Sprintf("the workflow's code did not wait by way of its context for %v", m.co.limit)
-	err := &Error{Type: ErrorTimeout, Message: text}
-	m.halt = &fault{reason: reasonStuck, details: newStackDetails(text, stackOf(co)), err: err}
 }
 
 // enter is called at the start of each API function. It checks that the caller is a coroutine, and returns the

@@ -29,8 +29,8 @@ const (
 //	request  asked (sent) ─▶ done, or backoff as above and sent again
 //	others   asked ─▶ done
 //
-// If a run has too many steps in progress, further steps start in the state opQueued; see step_limit.go. A step with a
-// Queue waits for a permit before each attempt; see permit.go.
+// If a run has too many steps in progress, further steps start in the state opQueued; see machine_step_limit.go. A step
+// with a Queue waits for a permit before each attempt; see machine_permits.go.
 type op struct {
 	m     *machine
 	scope *scope

@@ -31,7 +31,7 @@ import (
 //	                 asked for    cut    asked for   again
 //
 // If the workflow's code was called with several inputs at once, or read the time, a KindCalled event
-// follows these inputs. See replayrules.AllInputs and tape.go.
+// follows these inputs. See replayrules.AllInputs and replay_tape.go.
 
 // replay tracks how far a run's code has come in its recorded history.
 type replay struct {

@@ -5,10 +5,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/managers"
 )
 
 // Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
@@ -212,7 +215,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 }
 
 // applyWorkerLost handles the news that the run's worker is gone. It ends the attempt of each step that was
-// under way. See also suspect.go.
+// under way. See also task_crash_suspects.go.
 func (m *machine) applyWorkerLost(in input) {
 	for _, o := range m.openSteps() {
 		if o.state != opAsked {
@@ -278,3 +281,62 @@ type stepBlocked struct {
 }
 
 const reasonStepFailed = "step failed"
+
+// With returns the same step with other options. They replace all of the step's options, so repeat the retry policy
+// and the queue to keep them. With logs a warning if it drops either. To drop them on purpose, call
+// With(StepOptions{}) first.
+func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
+	spec := *s.spec
+	if !isZero(options) {
+		if isZero(options.Retry) && !isZero(spec.options.Retry) {
+			warnOfDropped(spec.name, "Retry")
+		}
+		if options.Queue == nil && spec.options.Queue != nil {
+			warnOfDropped(spec.name, "Queue")
+		}
+	}
+	spec.options = options
+	return Step[In, Out]{&spec}
+}
+
+// WithKey returns the same step with another key for the per-key limits of its queue.
+func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
+	options := s.spec.options
+	options.Key = key
+	return s.With(options)
+}
+
+func warnOfDropped(step, option string) {
+	warnings.Process().Once(step, option).Warn(warnings.DroppedStepOption,
+		"Step.With replaces all options, and drops one that the step declares; repeat the option to keep it", "step", step, "option", option)
+}
+
+func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
+
+type taskKey struct{}
+
+// taskOf returns the attempt that ctx belongs to.
+func taskOf(ctx context.Context) *task {
+	t, ok := ctx.Value(taskKey{}).(*task)
+	if !ok {
+		panic("workflows: the context is not that of a step's function")
+	}
+	return t
+}
+
+// Effects returns the step's effects, to which its function can add events and changes of keys.
+// They are committed together with the step's result, or not at all if the step fails. Do not use
+// them after the function has returned.
+func Effects(ctx context.Context) *managers.Effects { return &taskOf(ctx).effects }
+
+// EffectID returns an id that is unique to a step and the same for all its attempts. Use it as the
+// idempotency key in external systems. It survives a deploy and a retry of the run. After a restore, a step
+// with the same name and input has the same id again. A reset gives unfinished steps other ids.
+func EffectID(ctx context.Context) string {
+	t := taskOf(ctx)
+	t.gaveEffectID.Store(true)
+	return t.ids.step(t.r.run.ID)
+}
+
+// Attempt returns the number of the step's current attempt, counting from 1.
+func Attempt(ctx context.Context) int { return taskOf(ctx).attempt }

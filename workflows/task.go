@@ -44,7 +44,7 @@ type task struct {
 	// (age) is how long the attempt had run by then.
 	attached bool
 	age      time.Duration
-	// These fields say whether the step may have crashed earlier workers; see suspect.go.
+	// These fields say whether the step may have crashed earlier workers; see task_crash_suspects.go.
 	losses  int
 	suspect bool
 	blamed  bool

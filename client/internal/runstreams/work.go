@@ -30,8 +30,8 @@ type (
 const workflowsWork nodes.TwoWay[workFrame, workedFrame] = edriv1connect.WorkflowsWorkProcedure
 
 // workSession is a worker's stream to the leader. Send queues a reply, and the stream's sender writes the queue in
-// frames of up to sending.MaxFrame bytes. A larger reply gets its own frame, and Send refuses a reply that is too large for
-// a commit. So no frame exceeds the node's size limit.
+// frames of up to sending.MaxFrame bytes. A larger reply gets its own frame, and Send refuses a reply that is too large
+// for a commit. So no frame exceeds the node's size limit.
 type workSession struct {
 	cluster *nodes.Cluster
 	server  *nodes.Server

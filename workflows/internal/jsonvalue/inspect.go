@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 )
 
+// Valid reports whether data is JSON in valid UTF-8.
 func Valid(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
 
 // Nesting returns the greatest depth of arrays and objects in valid JSON.

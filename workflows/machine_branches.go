@@ -71,7 +71,7 @@ func (m *machine) stopBranches() {
 // awaitBranches waits until cond returns true and the run's other coroutines have seen all inputs.
 //
 // The second condition matters if a timer and a later result arrived together. The result's operation has then
-// ended, but the coroutine that waits for it has not been woken yet (see arrival.go).
+// ended, but the coroutine that waits for it has not been woken yet (see machine_arrival_order.go).
 func (m *machine) awaitBranches(cond func() bool) {
 	m.whenAllWait(cond)
 	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached

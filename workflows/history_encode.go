@@ -8,7 +8,7 @@ import (
 )
 
 // The most frequent records have hand-written encoders, which are three times as fast as encoding/json.
-// encode_test.go checks that the output is the same.
+// history_encode_test.go checks that the output is the same.
 
 func appendSeq(b []byte, seq uint64) []byte {
 	b = append(b, `{"seq":`...)

@@ -3,7 +3,6 @@ package workflows
 import (
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -148,43 +147,6 @@ func (r *live) callOnce(a *Advance) {
 	}
 }
 
-// nextIsEntry reports whether the next input comes from the run's inbox, as a signal does, and not from a step.
-func (r *live) nextIsEntry() bool {
-	if len(r.front) > 0 {
-		return r.front[0].entry != nil
-	}
-	// A worker that is giving up the run starts no more steps. If a queue now allows a step to start, leave
-	// that input to the next worker.
-	return len(r.entries) > 0 && !r.refusedOnce && !(r.draining && r.entries[0].Kind == KindPermitGranted)
-}
-
-// hasRoom reports whether the run's next commit has room for another input.
-func (r *live) hasRoom(bytes int) bool { return len(r.m.out) < maxFedRecords && bytes < maxFedBytes }
-
-// giveNext gives the workflow's code the next input, if there is one, and returns how many bytes the input
-// adds to the run's next commit.
-func (r *live) giveNext(a *Advance) (bytes int, ok bool) {
-	p := pending{result: r.nextJudgement()}
-	if p.result == nil {
-		p, ok = r.nextInput(a)
-		if !ok {
-			return 0, false
-		}
-		r.batch = append(r.batch, p)
-	}
-	before := len(r.m.out)
-	if p.entry != nil {
-		r.giveEntry(p.entry)
-	} else {
-		r.giveResult(p.result, a)
-		bytes = effectsSize(&p.result.effects)
-	}
-	for i := range r.m.out[before:] {
-		bytes += r.m.out[before+i].size()
-	}
-	return bytes, true
-}
-
 func (r *live) newAdvance() *Advance {
 	a := &Advance{
 		Run: r.run.ID, Number: r.run.Number, Advance: r.run.Advance + 1, Nonce: rand.Uint64(),
@@ -207,126 +169,6 @@ func endOf(a *Advance) *End {
 		}
 	}
 	return nil
-}
-
-// nextInput takes the run's next waiting input. Inbox entries, such as signals, come before step results, so that the
-// workflow's code sees the entries before a result ends the run. One commit may contain the effects of only one step.
-func (r *live) nextInput(a *Advance) (p pending, ok bool) {
-	fits := func(res *result) bool {
-		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && effectsSize(&res.effects) < maxFedBytes
-	}
-	switch {
-	case len(r.front) > 0:
-		p = r.front[0]
-		r.front = r.front[1:]
-	case r.nextIsEntry(): // new inbox entries come after the inputs of a refused commit
-		p = pending{entry: &r.entries[0]}
-		r.entries = r.entries[1:]
-	case len(r.results) > 0 && fits(r.results[0]):
-		p = pending{result: r.results[0]}
-		r.results = r.results[1:]
-		if r.sure > 0 {
-			r.sure--
-			a.sure = true
-		} else {
-			a.Strict = r.run.Rules >= replayrules.AllInputs
-		}
-	default:
-		return p, false
-	}
-	return p, true
-}
-
-func (r *live) giveEntry(e *Entry) {
-	record := Record{Entry: e.Number, Kind: e.Kind, Time: e.Time, Data: e.Data}
-	if e.Kind == KindWorkerLost && r.lossIsStale() {
-		record.Reject = &Error{Type: ErrorWorkerLost, Message: "the worker was lost before the step began"}
-	}
-	r.m.give(input{kind: e.Kind, time: e.Time, data: e.Data, record: &record})
-}
-
-// giveResult passes the result or the heartbeat of a step's attempt to the workflow's code. It does nothing
-// if the run no longer waits for that attempt.
-func (r *live) giveResult(res *result, a *Advance) {
-	o := r.m.ops[res.seq]
-	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
-		return
-	}
-	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: o.attemptError(res.err), Suspect: res.suspect}
-	if res.suspect == suspectSpared {
-		rec.Attempt = o.sparedAttempt()
-	}
-	record := Record{Kind: KindStepCompleted, Time: res.ended}
-	if at := r.m.call.at; !at.IsZero() {
-		record.Time = at // so the time that the workflow's code sees needs no separate record
-	}
-	switch {
-	case res.goesOn && res.suspect == "" && r.m.events >= maxHeartbeatEvents:
-		return
-	case res.goesOn:
-		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
-	case res.err != nil:
-		record.Kind, rec.Stack = KindStepFailed, res.err.stack
-		record.Do = failStep(&rec, o, res)
-		rec.Error = rec.Error.withLargeResultsAdvice(o)
-		if record.Do == nil && !rec.Blocks {
-			rec.Asked = r.m.seq
-		}
-		if timer, ok := record.Do.(SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
-			// The history is nearly full. Keep retrying the step, but do not record its failures.
-			r.begin(o, &unrecordedRetry{timer.After, res.heartbeat})
-			return
-		}
-	default:
-		a.Effects = mergeEffects(a.Effects, res.effects)
-	}
-	record.Data = o.stepData(&rec)
-	r.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
-	if rec.Blocks {
-		r.m.blocks = append(r.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
-	}
-}
-
-// failStep decides whether a failed attempt is retried, blocks the run or fails the step, and writes the decision
-// into rec. It returns the timer for the retry, or nil.
-func failStep(rec *StepRecord, o *op, res *result) Command {
-	options := &o.step.options
-	wait, again := options.Retry.again(o.countedAttempts(res), rec.Error, rand.Float64)
-	if res.err.retryIn > 0 {
-		wait = min(max(res.err.retryIn, time.Millisecond), maxTimer)
-	}
-	if res.suspect == suspectBlamed {
-		wait = o.suspicion.blameWait()
-	}
-	if limit := options.ScheduleToClose; limit > 0 && res.ended.Add(wait).After(o.asked.Add(limit)) && again {
-		again = false
-		if rec.Error.Type != ErrorTimeout || rec.Error.Message != timeoutScheduleToClose {
-			rec.Error = timedOut(timeoutScheduleToClose, rec.Error)
-		}
-	}
-	final := rec.Error.Final || slices.Contains(options.Retry.NonRetryable, rec.Error.Type)
-	switch {
-	case o.m.settles() && res.err.refusesResultOf(o):
-		rec.Error, rec.Blocks, rec.Heartbeat = res.err, true, res.heartbeat // no code could undo the step's work
-	case o.canceled:
-		rec.Blocks = res.pauses && rec.Error.refusesResultOf(o)
-	case again && res.suspect == suspectBlamed && o.suspicion.blames+1 >= maxBlames:
-		rec.Blocks = true
-	case again:
-		rec.RetryIn, rec.Heartbeat = wait.String(), res.heartbeat
-		return SetTimer{o.seq, wait}
-	case res.pauses, res.lasting && options.Retry.failsAfter(ErrorRefused) == 0, !final && options.Retry.Exhausted == Pause:
-		rec.Blocks, rec.Heartbeat = true, res.heartbeat
-	}
-	return nil
-}
-
-// mergeEffects returns its first argument if that has any effects, and its second argument otherwise.
-func mergeEffects(a, b managers.Effects) managers.Effects {
-	if hasEffects(&a) {
-		return a
-	}
-	return b
 }
 
 // reportHalt is called when the workflow's code cannot continue. It makes the next commit pause the run, or
