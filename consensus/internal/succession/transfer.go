@@ -139,17 +139,21 @@ func (sc *Succession) MayOffer(to []raft.Server) bool {
 }
 
 // successors returns the other voters in order of preference. Voters that answer come first, sorted by the length of
-// their logs, longest first. Voters that have stopped gracefully are left out.
+// their logs, longest first. A voter that has just announced its stop comes after them. It stays in the list, because
+// it may have restarted at once.
 func (sc *Succession) successors(r *raft.Raft) []raft.Server {
 	var list []raft.Server
 	for _, s := range r.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter && s.ID != sc.ServerID && !sc.hasStopped(s.ID) {
+		if s.Suffrage == raft.Voter && s.ID != sc.ServerID {
 			list = append(list, s)
 		}
 	}
 	silent := func(s raft.Server) bool { return time.Since(sc.peers.LastAck(s.ID)) > sc.patience }
 	slices.SortStableFunc(list, func(a, b raft.Server) int {
-		return cmp.Or(shared.BoolOrder(silent(a))-shared.BoolOrder(silent(b)), cmp.Compare(sc.peers.Match(b.ID), sc.peers.Match(a.ID)))
+		return cmp.Or(
+			shared.BoolOrder(silent(a))-shared.BoolOrder(silent(b)),
+			shared.BoolOrder(sc.hasStopped(a.ID))-shared.BoolOrder(sc.hasStopped(b.ID)),
+			cmp.Compare(sc.peers.Match(b.ID), sc.peers.Match(a.ID)))
 	})
 	return list
 }
