@@ -71,7 +71,7 @@ func TestCompatSuites(t *testing.T) {
 			options := suiteOptions{tree: harness.ReleasedTree(t, releases[0].commit)}
 			j := suite.judge(t, options, exceptions[name])
 			for _, test := range slices.Sorted(maps.Keys(j.broken)) {
-				t.Errorf("%s fails. Fix edri, or see compat_exceptions_test.go.\n%s", test, strings.Join(j.broken[test], "\n"))
+				t.Errorf("%s fails. Fix edri, or see exceptions_test.go.\n%s", test, strings.Join(j.broken[test], "\n"))
 			}
 			for _, e := range j.needless {
 				t.Errorf("%s does not fail with %q: delete its exception", e.test, e.failure)
