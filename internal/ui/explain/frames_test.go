@@ -33,6 +33,8 @@ strings.Repeat(...)
 	/go/src/strings/strings.go:1
 main.fulfil({0x1})
 	/srv/main.go:31 +0x8
+github.com/edri-io/edri/workflows/internal/jsonvalue.Encode()
+	/edri/workflows/internal/jsonvalue/encode.go:9 +0x1
 github.com/edri-io/edri/workflows.(*task).call()
 	/edri/workflows/task.go:1 +0x2
 `, "main.fulfil({0x1})|    /srv/main.go:31 +0x8"},
