@@ -33,7 +33,7 @@ func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string) (*
 		q.From = a.Position + 1
 	}
 	err = d.read(ctx, c, a, q)
-	if event.CodeOf(err) == event.CodeCompacted { // retention may have passed the snapshot, and yet spared the later events
+	if event.CodeOf(err) == event.CodeCompacted && q.From > 0 { // retention may have passed the snapshot, and yet spared the later events
 		q.From = 0
 		err = d.read(ctx, c, a, q)
 	}
