@@ -71,7 +71,7 @@ func TestDamageAtTheRaftLogsEndForbidsToVoteAgain(t *testing.T) {
 		err := c.tryStart("n3")
 		if !errors.Is(err, consensus.ErrReplace) || consensus.ExitCode(err) != consensus.ExitCorruption ||
 			!strings.Contains(err.Error(), "edri cluster replace") {
-			t.Errorf("got %v, want errReplace and the exit code of corruption", err)
+			t.Errorf("got %v, want ErrReplace and the exit code of corruption", err)
 		}
 	})
 }
@@ -85,7 +85,7 @@ func TestDamageInStateAndRaftLogForbidsToVoteAgain(t *testing.T) {
 		flipInLog(t, filepath.Join(c.dir, "n3"), "e-20")
 		cutFile(t, filepath.Join(c.dir, "n3", "data-000001/state.db"))
 		if err := c.tryStart("n3"); !errors.Is(err, consensus.ErrReplace) {
-			t.Errorf("got %v, want errReplace", err)
+			t.Errorf("got %v, want ErrReplace", err)
 		}
 	})
 }
