@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -33,6 +34,9 @@ func TestEachFileBelongsToOnePart(t *testing.T) {
 		test := strings.HasSuffix(name, "_test.go")
 		if name == "doc.go" || name == "export_test.go" || test && prefix == "sim" {
 			continue // simulations run whole clusters
+		}
+		if _, err := os.Stat(filepath.Join("internal", prefix)); err == nil && test {
+			continue // it tests an inner package through a whole node
 		}
 		if !slices.Contains(owners, prefix) {
 			t.Errorf("%s: the name must begin with one of %v", name, owners)
