@@ -56,7 +56,7 @@ type task struct {
 
 	state   atomic.Int32 // whether the attempt waits, has begun or was withdrawn; see taskWaits
 	hasSlot atomic.Bool
-	// These fields track a step function that may never return; see abandon.go. The first flag is set just before
+	// These fields track a step function that may never return; see task_abandon.go. The first flag is set just before
 	// the function is called, and task.began is valid from then on. The channel is closed when task.run returns.
 	called, abandoned atomic.Bool
 	returned          chan struct{}

@@ -13,7 +13,7 @@ _IDLE_THREAD_SECONDS = 60
 
 
 class StepThreads:
-    """Gives each job a thread at once. The host limits the jobs.
+    """Gives each job a thread at once. The host limits the jobs to the App's option steps.
 
     Not a ThreadPoolExecutor: the process could not end while a step hangs, and a child forked there exits with an error.
     """

@@ -22,7 +22,7 @@ var (
 	jsonNoItems = json.RawMessage("[]")
 )
 
-// booleans are the values that boxes, radio buttons and hidden fields usually have.
+// booleans are the values that checkboxes, radio buttons and hidden fields usually have.
 var booleans = map[string]bool{"true": true, "on": true, "yes": true, "1": true, "false": false, "off": false, "no": false, "0": false}
 
 // read returns the readings of a field. There are none if it has too many texts.
@@ -43,7 +43,7 @@ func (s Shape) read(f Field) (all readings) {
 	case s.Kinds.Has(KindArray) || f.Stray:
 		all = s.readItems(f.Texts)
 	case s.Kinds.Has(kindBoolean):
-		all = readBox(f.Texts)
+		all = readCheckbox(f.Texts)
 	}
 	if f.Stray {
 		all = append(all, nil)
@@ -70,7 +70,7 @@ func (s Shape) readEmpty(text string) readings {
 }
 
 // readUnsent reads a field that a form has not sent, and that the schema requires. A browser sends nothing
-// for a box that is not ticked, or for a choice that is not made.
+// for an unchecked checkbox, or for a choice that is not made.
 func (s Shape) readUnsent() readings {
 	switch {
 	case s.Kinds.Has(kindBoolean) && !s.Kinds.Has(kindString|kindInteger|kindFraction):
@@ -83,17 +83,17 @@ func (s Shape) readUnsent() readings {
 	return readings{nil}
 }
 
-// readBox reads a ticked box together with the hidden field that stands for the unticked one.
-func readBox(texts []string) readings {
-	var ticked, unticked int
+// readCheckbox reads a checked checkbox together with the hidden field that stands for the unchecked one.
+func readCheckbox(texts []string) readings {
+	var checked, unchecked int
 	for _, text := range texts {
 		if is, ok := booleans[strings.ToLower(text)]; is {
-			ticked++
+			checked++
 		} else if ok || text == "" {
-			unticked++
+			unchecked++
 		}
 	}
-	if len(texts) != 2 || ticked != 1 || unticked != 1 {
+	if len(texts) != 2 || checked != 1 || unchecked != 1 {
 		return nil
 	}
 	return readings{jsonTrue}
