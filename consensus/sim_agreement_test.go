@@ -303,6 +303,7 @@ func TestTheFeatureLevelRisesWhenEveryNodeIsUpgraded(t *testing.T) {
 		long := alone(add(strings.Repeat("s", 256), "1"))
 		for _, name := range c.names {
 			c.eventually("all are ready", c.allReady)
+			settle() // A node without the others' reports expects the level to rise, and only asks for a retry.
 			c.end(name, false)
 			levels[name] = 2
 			if name == "n3" { // the last: while it is away the level stays
