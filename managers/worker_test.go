@@ -210,8 +210,15 @@ func (w *worker) deliver(d *delivered) {
 			say(`{"ack":{"id":%d,%s}}`, d.ID, made)
 		}
 	case "poisoned":
+		if poisonAwaitsCompany {
+			os.Exit(3)
+		}
 		if strings.HasPrefix(d.Event.ID, "poison") {
-			time.AfterFunc(3*time.Millisecond, func() { os.Exit(3) }) // beside others
+			delay := 3 * time.Millisecond
+			if d.Attempt == 1 { // it dies beside the next delivery, however late that comes
+				poisonAwaitsCompany, delay = true, 5*time.Second
+			}
+			time.AfterFunc(delay, func() { os.Exit(3) })
 			return
 		}
 		time.AfterFunc(5*time.Millisecond, func() { say(`{"ack":{"id":%d,%s}}`, d.ID, made) })
@@ -228,3 +235,6 @@ func (w *worker) deliver(d *delivered) {
 		say(`{"ack":{"id":%d,%s}}`, d.ID, made)
 	}
 }
+
+// poisonAwaitsCompany is true in a "poisoned" worker that exits at its next delivery.
+var poisonAwaitsCompany bool
