@@ -50,10 +50,13 @@ var (
 func isHelpFor(help string, words []string) bool {
 	_, usage, _ := strings.Cut(help, "Usage:\n")
 	usage, _, _ = strings.Cut(usage, "\n")
+	_, aliases, _ := strings.Cut(help, "Aliases:\n")
+	aliases, _, _ = strings.Cut(aliases, "\n")
+	names := strings.Split(strings.TrimSpace(aliases), ", ") // the first is the name in the usage
 	arguments := 0
 	for _, word := range strings.Fields(usage) {
 		switch {
-		case commandWord.MatchString(word) && len(words) > 0 && words[0] == word:
+		case commandWord.MatchString(word) && len(words) > 0 && (words[0] == word || word == names[0] && slices.Contains(names, words[0])):
 			words = words[1:]
 		case commandWord.MatchString(word):
 			return false
