@@ -49,7 +49,7 @@
 // follows the event's advance. The state machine accepts it only if the event is still pending in the same generation.
 // So the first settlement wins, and its effects are committed with it.
 //
-// An operator may end an event's backoff, or skip a pending event (internal/deliveries/change_pending.go).
+// An operator may end an event's backoff, or skip a pending event (internal/deliveries/skip_or_retry.go).
 //
 // A new filter applies from the cursor on. The leader counts the events that are skipped because of the change
 // (internal/deliveries/filter_change.go).
