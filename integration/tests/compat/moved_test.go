@@ -57,6 +57,22 @@ var (
 	}
 )
 
+// movedGoAliases has, by package, the short names for the protocol's public types that the released tests use.
+var movedGoAliases = map[string]string{"client": `package client
+
+import (
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+)
+
+type (
+	memberFrame = wire.Frame[edriv1.DeliverRequest]
+	deliveriesFrame = wire.Frame[edriv1.DeliverResponse]
+	sendFrame = wire.Frame[edriv1.SendRequest]
+	outcomeFrame = wire.Frame[edriv1.RequestOutcome]
+)
+`}
+
 // forwardingModules returns files that lead from the released names of private modules to today's modules.
 func forwardingModules() map[string]string {
 	files := map[string]string{}

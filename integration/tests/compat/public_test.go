@@ -89,8 +89,28 @@ func (p *goPackage) needsPrivateName(d ast.Decl) bool {
 		if name, ok := node.(*ast.Ident); ok && p.info.Uses[name] != nil && p.isPrivate(p.info.Uses[name]) {
 			return true
 		}
+		if selector, ok := node.(*ast.SelectorExpr); ok && p.info.Uses[selector.Sel] == nil && p.isOnlyPrivate(selector.Sel.Name) {
+			return true // the type checker skips a map's value if its key is imported
+		}
 	}
 	return false
+}
+
+// isOnlyPrivate reports whether the package declares an unexported name, and its tests do not.
+func (p *goPackage) isOnlyPrivate(name string) (found bool) {
+	if token.IsExported(name) {
+		return false
+	}
+	for declared := range p.info.Defs {
+		if declared.Name != name {
+			continue
+		}
+		if p.tests[p.positions.File(declared.Pos()).Name()] != nil {
+			return false
+		}
+		found = true
+	}
+	return found
 }
 
 func (p *goPackage) isPrivate(o types.Object) bool {

@@ -42,6 +42,9 @@ func releasedGoTests(folder string) releasedSuite {
 			if len(tests) == 0 {
 				continue
 			}
+			if aliases, ok := movedGoAliases[name]; ok {
+				tests["moved_aliases_test.go"] = aliases
+			}
 			files := o.change.files(t)
 			for file := range harness.ReadMatching(t, "..", folder+"/*_test.go") {
 				files[file] = ""

@@ -21,7 +21,7 @@ import (
 func compileTypeScriptPrograms(t *testing.T, tree string) harness.TypeScriptSDK {
 	t.Helper()
 	dir := t.TempDir()
-	harness.WriteFiles(t, dir, harness.ReadMatching(t, "../sdk/typescript", "package.json", "tsconfig.json", "src/*"))
+	harness.WriteFiles(t, dir, harness.ReadMatching(t, "../sdk/typescript", "package.json", "tsconfig.json", "src/*.ts", "src/*/*.ts"))
 	harness.WriteFiles(t, dir, harness.ReadMatching(t, tree+"/sdk/typescript", "examples/*", "test/conformance*", "test/node.d.ts", "test/traced-client.mjs"))
 	harness.SkipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
 	sdk := harness.TypeScriptSDK(dir)
