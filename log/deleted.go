@@ -48,7 +48,7 @@ func (v *View) Deleted(q Query, ignore func(streams string) bool) event.Position
 	if q.Stream != "" {
 		return max(last, purges.Through(q.Stream))
 	}
-	purges.through.Ascend(q.StreamPrefix, func(stream string, through event.Position) bool {
+	treesToRead(purges).through.Ascend(q.StreamPrefix, func(stream string, through event.Position) bool {
 		selected := strings.HasPrefix(stream, q.StreamPrefix)
 		if selected && through > last && !ignore(stream) {
 			last = through
@@ -78,7 +78,7 @@ func (v *View) DeletedSince(earlier Deletions, q Query, ignore func(streams stri
 		}
 	}
 	prefix := cmp.Or(q.Stream, q.StreamPrefix)
-	now.through.Ascend(prefix, func(stream string, through event.Position) bool {
+	treesToRead(now).through.Ascend(prefix, func(stream string, through event.Position) bool {
 		if through >= q.From && through > old.Through(stream) {
 			added.Set(stream, through)
 		}

@@ -16,11 +16,34 @@ import (
 // value purges nothing. A Purges is for one goroutine, except that one which is not changed
 // any more may be read by any.
 type Purges struct {
+	trees  any            // a *purgeTrees, or nil
+	rules  []Rule         // replaced, never changed
+	ruled  event.Position // the highest Through of rules
+	purged event.Position // no stream is purged beyond it
+}
+
+// purgeTrees has the purged streams and events. No field or method of Purges names this type. Otherwise Go would
+// compile the generic B-tree again in each package that can reach a Journal.
+type purgeTrees struct {
 	through btree.Map[string, event.Position]
 	events  btree.Set[event.Position] // single ones
-	rules   []Rule                    // replaced, never changed
-	ruled   event.Position            // the highest Through of rules
-	purged  event.Position            // no position in through is higher
+}
+
+var noPurges purgeTrees
+
+// treesToRead returns the trees of p, which the caller must not change.
+func treesToRead(p *Purges) *purgeTrees {
+	if p.trees == nil {
+		return &noPurges
+	}
+	return p.trees.(*purgeTrees)
+}
+
+func treesToChange(p *Purges) *purgeTrees {
+	if p.trees == nil {
+		p.trees = &purgeTrees{}
+	}
+	return treesToRead(p)
 }
 
 // Rule ends the events up to a position whose streams and types begin so. An empty prefix is
@@ -47,19 +70,19 @@ func (p *Purges) setRules(rules []Rule) {
 
 // Set purges a stream up to and including a position.
 func (p *Purges) Set(stream string, through event.Position) {
-	p.through.Set(stream, through)
+	treesToChange(p).through.Set(stream, through)
 	p.purged = max(p.purged, through)
 }
 
 // Unset forgets the purge of a stream, whose events a rule has ended too.
-func (p *Purges) Unset(stream string) { p.through.Delete(stream) }
+func (p *Purges) Unset(stream string) { treesToChange(p).through.Delete(stream) }
 
 // Through returns the position up to which a stream is purged, 0 if it is not.
 func (p *Purges) Through(stream string) event.Position {
 	if p == nil {
 		return 0
 	}
-	through, _ := p.through.Get(stream)
+	through, _ := treesToRead(p).through.Get(stream)
 	return through
 }
 
@@ -158,27 +181,27 @@ func (p *Purges) queries() iter.Seq[Query] {
 				return
 			}
 		}
-		p.through.Scan(func(stream string, through event.Position) bool {
+		treesToRead(p).through.Scan(func(stream string, through event.Position) bool {
 			return yield(Query{Stream: stream, To: through})
 		})
 	}
 }
 
 // Len returns how many streams are purged, and how many rules have ended events.
-func (p *Purges) Len() int { return p.through.Len() + len(p.rules) }
+func (p *Purges) Len() int { return treesToRead(p).through.Len() + len(p.rules) }
 
 // Forget drops the streams and rules whose events lie below first, where retention has put
 // an end to all events, and returns the streams in the order of their names.
 func (p *Purges) Forget(first event.Position) []string {
 	var gone []string
-	p.through.Scan(func(stream string, through event.Position) bool {
+	treesToRead(p).through.Scan(func(stream string, through event.Position) bool {
 		if through < first {
 			gone = append(gone, stream)
 		}
 		return true
 	})
 	for _, stream := range gone {
-		p.through.Delete(stream)
+		treesToChange(p).through.Delete(stream)
 	}
 	passed := func(r Rule) bool { return r.Through < first }
 	if slices.ContainsFunc(p.rules, passed) {
@@ -190,5 +213,7 @@ func (p *Purges) Forget(first event.Position) []string {
 // Copy returns a copy, which shares memory until one of the two changes: it costs
 // the same however many there are.
 func (p *Purges) Copy() *Purges {
-	return &Purges{through: *p.through.Copy(), events: *p.events.Copy(), rules: p.rules, ruled: p.ruled, purged: p.purged}
+	trees, copied := treesToChange(p), *p
+	copied.trees = &purgeTrees{through: *trees.through.Copy(), events: *trees.events.Copy()}
+	return &copied
 }

@@ -3,21 +3,21 @@ package log
 import "github.com/edri-io/edri/event"
 
 // SetEvent purges one event, whose stream keeps its others.
-func (p *Purges) SetEvent(position event.Position) { p.events.Insert(position) }
+func (p *Purges) SetEvent(position event.Position) { treesToChange(p).events.Insert(position) }
 
 // HasEvent reports whether SetEvent has purged the event at a position.
 func (p *Purges) HasEvent(position event.Position) bool {
-	return p != nil && p.events.Contains(position)
+	return p != nil && treesToRead(p).events.Contains(position)
 }
 
 // ForgetEvents is Forget for single events. It returns their positions in ascending order.
 func (p *Purges) ForgetEvents(first event.Position) (gone []event.Position) {
 	for {
-		position, ok := p.events.Min()
+		position, ok := treesToRead(p).events.Min()
 		if !ok || position >= first {
 			return gone
 		}
-		p.events.Delete(position)
+		treesToChange(p).events.Delete(position)
 		gone = append(gone, position)
 	}
 }
@@ -27,7 +27,7 @@ func (p *Purges) eventsIn(from, to event.Position) (list []event.Position) {
 	if p == nil {
 		return nil
 	}
-	p.events.Ascend(from, func(position event.Position) bool {
+	treesToRead(p).events.Ascend(from, func(position event.Position) bool {
 		if position <= to {
 			list = append(list, position)
 		}

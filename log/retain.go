@@ -24,7 +24,7 @@ func (j *Journal) Retain(first event.Position, purges *Purges) {
 		next.mark.First = max(next.mark.First, first)
 	}
 	next.purges = purges
-	if purges != nil && purges.Len()+purges.events.Len() == 0 {
+	if purges != nil && purges.Len()+treesToRead(purges).events.Len() == 0 {
 		next.purges = nil
 	}
 	j.publishLocked(&next)

@@ -32,7 +32,7 @@ func (db *DB) Publish() {
 		active = append(layer(nil), active...)
 		for t := range active {
 			if a.dirty&(1<<t) != 0 {
-				active[t] = a.active[t].IsoCopy()
+				active[t] = treeOf(a.active, Table(t)).IsoCopy()
 			}
 		}
 		a.dirty = 0
@@ -160,7 +160,8 @@ func (db *DB) fill(tx *bbolt.Tx, rows layer) error {
 	if err := file.checkDirectory(); err != nil {
 		return err
 	}
-	for t, tr := range rows {
+	for t := range rows {
+		tr := treeOf(rows, Table(t))
 		if tr == nil || tr.Len() == 0 {
 			continue
 		}

@@ -161,7 +161,7 @@ func (it *Iterator) addLayer(l layer, changing bool) {
 	if !l.hasWithin(it.table, it.lo, it.hi) { // after a needless copy, the next writes would copy their nodes
 		return
 	}
-	tr := l[it.table]
+	tr := treeOf(l, it.table)
 	if changing {
 		tr = tr.IsoCopy()
 	}

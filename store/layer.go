@@ -26,8 +26,17 @@ const treeDegree = 12
 // value that is there has capacity for its checksum behind it.
 type tree = btree.Map[string, []byte]
 
-// layer has the rows of one layer, by Table. Nil trees are empty.
-type layer []*tree
+// layer has the rows of one layer, by Table. Each element is a *tree, or nil if it is empty.
+//
+// No field or method names that type. Otherwise Go would compile the generic B-tree again in each package that can
+// reach a DB.
+type layer []any
+
+// treeOf returns the rows of a table in a layer, or nil.
+func treeOf(l layer, t Table) *tree {
+	tr, _ := l[t].(*tree)
+	return tr
+}
 
 // get returns the row's value, and whether the layer knows the key at all: a
 // known key without value is a tombstone.
@@ -35,7 +44,7 @@ func (l layer) get(t Table, key []byte) (value []byte, known bool) {
 	if l == nil || l[t] == nil {
 		return nil, false
 	}
-	return l[t].Get(viewString(key))
+	return treeOf(l, t).Get(viewString(key))
 }
 
 // hasWithin reports whether the layer knows a key in [lo, hi). A nil bound is open.
@@ -43,7 +52,7 @@ func (l layer) hasWithin(t Table, lo, hi []byte) (has bool) {
 	if l == nil || l[t] == nil {
 		return false
 	}
-	l[t].Ascend(viewString(lo), func(key string, _ []byte) bool {
+	treeOf(l, t).Ascend(viewString(lo), func(key string, _ []byte) bool {
 		has = hi == nil || key < viewString(hi)
 		return false
 	})
@@ -55,21 +64,21 @@ func (l layer) set(t Table, key string, value []byte) (was []byte) {
 	if l[t] == nil {
 		l[t] = btree.NewMap[string, []byte](treeDegree)
 	}
-	was, _ = l[t].Set(key, value)
+	was, _ = treeOf(l, t).Set(key, value)
 	return was
 }
 
 func (l layer) remove(t Table, key string) {
 	if l[t] != nil {
-		l[t].Delete(key)
+		treeOf(l, t).Delete(key)
 	}
 }
 
 // rows counts rows and tombstones.
 func (l layer) rows() int {
 	n := 0
-	for _, tr := range l {
-		if tr != nil {
+	for t := range l {
+		if tr := treeOf(l, Table(t)); tr != nil {
 			n += tr.Len()
 		}
 	}

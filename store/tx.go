@@ -75,8 +75,8 @@ func (tx *Tx) Merge() {
 	for _, r := range tx.rows {
 		below.move(r.table, r.key, r.value)
 	}
-	for t, tr := range tx.many {
-		if tr != nil {
+	for t := range tx.many {
+		if tr := treeOf(tx.many, Table(t)); tr != nil {
 			tr.Scan(func(key string, value []byte) bool {
 				below.move(Table(t), key, value)
 				return true
