@@ -1,9 +1,12 @@
 import asyncio
 import inspect
+import ssl
 import threading
 from unittest.mock import patch
 
 import edri
+from edri._internal.connection.io_asyncio import Stream
+from edri._servers import Server
 from harness import AsyncCase
 
 
@@ -102,6 +105,23 @@ class Writes(AsyncCase):
             self.assertIsNone(await self.aio.get(self.name))
             await self.aio.signal(run, "by", 2)
             self.assertEqual(await asyncio.gather(*waits), [4] * 70)
+
+    async def test_a_burst_of_handshakes_takes_turns(self):
+        callers = asyncio.Queue()
+        silent = await asyncio.start_server(lambda _, writer: callers.put_nowait(writer), "127.0.0.1", 0)
+        self.addCleanup(silent.close)
+        node = Server(f"127.0.0.1:{silent.sockets[0].getsockname()[1]}", ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), None)
+        streams = [Stream(node) for _ in range(40)]
+        for stream in streams:
+            self.addCleanup(stream.close)
+            await stream.open(0)
+        for count in (32, 4):
+            for _ in range(count):
+                self.addCleanup((await asyncio.wait_for(callers.get(), 60)).close)
+            await asyncio.sleep(0.1)
+            self.assertTrue(callers.empty())
+            for stream in streams[:36]:  # four of them give up before their turn
+                stream.close()
 
     async def test_a_broken_read_resumes(self):
         await self.aio.commit(*(edri.Append(self.name, self.event("x" * 200_000)) for _ in range(10)))

@@ -17,6 +17,9 @@ T = TypeVar("T")
 
 # A connection stops reading while it holds so many bytes that nobody has taken.
 _MAX_UNREAD_BYTES = 1 << 20
+# A loop makes so many TLS connections to one node at a time. In a larger burst, all handshakes would share the
+# processor, time out together, and begin again.
+_MAX_HANDSHAKES = 32
 
 
 class PerLoop(Generic[T]):
@@ -37,6 +40,12 @@ class PerLoop(Generic[T]):
                     self._things.pop(other, None)
             self._things[loop] = self._make()
         return self._things[loop]
+
+
+# By a node's address. A full queue stands for a semaphore, which some versions of Python break when a waiter is canceled.
+_handshakes: PerLoop[dict[tuple[str, int], asyncio.Queue[None]]] = PerLoop(
+    lambda: defaultdict(lambda: asyncio.Queue(_MAX_HANDSHAKES))
+)
 
 
 class _Shared:
@@ -79,7 +88,7 @@ class Stream(asyncio.Protocol):
         self._error: Exception | None = None
 
     async def open(self, timeout: float) -> bool | None:
-        self._opening = self._opening or self._loop.create_task(self._connect())
+        self._opening = self._opening or self._loop.create_task(self._connect_in_turn())
         await asyncio.wait([self._opening], timeout=timeout)
         if self._error:
             raise self._error
@@ -142,6 +151,17 @@ class Stream(asyncio.Protocol):
     def _wake(self) -> None:
         if self._waiter and not self._waiter.done():
             self._waiter.set_result(None)
+
+    async def _connect_in_turn(self) -> None:
+        if not self._server.secure:
+            await self._connect()
+            return
+        handshakes = _handshakes.own()[self._server.address]
+        await handshakes.put(None)
+        try:
+            await self._connect()
+        finally:
+            handshakes.get_nowait()
 
     async def _connect(self) -> None:
         host, port = self._server.address
