@@ -38,11 +38,11 @@ func TestCompatFindsBreaks(t *testing.T) {
 			t.Parallel()
 			suite := releasedSuites()[c.suite]
 			options := suiteOptions{tree: harness.ReleasedTree(t, releases[0].commit), only: []string{c.test}}
-			if j := suite.judge(t, options, exceptions[c.suite]); len(j.broken) > 0 {
+			if j := suite.judge(t, options, suite(t, options), exceptions[c.suite]); len(j.broken) > 0 {
 				t.Fatalf("without the change: %v", j.broken)
 			}
 			options.change = c.change
-			j := suite.judge(t, options, exceptions[c.suite])
+			j := suite.judge(t, options, suite(t, options), exceptions[c.suite])
 			if j.broken[c.test] == nil {
 				t.Fatalf("%s does not notice %q: %+v", c.test, c.change.to, j)
 			}

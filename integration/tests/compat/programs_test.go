@@ -12,10 +12,16 @@ import (
 // needsCompat skips a test of make compat in other runs.
 func needsCompat(t *testing.T) {
 	t.Helper()
+	needsCompatAlone(t)
+	t.Parallel()
+}
+
+// needsCompatAlone is needsCompat for a test beside which no other test runs.
+func needsCompatAlone(t *testing.T) {
+	t.Helper()
 	if os.Getenv("EDRI_COMPAT") == "" {
 		t.Skip("needs make compat")
 	}
-	t.Parallel()
 }
 
 // needsAllReleases skips a test that make compat leaves to make soak.

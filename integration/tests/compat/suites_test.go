@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/edri-io/edri/integration/harness"
@@ -63,31 +64,47 @@ func releasedSuites() map[string]releasedSuite {
 }
 
 // The last release's own command scripts and SDK tests pass with today's code, but for the listed exceptions.
+//
+// The suites run side by side. Second tries run alone, because some released tests have timeouts of a second.
 func TestCompatSuites(t *testing.T) {
-	needsCompat(t)
-	for name, suite := range releasedSuites() {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			options := suiteOptions{tree: harness.ReleasedTree(t, releases[0].commit)}
-			j := suite.judge(t, options, exceptions[name])
-			for _, test := range slices.Sorted(maps.Keys(j.broken)) {
-				t.Errorf("%s fails. Fix edri, or see exceptions_test.go.\n%s", test, strings.Join(j.broken[test], "\n"))
+	needsCompatAlone(t)
+	options := suiteOptions{tree: harness.ReleasedTree(t, releases[0].commit)}
+	var firstTries sync.Map // []releasedResult by suite
+	t.Run("run", func(t *testing.T) {
+		for name, suite := range releasedSuites() {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				firstTries.Store(name, suite(t, options))
+			})
+		}
+	})
+	t.Run("judge", func(t *testing.T) {
+		for name, suite := range releasedSuites() {
+			if results, ran := firstTries.Load(name); ran {
+				t.Run(name, func(t *testing.T) {
+					suite.judge(t, options, results.([]releasedResult), exceptions[name]).report(t, name)
+				})
 			}
-			for _, e := range j.needless {
-				t.Errorf("%s does not fail with %q: delete its exception", e.test, e.failure)
-			}
-			if j.passed == 0 {
-				t.Error("no test passed")
-			}
-			t.Logf("result: %-20s %4d passed, %2d excepted, %3d left out for private names, %2d skipped",
-				name, j.passed, j.excepted, j.private, j.skipped)
-		})
-	}
+		}
+	})
 }
 
-// judge runs a suite. A test that fails gets a second try, because nobody can fix a released test that fails now and then.
-func (suite releasedSuite) judge(t *testing.T, options suiteOptions, allowed []exception) judgement {
-	results := suite(t, options)
+func (j judgement) report(t *testing.T, suite string) {
+	for _, test := range slices.Sorted(maps.Keys(j.broken)) {
+		t.Errorf("%s fails. Fix edri, or see exceptions_test.go.\n%s", test, strings.Join(j.broken[test], "\n"))
+	}
+	for _, e := range j.needless {
+		t.Errorf("%s does not fail with %q: delete its exception", e.test, e.failure)
+	}
+	if j.passed == 0 {
+		t.Error("no test passed")
+	}
+	t.Logf("result: %-20s %4d passed, %2d excepted, %3d left out for private names, %2d skipped",
+		suite, j.passed, j.excepted, j.private, j.skipped)
+}
+
+// judge gives each failed test a second try, because nobody can fix a released test that fails now and then.
+func (suite releasedSuite) judge(t *testing.T, options suiteOptions, results []releasedResult, allowed []exception) judgement {
 	first := judgeResults(results, allowed)
 	if len(first.broken) == 0 || first.broken[wholeSuite] != nil {
 		return first
