@@ -4,7 +4,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"slices"
@@ -19,9 +18,8 @@ func main() {
 	flag.Parse()
 	r := newReport(os.Stdout, time.Now)
 	err := testMainModule(r, ".", *remaining, flag.Args())
-	flags := slices.DeleteFunc(slices.Clone(flag.Args()), func(arg string) bool { return strings.HasPrefix(arg, "./") })
 	for dir := range strings.FieldsSeq(*modules) {
-		err = errors.Join(err, goTest(r, dir, slices.Concat(flags, []string{"./..."})))
+		err = errors.Join(err, goTest(r, dir, append(flagsOf(flag.Args()), "./...")))
 	}
 	if *missing != "" {
 		err = errors.Join(err, appendFile(*missing, r.missing()))
@@ -44,15 +42,29 @@ func testMainModule(r *report, dir, remainingFile string, args []string) error {
 		if err := goTest(r, dir, args); err != nil {
 			return err
 		}
-		names := slices.Sorted(maps.Keys(r.remaining))
-		return os.WriteFile(remainingFile, []byte(strings.Join(names, "\n")), 0o644)
+		var lines []byte
+		for _, name := range r.packages {
+			if tests := r.remaining[name]; len(tests) > 0 {
+				lines = fmt.Appendln(lines, name, strings.Join(slices.Compact(slices.Sorted(slices.Values(tests))), "|"))
+			}
+		}
+		return os.WriteFile(remainingFile, lines, 0o644)
 	}
-	names, err := os.ReadFile(remainingFile)
+	lines, err := os.ReadFile(remainingFile)
 	if err != nil {
 		return err
 	}
-	only := "-run=^(" + strings.Join(strings.Fields(string(names)), "|") + ")$"
-	return goTest(r, dir, append([]string{only}, args...))
+	var packages, tests []string // the other packages need not be linked
+	for pair := range slices.Chunk(strings.Fields(string(lines)), 2) {
+		packages, tests = append(packages, pair[0]), append(tests, pair[1:]...)
+	}
+	only := "-run=^(" + strings.Join(tests, "|") + ")$"
+	return goTest(r, dir, slices.Concat([]string{only}, flagsOf(args), packages))
+}
+
+// flagsOf returns the arguments of go test without the packages.
+func flagsOf(args []string) []string {
+	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.HasPrefix(arg, "./") })
 }
 
 // goTest runs go test in a folder, and adds its events to the report.

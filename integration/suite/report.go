@@ -15,6 +15,9 @@ import (
 // maxSilence is the time without output after which the report says how far the tests are.
 const maxSilence = 30 * time.Second
 
+// slowTest is the time from which the report names a test.
+const slowTest = time.Minute
+
 // logLine matches the first line of a test's message, and captures its text.
 var logLine = regexp.MustCompile(`(?m)^ {4}\S+\.go:\d+: (.*)$`)
 
@@ -40,13 +43,16 @@ type report struct {
 	failed  []string
 	skips   map[string][]string // tests and subtests, by their message
 
-	remaining map[string]bool // the functions of the tests that did not pass in full
+	causes map[string]string // the first message of each failed test and subtest
+
+	packages  []string            // in the order in which they began
+	remaining map[string][]string // by package: the functions of the tests that did not pass in full
 }
 
 func newReport(out io.Writer, now func() time.Time) *report {
 	return &report{
 		out: out, now: now, began: now(), printed: now(),
-		output: map[string][]byte{}, skips: map[string][]string{}, remaining: map[string]bool{},
+		output: map[string][]byte{}, skips: map[string][]string{}, causes: map[string]string{}, remaining: map[string][]string{},
 	}
 }
 
@@ -74,6 +80,8 @@ func (r *report) take(e event) {
 	folder := strings.TrimPrefix(e.Package, "github.com/edri-io/edri/")
 	name := folder + " " + e.Test
 	switch e.Action {
+	case "start":
+		r.packages = append(r.packages, e.Package)
 	case "build-output":
 		r.printf("%s", e.Output)
 	case "output":
@@ -111,7 +119,13 @@ func (r *report) endTest(name string, e event) {
 	// Package rapid draws fewer cases under -short.
 	if e.Action != "pass" || strings.Contains(output, "left out: ") || strings.Contains(output, "[rapid]") {
 		function, _, _ := strings.Cut(e.Test, "/")
-		r.remaining[function] = true
+		r.remaining[e.Package] = append(r.remaining[e.Package], function)
+	}
+	if match := logLine.FindStringSubmatch(output); e.Action == "fail" && match != nil {
+		r.causes[name] = match[1]
+	}
+	if e.Elapsed >= slowTest.Seconds() {
+		r.printf("slow %s %.0fs\n", name, e.Elapsed)
 	}
 	// The race detector writes into the output of whichever test has spoken last.
 	if e.Action == "fail" || strings.Contains(output, "WARNING: DATA RACE") {

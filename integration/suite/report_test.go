@@ -53,6 +53,9 @@ Failed:
   m/crash
   m/mixed TestFails
 
+First messages:
+  m/mixed TestFails/part: got 1, want 2
+
 Time: 0s
 1 passed, 3 failed, 3 skipped
 `

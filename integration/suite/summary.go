@@ -35,6 +35,12 @@ func (r *report) summarize() {
 	if len(r.failed) > 0 {
 		r.printf("\nFailed:\n  %s\n", strings.Join(r.failed, "\n  "))
 	}
+	if len(r.causes) > 0 { // the logs of a test's nodes bury its message
+		r.printf("\nFirst messages:\n")
+	}
+	for _, test := range slices.Sorted(maps.Keys(r.causes)) {
+		r.printf("  %s: %.300s\n", test, r.causes[test])
+	}
 	r.printf("\nTime: %v\n%d passed, %d failed, %d skipped\n", r.elapsed(), r.passed, len(r.failed), r.skipped)
 }
 
