@@ -3,6 +3,7 @@ package consensus_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -22,8 +23,17 @@ func (c *simCluster) tail(ctx context.Context, name string) {
 	}
 }
 
-// lateFollowers commits an event after a pause, and returns the followers that lack it one message later.
-func (c *simCluster) lateFollowers(id string) (late []string) {
+// lateFollowers returns the followers that hear late of one of three events. With one event, Raft's timer could fire
+// just in time.
+func (c *simCluster) lateFollowers(id string) []string {
+	c.Helper()
+	late := slices.Concat(c.lateFor(id+" 1"), c.lateFor(id+" 2"), c.lateFor(id+" 3"))
+	slices.Sort(late)
+	return slices.Compact(late)
+}
+
+// lateFor commits an event after a pause, and returns the followers that lack it one message later.
+func (c *simCluster) lateFor(id string) (late []string) {
 	c.Helper()
 	settle()
 	leader := c.leader()
