@@ -15,11 +15,13 @@ type applyState struct {
 	frozen layer
 	file   *fileView    // pinned
 	stack  []frame      // memory for cursors of file
-	absent absentKeys   // of file
+	places places       // of file
 	lent   poison.Loans // values that were read since the last Publish
 
 	dirty     uint64 // set of tables with changes since the last Publish
 	published int64  // arena.used at the last Publish
+
+	rowsRead, rowsWritten uint64 // see Tx.RowCounts
 
 	depths        [maxTables]int // pages from a table's root to a leaf in file; 0: not known yet
 	writes, reads uint           // counted to take samples
@@ -41,15 +43,12 @@ func (a *applyState) get(t Table, key []byte) ([]byte, error) {
 }
 
 func (a *applyState) fileGet(t Table, key []byte) (value []byte, err error) {
-	absent := a.absent.slot(key)
-	if absent.is(t, key) {
-		return nil, nil
+	found := a.places.slot(t, key)
+	if found.has(t, key) {
+		return a.file.getAt(found)
 	}
 	a.probe(t, key)
-	value, a.stack, err = a.file.get(t, key, a.stack)
-	if value == nil && err == nil {
-		absent.set(t, key)
-	}
+	value, a.stack, err = a.file.get(t, key, a.stack, found)
 	return value, err
 }
 
@@ -109,6 +108,6 @@ func (a *applyState) repinLocked() (release *fileView) {
 	a.file = now.file
 	a.file.retain()
 	clear(a.depths[:])
-	clear(a.absent[:])
+	a.places.forget()
 	return release
 }

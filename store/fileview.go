@@ -145,8 +145,8 @@ func (f *fileView) cursor(t Table, stack []frame) cursor {
 }
 
 // get reads a row. The value aliases the file and is valid as long as the view
-// is retained. stack is memory for the cursor.
-func (f *fileView) get(t Table, key []byte, stack []frame) (value []byte, _ []frame, err error) {
+// is retained. stack is memory for the cursor. It sets found, which may be nil.
+func (f *fileView) get(t Table, key []byte, stack []frame, found *place) (value []byte, _ []frame, err error) {
 	if f == nil {
 		return nil, stack, nil
 	}
@@ -157,13 +157,25 @@ func (f *fileView) get(t Table, key []byte, stack []frame) (value []byte, _ []fr
 	case err != nil:
 		return nil, c.stack, err
 	case !exact:
-		return nil, c.stack, f.absent(t, key, &c)
+		return nil, c.stack, f.absent(t, key, &c, found)
 	}
 	k, raw, err := c.row()
 	if err == nil {
 		value, err = f.open(t, k, raw)
 	}
+	if err == nil {
+		found.set(t, k, nil, raw)
+	}
 	return value, c.stack, err
+}
+
+// getAt is get for a key whose place is known.
+func (f *fileView) getAt(p *place) (value []byte, err error) {
+	if p.raw == nil {
+		return nil, nil
+	}
+	defer recoverCorrupt(&err, f.db.path, debug.SetPanicOnFault(true))
+	return f.open(p.table, p.lo, p.raw)
 }
 
 // seek moves a cursor to the first row whose key is key or greater. Call it
@@ -173,7 +185,7 @@ func (f *fileView) seek(t Table, key []byte, c *cursor) error {
 	if err != nil || exact {
 		return err
 	}
-	if err := f.absent(t, key, c); err != nil {
+	if err := f.absent(t, key, c, nil); err != nil {
 		return err
 	}
 	_, err = c.seek(key)
@@ -183,29 +195,35 @@ func (f *fileView) seek(t Table, key []byte, c *cursor) error {
 // absent confirms that a row is not there after a seek that was not exact: that
 // key lies between its neighbours, and that those are sound. A damaged key
 // would hide a row otherwise, and apply would decide on that. It moves the
-// cursor.
-func (f *fileView) absent(t Table, key []byte, c *cursor) error {
-	if c.valid() {
-		if err := f.neighbour(t, key, c, 1); err != nil {
-			return err
-		}
-	}
-	if err := c.prev(); err != nil || !c.valid() {
-		return err
-	}
-	return f.neighbour(t, key, c, -1)
-}
-
-// neighbour checks the current row, which stands on one side of key.
-func (f *fileView) neighbour(t Table, key []byte, c *cursor, side int) error {
-	k, raw, err := c.row()
+// cursor, and sets found, which may be nil.
+func (f *fileView) absent(t Table, key []byte, c *cursor, found *place) error {
+	hi, err := f.neighbour(t, key, c, 1)
 	if err != nil {
 		return err
 	}
-	if bytes.Compare(k, key) != side {
-		return f.damaged(t, key, "its place in the table is out of order")
+	if err := c.prev(); err != nil {
+		return err
 	}
-	return f.checkKey(t, k, raw)
+	lo, err := f.neighbour(t, key, c, -1)
+	if err == nil {
+		found.set(t, lo, hi, nil)
+	}
+	return err
+}
+
+// neighbour checks the current row, which stands on one side of key. It returns that row's key, or nil at the table's end.
+func (f *fileView) neighbour(t Table, key []byte, c *cursor, side int) ([]byte, error) {
+	if !c.valid() {
+		return nil, nil
+	}
+	k, raw, err := c.row()
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Compare(k, key) != side {
+		return nil, f.damaged(t, key, "its place in the table is out of order")
+	}
+	return k, f.checkKey(t, k, raw)
 }
 
 // largeRow is the size above which a row is read only once to confirm its key.

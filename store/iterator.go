@@ -28,6 +28,7 @@ type Iterator struct {
 	value []byte
 	err   error
 	lent  poison.Loans
+	reads *uint64 // counts the calls of Next; nil for a view
 }
 
 // head is a layer's rows and the key that they stand at.
@@ -54,6 +55,7 @@ func (tx *Tx) Scan(t Table, lo, hi []byte, reverse bool) *Iterator {
 		return &Iterator{err: err}
 	}
 	it := newIterator(t, lo, hi, reverse)
+	it.reads = &a.rowsRead
 	for ; tx.parent != nil; tx = tx.parent {
 		if tx.many != nil {
 			it.addLayer(tx.many, true)
@@ -86,6 +88,9 @@ func newIterator(t Table, lo, hi []byte, reverse bool) *Iterator {
 // Next moves to the next row, or to the first. It is false at the end and
 // after an error; see Err.
 func (it *Iterator) Next() bool {
+	if it.reads != nil {
+		*it.reads++
+	}
 	for it.err == nil && len(it.heads) > 0 {
 		best := &it.heads[0]
 		for i := 1; i < len(it.heads); i++ {

@@ -33,7 +33,7 @@ func (db *DB) Pin() (*Pin, error) {
 // Get returns the value of a durable row, nil if there is none. It is valid
 // until Close.
 func (p *Pin) Get(t Table, key []byte) ([]byte, error) {
-	value, _, err := p.file.get(t, key, make([]frame, 0, usualDepth))
+	value, _, err := p.file.get(t, key, make([]frame, 0, usualDepth), nil)
 	return value, err
 }
 

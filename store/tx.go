@@ -35,6 +35,7 @@ const maxScratchRows = 32
 // Get returns the value of a row, nil if there is none; an empty value is not
 // nil.
 func (tx *Tx) Get(t Table, key []byte) ([]byte, error) {
+	tx.db.apply.rowsRead++
 	for ; tx.parent != nil; tx = tx.parent {
 		if value, known := tx.scratchGet(t, key); known {
 			return clip(value), nil
@@ -48,6 +49,7 @@ func (tx *Tx) Get(t Table, key []byte) ([]byte, error) {
 // larger than MaxKey, or the value larger than MaxValue.
 func (tx *Tx) Put(t Table, key, value []byte) {
 	checkRow(key, value)
+	tx.db.apply.rowsWritten++
 	k, v := tx.db.apply.arena.row(key, value)
 	tx.set(t, k, v)
 }
@@ -55,7 +57,14 @@ func (tx *Tx) Put(t Table, key, value []byte) {
 // Delete removes a row; one that does not exist is fine.
 func (tx *Tx) Delete(t Table, key []byte) {
 	checkRow(key, nil)
+	tx.db.apply.rowsWritten++
 	tx.move(t, tx.db.apply.arena.key(key), nil)
+}
+
+// RowCounts returns how many rows the top layer and its scratches have read and written since Open. A search that
+// finds nothing counts as a read, and a deletion as a write.
+func (tx *Tx) RowCounts() (read, written uint64) {
+	return tx.db.apply.rowsRead, tx.db.apply.rowsWritten
 }
 
 // Scratch returns an empty layer above tx. It costs one small allocation, and

@@ -56,7 +56,7 @@ func (v *View) get(t Table, key []byte) ([]byte, error) {
 	if value, known := v.frozen.get(t, key); known {
 		return clip(value), nil
 	}
-	value, _, err := v.file.get(t, key, make([]frame, 0, usualDepth))
+	value, _, err := v.file.get(t, key, make([]frame, 0, usualDepth), nil)
 	return value, err
 }
 
