@@ -12,14 +12,18 @@ type attribute struct {
 	kind  ValueKind
 }
 
-// parseEntry reads one entry of the attributes map.
-func parseEntry(b []byte) (attribute, *Error) {
-	var a attribute
+// parse reads one entry of the attributes map.
+func (a *attribute) parse(b []byte) *Error {
+	*a = attribute{}
+	if name, text, ok := cutShortText(b); ok {
+		a.name, a.raw, a.kind = name, text, ValueString
+		return nil
+	}
 	var value []byte
 	for len(b) > 0 {
 		num, body, n := consumeBytesField(b)
 		if n < 0 {
-			return a, badField(b)
+			return badField(b)
 		}
 		b = b[n:]
 		switch {
@@ -28,14 +32,26 @@ func parseEntry(b []byte) (attribute, *Error) {
 		case num == entryValue && value == nil:
 			value = body
 		default:
-			return a, Errorf(CodeInvalid, "attribute %s: its entry has an unknown or repeated field %d", quote(a.name), num)
+			return Errorf(CodeInvalid, "attribute %s: its entry has an unknown or repeated field %d", quote(a.name), num)
 		}
 	}
 	if len(a.name) == 0 {
-		return a, Errorf(CodeInvalid, "attribute: has no name")
+		return Errorf(CodeInvalid, "attribute: has no name")
 	}
-	err := a.parseValue(value)
-	return a, err
+	return a.parseValue(value)
+}
+
+// cutShortText reads the usual entry: a name and then a string, with lengths of one byte.
+//
+//	tag length name | tag length | tag length text
+func cutShortText(b []byte) (name, text []byte, ok bool) {
+	const delimited = byte(protowire.BytesType)
+	if len(b) < 2 || len(b) >= 0x80 || b[0] != byte(entryKey)<<3|delimited || b[1] == 0 || int(b[1])+6 > len(b) {
+		return nil, nil, false
+	}
+	name, v := b[2:2+b[1]], b[2+b[1]:]
+	return name, v[4:], v[0] == byte(entryValue)<<3|delimited && int(v[1]) == len(v)-2 &&
+		v[2] == byte(ValueString)<<3|delimited && int(v[3]) == len(v)-4
 }
 
 // parseValue reads the message CloudEventAttributeValue.

@@ -191,3 +191,18 @@ func TestCheckingDoesNotAllocate(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestEachByteIsJudgedAlikeAtEachPlaceOfAText(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"                 ", "~~~~~~~~~~~~~~~~~"} {
+		for at := range text {
+			for c := range 256 {
+				b := []byte(text)
+				b[at] = byte(c)
+				if err, valid := CheckName("name", b), c >= ' ' && c <= '~'; (err == nil) != valid {
+					t.Fatalf("%q: got %v", b, err)
+				}
+			}
+		}
+	}
+}

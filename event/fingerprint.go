@@ -6,6 +6,8 @@ import (
 	"hash"
 	"slices"
 	"sync"
+
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // FingerprintSize is the length of an encoded Fingerprint.
@@ -62,13 +64,7 @@ func (h *Header) Fingerprint() Fingerprint {
 
 	d.reset()
 	d.sized(h.Type)
-	if h.sorted {
-		for a := range h.attributes {
-			d.attribute(&a)
-		}
-	} else {
-		h.digestUnsorted(d)
-	}
+	h.digestAttributes(d)
 	d.byte(0)
 	switch {
 	case h.Data == nil:
@@ -94,18 +90,29 @@ func (e *Event) Fingerprint() Fingerprint {
 	return h.Fingerprint()
 }
 
-func (h *Header) digestUnsorted(d *digest) {
-	var all [MaxAttributes]attribute
-	n := 0
-	for a := range h.attributes {
-		all[n] = a
-		n++
+func (h *Header) digestAttributes(d *digest) {
+	all := d.attributes[:0]
+	for b := h.encoded; len(b) > 0; {
+		num, body, n := consumeBytesField(b)
+		if n < 0 {
+			break
+		}
+		if b = b[n:]; num == fieldAttributes && !bytes.HasPrefix(body, timeEntry) {
+			all = append(all, attribute{})
+			_ = all[len(all)-1].parse(body) // the event was scanned
+		}
 	}
-	slices.SortFunc(all[:n], func(a, b attribute) int { return bytes.Compare(a.name, b.name) })
-	for i := range all[:n] {
+	if !h.sorted {
+		slices.SortFunc(all, func(a, b attribute) int { return bytes.Compare(a.name, b.name) })
+	}
+	for i := range all {
 		d.attribute(&all[i])
 	}
+	clear(all) // the pool must not keep the event
 }
+
+// timeEntry is how the entry of the time usually begins. The time is slow to parse, and no part of a fingerprint.
+var timeEntry = protowire.AppendString(protowire.AppendTag(nil, entryKey, protowire.BytesType), attrTime)
 
 // digest collects the bytes to hash. If they fit its buffer, one call hashes them.
 type digest struct {
@@ -115,6 +122,8 @@ type digest struct {
 	buf  [1024]byte
 	// value is where canonical strings are made.
 	value [64]byte
+	// attributes is where an event's attributes are sorted.
+	attributes [MaxAttributes]attribute
 }
 
 var digests = sync.Pool{New: func() any { return &digest{h: sha256.New()} }}

@@ -5,9 +5,15 @@ import (
 	"encoding/json"
 )
 
+// usualType is so frequent that it is not parsed.
+const usualType = "application/json"
+
 // checkMediaType checks a datacontenttype: type "/" subtype, then perhaps parameters
 // after a semicolon, which are not looked into (RFC 2046).
 func checkMediaType(s []byte) *Error {
+	if string(s) == usualType {
+		return nil
+	}
 	if err := checkName(attrDataContentType, s); err != nil {
 		return err
 	}
@@ -42,6 +48,9 @@ func isToken(s []byte) bool {
 // IsJSONType reports whether data of this content type is JSON. No content type means
 // JSON, as in the CloudEvents JSON format.
 func IsJSONType[T text](contentType T) bool {
+	if string(contentType) == usualType {
+		return true
+	}
 	s := essence(contentType)
 	return len(s) == 0 || hasSuffixFold(s, "/json") || hasSuffixFold(s, "+json")
 }

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"encoding/binary"
 	"fmt"
 	"unicode/utf8"
 )
@@ -55,12 +56,22 @@ func checkNameWithin[W, T text](what W, name T, most int) *Error {
 // checkText holds s to the rules for a CloudEvents string: UTF-8, no C0 or C1 control
 // characters, no noncharacters.
 func checkText[W, T text](what W, s T) *Error {
-	for i := 0; i < len(s); i++ {
-		if c := s[i]; c-0x20 >= 0x7f-0x20 {
+	rest := s
+	for len(rest) >= 8 && arePrintable(binary.LittleEndian.Uint64([]byte(rest[:8]))) {
+		rest = rest[8:]
+	}
+	for i := 0; i < len(rest); i++ {
+		if c := rest[i]; c-0x20 >= 0x7f-0x20 {
 			return checkRunes(what, s)
 		}
 	}
 	return nil
+}
+
+// arePrintable reports whether eight bytes all lie between the space and the tilde.
+func arePrintable(bytes uint64) bool {
+	const each = 0x0101010101010101
+	return ((bytes-each*' ')|(bytes+each)|bytes)&(each*0x80) == 0
 }
 
 func checkRunes[W, T text](what W, s T) *Error {

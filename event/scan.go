@@ -61,6 +61,7 @@ func ScanHeader(b []byte) (Header, error) {
 func (h *Header) scan(b []byte, check *checker) *Error {
 	h.encoded, h.sorted = b, true
 	var version, previous []byte
+	var seen, twice uint64 // sets of nameBit
 	count := 0
 	for len(b) > 0 {
 		num, body, n := consumeBytesField(b)
@@ -87,14 +88,15 @@ func (h *Header) scan(b []byte, check *checker) *Error {
 			if count > MaxAttributes {
 				return TooLarge("number of attributes", int64(count), MaxAttributes)
 			}
-			a, err := parseEntry(body)
-			if err != nil {
+			var a attribute
+			if err := a.parse(body); err != nil {
 				return err
 			}
 			if bytes.Compare(a.name, previous) <= 0 {
 				h.sorted = false
 			}
-			previous = a.name
+			bit := nameBit(a.name)
+			previous, seen, twice = a.name, seen|bit, twice|seen&bit
 			if err := h.keep(&a); err != nil {
 				return err
 			}
@@ -115,11 +117,14 @@ func (h *Header) scan(b []byte, check *checker) *Error {
 	if err := h.complete(version); err != nil {
 		return err
 	}
-	if !h.sorted {
+	if !h.sorted && twice != 0 {
 		return h.refuseDuplicates()
 	}
 	return nil
 }
+
+// nameBit hashes a name to one bit, which differs for the usual attributes.
+func nameBit(name []byte) uint64 { return 1 << ((3*len(name) + int(name[len(name)/2])) % 64) }
 
 // complete checks that the required attributes are there.
 func (h *Header) complete(version []byte) *Error {
@@ -197,7 +202,8 @@ func (h *Header) attributes(yield func(attribute) bool) {
 		if num != fieldAttributes {
 			continue
 		}
-		if a, err := parseEntry(body); err != nil || !yield(a) {
+		var a attribute
+		if a.parse(body) != nil || !yield(a) {
 			return
 		}
 	}

@@ -34,31 +34,29 @@ func ScanNames(b []byte) Names {
 // entry reads an entry of the attributes map: its name and value, in either order.
 func (n *Names) entry(b []byte) {
 	num, name, size := consumeBytesField(b)
-	if size < 0 {
+	if size < 0 || num == entryKey && n.field(name) == nil {
 		return
 	}
-	second, value, size2 := consumeBytesField(b[size:])
-	if size2 < 0 {
+	second, value, size := consumeBytesField(b[size:])
+	if size < 0 {
 		return
 	}
 	if num == entryValue && second == entryKey {
 		name, value = value, name
 	}
-	var into *[]byte
-	switch len(name) { // no two names that matter have one length
-	case len(attrSubject):
-		if string(name) == attrSubject {
-			into = &n.Subject
-		}
-	case len(AttrCorrelation):
-		if string(name) == AttrCorrelation {
-			into = &n.Correlation
-		}
-	}
-	if into == nil {
-		return
-	}
-	if kind, text, size := consumeBytesField(value); size >= 0 && kind == protowire.Number(ValueString) {
+	kind, text, size := consumeBytesField(value)
+	if into := n.field(name); into != nil && size >= 0 && kind == protowire.Number(ValueString) {
 		*into = text
 	}
+}
+
+// field returns the place for an attribute of the map, or nil.
+func (n *Names) field(name []byte) *[]byte {
+	switch string(name) {
+	case attrSubject:
+		return &n.Subject
+	case AttrCorrelation:
+		return &n.Correlation
+	}
+	return nil
 }
