@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"iter"
 
@@ -45,7 +46,7 @@ func (t *Tx) pinKey(position event.Position, name []byte) []byte {
 }
 
 func pinKey(position event.Position, machine string, name []byte) []byte {
-	key := append(be8(uint64(position)), machine...)
+	key := append(binary.BigEndian.AppendUint64(make([]byte, 0, 48), uint64(position)), machine...)
 	return append(append(key, 0), name...)
 }
 

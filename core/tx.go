@@ -1,6 +1,8 @@
 package core
 
 import (
+	"unsafe"
+
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
@@ -116,7 +118,7 @@ func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (eve
 	if err != nil {
 		return 0, 0, event.AsError(err)
 	}
-	a := appendOp{stream: []byte(stream), expected: expected, event: encoded}
+	a := appendOp{stream: unsafe.Slice(unsafe.StringData(stream), len(stream)), expected: expected, event: encoded} // only reads the name
 	if stream == "" {
 		a.stream = h.DefaultStream()
 	}

@@ -43,7 +43,7 @@ func (t *Table) Set(tx *core.Tx, owner Owner, due int64, payload []byte) Timer {
 		panic(fmt.Sprintf("timers: due %d", due))
 	}
 	timer := Timer{Due: due, Number: tx.Incarnation()}
-	value := binary.AppendUvarint(nil, uint64(len(owner.Name())))
+	value := binary.AppendUvarint(make([]byte, 0, 64), uint64(len(owner.Name())))
 	value = append(value, owner.Name()...)
 	own := tx.In(name)
 	own.Put(timer.key(), append(value, payload...))

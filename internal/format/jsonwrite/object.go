@@ -12,7 +12,7 @@ type Object struct{ b []byte }
 
 func (o *Object) key(name string) {
 	if len(o.b) == 0 {
-		o.b = append(o.b, '{')
+		o.b = append(make([]byte, 0, 128), '{')
 	} else {
 		o.b = append(o.b, ',')
 	}

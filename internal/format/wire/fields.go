@@ -41,7 +41,7 @@ func (f *Fields) Next() bool {
 		return false
 	}
 	rest := f.rest
-	tag, size := binary.Uvarint(rest)
+	tag, size := uvarint(rest)
 	if size <= 0 || tag>>3 == 0 || tag>>3 > maxNumber {
 		f.err = ErrMalformed
 		return false
@@ -52,7 +52,7 @@ func (f *Fields) Next() bool {
 		return false
 	}
 	rest = rest[size:]
-	n, size := binary.Uvarint(rest)
+	n, size := uvarint(rest)
 	switch {
 	case size <= 0 || !f.Varint && n > uint64(len(rest)-size):
 		f.err = fmt.Errorf("%w: field %d is cut off", ErrMalformed, f.Number)
@@ -193,4 +193,12 @@ func EachVarint(packed []byte, f func(uint64) error) error {
 		}
 	}
 	return nil
+}
+
+// uvarint is binary.Uvarint, but faster for numbers of one byte.
+func uvarint(b []byte) (uint64, int) {
+	if len(b) > 0 && b[0] < 0x80 {
+		return uint64(b[0]), 1
+	}
+	return binary.Uvarint(b)
 }

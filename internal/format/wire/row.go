@@ -46,6 +46,9 @@ func (r *Row) BE8() uint64 {
 
 // Uvarint reads a number as binary.AppendUvarint writes it.
 func (r *Row) Uvarint() uint64 {
+	if len(r.rest) > 0 && r.rest[0] < 0x80 {
+		return uint64(r.Byte())
+	}
 	v, n := binary.Uvarint(r.rest)
 	if n <= 0 {
 		r.Fail()

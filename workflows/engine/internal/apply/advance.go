@@ -100,7 +100,7 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	if r.Events >= limits.MaxEvents {
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, the most there may be: let it continue as new", r.Name(), r.Events)
 	}
-	if err := x.recordWith(r, string(o.Kind), o.Time, rows.Clone(o.Data), callsAttribute(o)); err != nil {
+	if err := x.recordWith(r, string(o.Kind), o.Time, dataOf(o), callsAttribute(o)); err != nil {
 		return err
 	}
 	if err := cmp.Or(x.noteStep(r, o), x.noteRequest(r, string(o.Kind), o.Data)); err != nil {

@@ -39,7 +39,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	if failed && r.Marked(rows.MarkOverdue) {
 		return x.endOverdue(r, c, o)
 	}
-	if err := x.record(r, string(o.Kind), o.Time, rows.Clone(o.Data)); err != nil {
+	if err := x.record(r, string(o.Kind), o.Time, dataOf(o)); err != nil {
 		return err
 	}
 	failures.NoteCompensated(x.tx, r, c.Status, o.Data)

@@ -22,7 +22,7 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	if m.current != nil {
 		return f(m.current)
 	}
-	m.current = newExecution(m, tx)
+	m.current = m.beginExecution(tx)
 	defer func() { m.current = nil }()
 	if err := f(m.current); err != nil {
 		return err
@@ -33,6 +33,7 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	}
 	x.put()
 	m.current = nil // RunEnded, below, may call within again.
+	defer func() { m.spare = x }()
 	for _, chain := range x.ended {
 		for _, e := range m.enders {
 			if err := e.RunEnded(tx.In(e.Name()), chain); err != nil {
@@ -65,8 +66,13 @@ type execution struct {
 	endedRequests []uint64
 }
 
-func newExecution(m *Machine, tx *core.Tx) *execution {
-	x := &execution{m: m, tx: tx}
+// beginExecution returns an empty execution, if possible in the memory of the last one.
+func (m *Machine) beginExecution(tx *core.Tx) *execution {
+	x := m.spare
+	if m.spare = nil; x == nil {
+		x = &execution{}
+	}
+	*x = execution{m: m, tx: tx, runs: x.runs, ended: x.ended[:0]}
 	x.timers = runtimers.New(tx, m.timers, m)
 	x.permits = queues.New(tx, &x.timers, x, &m.woken)
 	x.waits = waits.NewMatcher(tx, &x.timers, x)
@@ -150,5 +156,6 @@ func (x *execution) put() {
 		n.Stamped = x.tx.Feature() >= feature.ReadyStamps
 		x.tx.Note(n)
 	}
-	x.runs = nil
+	clear(x.runs)
+	x.runs = x.runs[:0]
 }

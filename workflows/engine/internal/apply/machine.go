@@ -20,6 +20,7 @@ type Machine struct {
 	// Machine.appended in the middle of an operation that appends an event. That method must see the changes to runs
 	// that are not written yet.
 	current *execution
+	spare   *execution // has ended; the next one reuses its memory
 	// woken names the queues whose timers have fired, and that the method Fired has yet to process. It is empty between
 	// operations.
 	woken   []string

@@ -5,6 +5,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // record appends an event to a run's history.
@@ -42,4 +43,12 @@ func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, d
 		return x.tx.Pin(position, rows.NumberKey(rows.KindRun, r.Number))
 	}
 	return nil
+}
+
+// dataOf returns the data of the event that a worker has sent. Empty data is no data.
+func dataOf(o *runop.Record) []byte {
+	if len(o.Data) == 0 {
+		return nil
+	}
+	return o.Data
 }

@@ -12,7 +12,7 @@ func defined(version uint32, keptQueue []byte) []byte {
 }
 
 func started(number uint64, byThis bool) []byte {
-	return wire.AppendMessage(nil, 41, wire.AppendBool(wire.AppendUint(nil, 1, number), 2, byThis))
+	return wire.AppendMessage(make([]byte, 0, 16), 41, wire.AppendBool(wire.AppendUint(make([]byte, 0, 16), 1, number), 2, byThis))
 }
 
 func startedWithWarning(number uint64, byThis bool, warning string) []byte {
@@ -29,6 +29,6 @@ func changed(r *rows.Run) []byte {
 
 func advanced(r *rows.Run) []byte {
 	over := r.Status != rows.StatusRunning || r.Is(rows.FlagPaused)
-	body := wire.AppendBool(wire.AppendUint(nil, 1, r.Advance), 2, over)
-	return wire.AppendMessage(nil, 43, wire.AppendUint(body, 3, uint64(r.History[len(r.History)-1].To)))
+	body := wire.AppendBool(wire.AppendUint(make([]byte, 0, 32), 1, r.Advance), 2, over)
+	return wire.AppendMessage(make([]byte, 0, 16), 43, wire.AppendUint(body, 3, uint64(r.History[len(r.History)-1].To)))
 }

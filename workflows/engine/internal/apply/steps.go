@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"bytes"
 	"cmp"
 
 	"github.com/edri-io/edri/event"
@@ -62,17 +63,17 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 		n.Seq = o.Seq
 	case workflows.KindStepCompleted, workflows.KindStepFailed:
 		x.m.Meter.TimeStep(o)
-		attempt := jsonread.NumberOf(o.Data, "attempt")
+		if string(o.Kind) == workflows.KindStepCompleted && !r.Marked(rows.MarkFailing) && isFirstAttempt(o) {
+			return nil
+		}
 		if string(o.Kind) == workflows.KindStepFailed {
 			x.m.Meter.Failures.Add(1)
 			blocks = string(jsonread.Member(o.Data, "blocks").Raw) == "true"
-		} else if attempt <= 1 && !r.Marked(rows.MarkFailing) {
-			return nil
 		}
 		n.Seq = jsonread.NumberOf(o.Data, "seq")
 		n.Again = o.Do == runop.DoSetTimer
 		if n.Again || blocks {
-			n.Attempt = attempt
+			n.Attempt = jsonread.NumberOf(o.Data, "attempt")
 			n.Name, n.Error = history.CutText(jsonread.Member(o.Data, "name").Text()), history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
 		}
 	default:
@@ -84,6 +85,16 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 		return nil
 	}
 	return failures.DropFailing(x.tx, r, n.Seq)
+}
+
+// isFirstAttempt reports whether a step's record is of attempt 1. Workers write that number before the result, which
+// may be large, so the result is seldom parsed. Only a record with a timer can lead to a row, and it is read whole.
+func isFirstAttempt(o *runop.Record) bool {
+	before, _, found := bytes.Cut(o.Data, []byte(`,"attempt":1,`))
+	if found && bytes.LastIndexByte(before, '{') == 0 && o.Do != runop.DoSetTimer {
+		return true
+	}
+	return jsonread.NumberOf(o.Data, "attempt") <= 1
 }
 
 // retryStep executes retry_step, which fires the retry timers of failing steps now. It cannot end a sleep, because a

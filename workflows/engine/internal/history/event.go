@@ -1,6 +1,8 @@
 package history
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"strconv"
 	"strings"
 
@@ -50,7 +52,7 @@ func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attribu
 	b = AppendTextAttribute(b, "subject", r.ID)
 	seconds, nanos := at/1e9, at%1e9
 	t := wire.AppendUint(wire.AppendUint(space[:0], 1, uint64(seconds)), 2, uint64(nanos))
-	b = appendAttribute(b, "time", wire.AppendMessage(space[len(t):len(t)], valueTimestamp, t))
+	b = appendAttribute(b, "time", valueTimestamp, t)
 	if data != nil {
 		b = wire.AppendMessage(b, ceText, data)
 	}
@@ -59,15 +61,25 @@ func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attribu
 
 // AppendTextAttribute appends a string attribute to an encoded event.
 func AppendTextAttribute(dst []byte, name string, value []byte) []byte {
-	var space [event.MaxNameBytes + 8]byte
-	return appendAttribute(dst, name, wire.AppendMessage(space[:0], valueString, value))
+	return appendAttribute(dst, name, valueString, value)
 }
 
-func appendAttribute(dst []byte, name string, value []byte) []byte {
-	var space [event.MaxNameBytes + 64]byte
-	entry := wire.AppendBytes(space[:0], entryName, name)
-	return wire.AppendMessage(dst, ceAttributes, wire.AppendMessage(entry, entryValue, value))
+// appendAttribute appends an entry of the attribute map, whose value has the one field kind.
+func appendAttribute(dst []byte, name string, kind uint32, value []byte) []byte {
+	size := fieldSize(len(value))
+	dst = beginField(dst, ceAttributes, fieldSize(len(name))+fieldSize(size))
+	dst = append(beginField(dst, entryName, len(name)), name...)
+	return append(beginField(beginField(dst, entryValue, size), kind, len(value)), value...)
 }
+
+// beginField appends the tag and the length of a field whose number is below 16.
+func beginField(dst []byte, number uint32, length int) []byte {
+	const delimited = 2
+	return binary.AppendUvarint(append(dst, byte(number<<3|delimited)), uint64(length))
+}
+
+// fieldSize returns the size of such a field.
+func fieldSize(length int) int { return 1 + (bits.Len(uint(length)|1)+6)/7 + length }
 
 // appendEventID appends the id of a run's newest event, which is "run number/event count". If that id is taken, the
 // caller tries again with a counter above 0, which becomes a third part of the id.

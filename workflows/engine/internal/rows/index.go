@@ -21,7 +21,8 @@ const (
 // IndexKey returns the key of an index row. The stored layout is: kind | field | 0 | value, encoded by
 // attr.AppendOrdered | BE8 run number.
 func IndexKey(field string, v attr.Value, number uint64) []byte {
-	return binary.BigEndian.AppendUint64(IndexPrefix(field, v), number)
+	key := append(append(append(make([]byte, 0, usualKey), KindIndex), field...), 0)
+	return binary.BigEndian.AppendUint64(attr.AppendOrdered(key, v), number)
 }
 
 // IndexPrefix returns the key prefix of all runs whose field has the value v.
@@ -34,6 +35,9 @@ func FieldPrefix(field string) []byte { return append(append([]byte{KindIndex}, 
 func IndexRun(tx *core.Tx, r *Run, values map[string]attr.Value) {
 	IndexStatus(tx, r)
 	tx.Put(IndexKey(FieldType, string(r.Type), r.Number), []byte{Version})
+	if len(values) == 0 {
+		return // sorting allocates even then
+	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		tx.Put(IndexKey(name, values[name], r.Number), []byte{Version})
 	}

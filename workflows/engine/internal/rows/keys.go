@@ -61,8 +61,13 @@ const (
 	KindAnswers     = 'Z'
 )
 
+// usualKey is a capacity that few keys outgrow.
+const usualKey = 64
+
 // NameKey returns a row key that consists of the kind byte and the name.
-func NameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }
+func NameKey(kind byte, name []byte) []byte {
+	return append(append(make([]byte, 0, usualKey), kind), name...)
+}
 
 // NumberKey returns a row key that consists of the kind byte and the number as 8 big-endian bytes.
 func NumberKey(kind byte, number uint64) []byte {
