@@ -107,6 +107,32 @@ func TestScatteredRowsWaitForMoreBeforeTheirFlush(t *testing.T) {
 	})
 }
 
+func TestOnlyABusyNodeGathersSmallFlushes(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		c.tune = func(_ string, cfg *consensus.Config) {
+			cfg.MemoryBytes, cfg.FlushInterval = 1<<30, 200*time.Millisecond
+		}
+		c.startAll()
+		c.settle()
+		leader := c.node(c.leader())
+		flushes := func(pause time.Duration) int {
+			durable := map[uint64]bool{}
+			for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(pause) {
+				c.expectAppend(time.Now().Format(time.RFC3339Nano))
+				durable[leader.Status().DurableIndex] = true
+			}
+			return len(durable) - 1
+		}
+		if calm, busy := flushes(60*time.Millisecond), flushes(10*time.Millisecond); calm < 8 || busy < 1 || busy > 4 {
+			t.Errorf("in ten intervals, a calm node flushed %d times and a busy node %d times, want about 10 and 2", calm, busy)
+		}
+	})
+}
+
 func TestASegmentIsSealedWhileScatteredRowsWait(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

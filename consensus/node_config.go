@@ -48,8 +48,8 @@ type Config struct {
 
 	Limits event.Limits // default event.DefaultLimits
 
-	// FlushInterval is the time between flushes of the state and the journal. The default is 100 ms. Changes that are
-	// scattered across the state file may wait up to a second.
+	// FlushInterval is the time between flushes of the state and the journal. The default is 100 ms. On a busy node,
+	// changes may wait up to a second.
 	FlushInterval time.Duration
 	// MemoryBytes is the memory available to the node, which limits the size of a flush. The default is the memory
 	// of the machine or the cgroup.

@@ -181,7 +181,7 @@ var settings = []Setting{
 		Doc: "maximum age of events in a new cluster; change it later with 'edri retention set' (1s to 3650d)",
 		set: func(c *Config, s string) (err error) { c.RetentionAge, err = parseAge(s); return err },
 		get: func(c *Config) string { return formatAge(c.RetentionAge) }},
-	interval("flush-interval", "100ms", time.Millisecond, 10*time.Second, "time between flushes of the state and the event history to disk; a node may delay a large flush by up to 1s; a crash loses nothing, because the Raft log has the unflushed changes",
+	interval("flush-interval", "100ms", time.Millisecond, 10*time.Second, "time between flushes of the state and the event history to disk; a busy node may delay a flush by up to 1s; a crash loses nothing, because the Raft log has the unflushed changes",
 		func(c *Config) *time.Duration { return &c.FlushInterval }),
 	interval("session-ttl", "1h", time.Minute, 30*24*time.Hour, "time after which an idle client session expires",
 		func(c *Config) *time.Duration { return &c.SessionTTL }),

@@ -20,6 +20,9 @@ const (
 	// the changes touch gatheredLeaves pages, or after gatherTime.
 	scatteredLeaves, gatheredLeaves = 128, 2560
 	gatherTime                      = time.Second
+	// Each flush also has a fixed cost: four syncs, and the last pages of each kind of row. So while a node applies at
+	// least busyEntries in each interval, a flush waits for smallFlushBytes, but for at most busyIntervals or gatherTime.
+	busyEntries, busyIntervals, smallFlushBytes = 8, 5, 2 << 20
 	// flushIdle is how long the flusher sleeps while no entries are applied. Its only work then is to delete the files
 	// that retention has dropped, once their last reader has finished.
 	flushIdle = time.Second
@@ -37,11 +40,14 @@ func (f *Files) FlushLoop() {
 	ticker := time.NewTicker(f.Config.FlushInterval)
 	defer ticker.Stop()
 	var last time.Time
+	var lastIndex uint64 // at the last tick
 	for {
 		due := true
 		select {
 		case <-ticker.C:
-			due = time.Since(last) >= gatherTime || !f.shouldPostponeFlush()
+			index, _ := f.Progress.Get()
+			due = !f.shouldPostponeFlush(time.Since(last), index-lastIndex)
+			lastIndex = index
 		case <-f.flushNow:
 		case <-f.Closing:
 			return
@@ -62,13 +68,19 @@ func (f *Files) FlushLoop() {
 	}
 }
 
-// shouldPostponeFlush reports whether the next flush should wait for more changes. Changes that are scattered across
-// the state file are cheaper to write in large batches.
-func (f *Files) shouldPostponeFlush() bool {
+// shouldPostponeFlush reports whether the next flush should wait for more changes, since large batches are cheaper to
+// write. Its arguments are the time since the last flush, and the number of entries in the last interval.
+func (f *Files) shouldPostponeFlush(waited time.Duration, entries uint64) bool {
+	if waited >= gatherTime {
+		return false
+	}
 	f.applying.Lock()
 	defer f.applying.Unlock()
-	leaves := f.Core.Load().DirtyLeaves()
-	return scatteredLeaves <= leaves && leaves < gatheredLeaves
+	core := f.Core.Load()
+	if leaves := core.DirtyLeaves(); leaves >= scatteredLeaves {
+		return leaves < gatheredLeaves
+	}
+	return entries >= busyEntries && waited < busyIntervals*f.Config.FlushInterval && core.DirtyBytes() < smallFlushBytes
 }
 
 // awaitApplied waits until the node applies a Raft entry, but no longer than flushIdle. It reports whether it had to
