@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/duplex"
 )
 
 // ProxiedHeader marks a call that another node passed on: it goes no further.
@@ -37,7 +38,7 @@ func NewLeaderClient(node Node) *http.Client {
 	protocols.SetUnencryptedHTTP2(true)
 	protocols.SetHTTP2(true)
 	dialer := &net.Dialer{Timeout: leaderPing}
-	return &http.Client{Transport: &http.Transport{
+	return &http.Client{Transport: leaderTransport{&http.Transport{
 		Protocols: protocols,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			host, _, err := net.SplitHostPort(address)
@@ -48,7 +49,14 @@ func NewLeaderClient(node Node) *http.Client {
 		},
 		// Large frames save system calls for the data of tunnels. The default is 16 KiB.
 		HTTP2: &http.HTTP2Config{SendPingTimeout: leaderPing, PingTimeout: leaderPing, MaxReadFrameSize: 512 << 10},
-	}}
+	}}}
+}
+
+type leaderTransport struct{ *http.Transport }
+
+// RoundTrip implements http.RoundTripper.
+func (t leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	return t.Transport.RoundTrip(duplex.WholeMessages(r))
 }
 
 // LeaderOptions are of the calls to the leader. Nodes of one cluster do not compress.

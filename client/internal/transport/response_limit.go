@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -19,10 +20,10 @@ var answerLimit = strconv.Itoa(MaxResponse)
 // larger response.
 type LimitClient struct{ Next connect.HTTPClient }
 
-// Do implements connect.HTTPClient.
+// Do implements connect.HTTPClient. It also joins the parts of a stream's messages, because all calls pass here.
 func (c LimitClient) Do(r *http.Request) (*http.Response, error) {
 	r.Header.Set(wire.AnswerLimitHeader, answerLimit)
-	return c.Next.Do(r)
+	return c.Next.Do(duplex.WholeMessages(r))
 }
 
 // Oversized reports whether the client has refused a message above MaxResponse, which only an older server sends. It
