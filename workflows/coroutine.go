@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -269,13 +270,10 @@ func onCoroutine() bool {
 	for skip := 0; n == len(space); skip += len(space) - outermost {
 		n = runtime.Callers(skip, space[:])
 	}
-	for _, pc := range space[max(0, n-outermost):n] {
-		if f := runtime.FuncForPC(pc - 1); f != nil && f.Name() == mainName {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(space[max(0, n-outermost):n], coroutineMain.Has)
 }
+
+var coroutineMain = goroutines.Function{Name: mainName}
 
 // mainName is the name of coroutine.main.
 var mainName = strings.TrimSuffix(runtime.FuncForPC(reflect.ValueOf((*coroutine).main).Pointer()).Name(), "-fm")

@@ -3,6 +3,8 @@ package workflows
 import (
 	"runtime"
 	"slices"
+
+	"github.com/edri-io/edri/workflows/internal/goroutines"
 )
 
 // A panic pauses the run until the code is fixed. But Go first calls the deferred functions, which may run a step,
@@ -79,13 +81,15 @@ func (m *machine) endUnwinding() {
 	m.fail(&fault{})
 }
 
+var goPanic = goroutines.Function{Name: "runtime.gopanic"}
+
 // panicSite returns the stack of the panic whose deferred functions the caller is running, or nil.
 func panicSite() []uintptr {
 	const maxDepth, siteDepth = 48, 16
 	var space [maxDepth + siteDepth]uintptr
 	n := runtime.Callers(0, space[:])
 	for i, pc := range space[:min(n, maxDepth)] {
-		if f := runtime.FuncForPC(pc - 1); f != nil && f.Name() == "runtime.gopanic" {
+		if goPanic.Has(pc) {
 			return append([]uintptr(nil), space[i+1:min(n, i+siteDepth)]...)
 		}
 	}

@@ -67,26 +67,27 @@ func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflow
 // appendItem appends a message as WorkResponse.items.
 func appendItem(dst []byte, m *workflows.Message) []byte {
 	var item []byte
+	var space [3][1 << 10]byte // for the frequent messages
 	switch {
 	case m.Assign != nil:
-		body := intwire.AppendMessage(nil, 1, appendRunState(nil, &m.Assign.Run))
+		body := intwire.AppendMessage(space[0][:0], 1, appendRunState(space[1][:0], &m.Assign.Run))
 		body = appendRunEntries(body, m.Assign.Entries, 2)
 		for i := range m.Assign.Events {
 			e := &m.Assign.Events[i]
-			body = intwire.AppendMessage(body, 3, wire.AppendRecorded(nil, uint64(e.Position), uint64(e.Revision), e.Stream,
-				e.Stamp.UnixNano(), event.AppendEvent(nil, &e.Event), wire.Traces(e.Actor, uint64(e.Cause))))
+			body = intwire.AppendMessage(body, 3, wire.AppendRecorded(space[1][:0], uint64(e.Position), uint64(e.Revision), e.Stream,
+				e.Stamp.UnixNano(), event.AppendEvent(space[2][:0], &e.Event), wire.Traces(e.Actor, uint64(e.Cause))))
 		}
-		item = intwire.AppendMessage(nil, 1, body)
+		item = intwire.AppendMessage(space[1][:0], 1, body)
 	case m.Entries != nil:
 		body := intwire.AppendUint(nil, 1, m.Entries.Number)
 		item = intwire.AppendMessage(nil, 2, intwire.AppendBool(appendRunEntries(body, m.Entries.Entries, 2), 3, m.Entries.All))
 	case m.Advanced != nil:
-		body := intwire.AppendUint(intwire.AppendUint(nil, 1, m.Advanced.Number), 2, m.Advanced.Advance)
+		body := intwire.AppendUint(intwire.AppendUint(space[0][:0], 1, m.Advanced.Number), 2, m.Advanced.Advance)
 		if m.Advanced.Err != nil {
 			body = intwire.AppendMessage(body, 3, event.AppendError(nil, m.Advanced.Err))
 		}
 		body = intwire.AppendUint(body, 4, uint64(m.Advanced.Revision))
-		item = intwire.AppendMessage(nil, 3, body)
+		item = intwire.AppendMessage(space[1][:0], 3, body)
 	case m.Query != nil:
 		body := intwire.AppendMessage(intwire.AppendUint(nil, 1, m.Query.ID), 2, appendRunState(nil, &m.Query.Run))
 		body = intwire.AppendBytes(intwire.AppendBytes(body, 3, m.Query.Name), 4, m.Query.Input)

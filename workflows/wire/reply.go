@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -63,7 +65,7 @@ func EncodeReply(r workflows.Reply) ([]byte, error) {
 		return b, err
 	}
 	advance, err := EncodeAdvance(r.Advance)
-	return wire.AppendMessage(b, 5, advance), err
+	return wire.AppendMessage(slices.Grow(b, len(advance)+8), 5, advance), err
 }
 
 // EncodeAdvance encodes one commit of a run's progress, with a step's effects, as an edri.v1.Advancing.
@@ -76,7 +78,7 @@ func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := wire.AppendMessage(nil, 1, encoded)
+	body := wire.AppendMessage(make([]byte, 0, len(encoded)+8), 1, encoded)
 	effects, err := EncodeEffects(&a.Effects)
 	if err != nil {
 		return nil, err
