@@ -40,7 +40,7 @@ type settings struct {
 
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and apply")
 	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions compares Python and TypeScript too")
 	flags.StringVar(&s.rates, "rates", allRates, "what versions compares")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos and steps (default: a temporary server)")
@@ -147,6 +147,7 @@ var all = []struct {
 	{"chat", (*bench).chat, "bytes of the history of a long conversation, divided by the bytes of its messages"},
 	{"output", (*bench).output, "tokens that 64 TypeScript runs stream to their readers, beside DBOS's streams; after 'make peers outside'"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old"},
+	{"apply", (*bench).apply, "processor time of apply on recorded appends and runs; with -old and -old-sdk, divided by that version's"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
 	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},

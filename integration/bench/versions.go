@@ -165,7 +165,7 @@ func (b *bench) deliveryRates(ctx context.Context, c contender, found rates) err
 
 func (b *bench) runRates(ctx context.Context, c contender, found rates) error {
 	var r report.WorkflowReport
-	err := b.once(ctx, c, &r, "workflow --in-flight 1,16")
+	err := b.once(ctx, c, &r, "workflow --in-flight 1,64")
 	for _, l := range r.Levels {
 		found[fmt.Sprintf("runs of three steps, %2d in flight", l.InFlight)] = l.Run.PerSecond
 	}
@@ -189,7 +189,7 @@ func (b *bench) sdkRunRates(ctx context.Context, c contender, found rates) error
 			return err
 		}
 		return l.withWorker(ctx, lang, c.cluster.URLs(), func() error {
-			for _, inFlight := range []int{16, 1} {
+			for _, inFlight := range []int{64, 1} {
 				rate, err := l.runRate(ctx, inFlight)
 				if err != nil {
 					return err

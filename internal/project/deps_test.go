@@ -245,6 +245,7 @@ var layers = map[string]string{
 	"server/servertest":         "BASE server",
 	"integration/...":           "BASE SDK internal/ui/console server bench integration/...",
 	"integration/harness":       "FORMATS PROTO SDK integration/...",
+	"integration/bench/replay":  "BASE SDK core consensus/raftlog internal/node/machines",
 	"integration/trial":         "event managers server core consensus",
 }
 
@@ -275,7 +276,7 @@ var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "
 // library aside. Other modules are open to every folder.
 var external = map[string][]string{
 	"go.etcd.io/bbolt":                       {"store", "log", "consensus", "consensus/raftlog"},
-	"github.com/hashicorp/raft":              folders("consensus consensus/raftlog consensus/transport " + inConsensus("datadir disk files health leader packing peercall proposer reads shared succession")),
+	"github.com/hashicorp/raft":              folders("integration/bench/replay consensus consensus/raftlog consensus/transport " + inConsensus("datadir disk files health leader packing peercall proposer reads shared succession")),
 	"github.com/hashicorp/raft-wal":          {"consensus/raftlog"},
 	"github.com/hashicorp/raft-boltdb/v2":    {"consensus/raftlog"},
 	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/...", "client", "client/internal/...", "server", "traces", "integration/collector"},

@@ -21,6 +21,9 @@ func On() bool { return on.Load() }
 // Enable has borrowed memory overwritten in this process from now on. It is for tests.
 func Enable() { on.Store(true) }
 
+// Disable is for tests that count allocations.
+func Disable() { on.Store(false) }
+
 // Loans is memory that was handed out and becomes invalid at one moment. The zero value is ready,
 // and any goroutine may use it.
 type Loans struct {
