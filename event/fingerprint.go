@@ -97,7 +97,8 @@ func (h *Header) digestAttributes(d *digest) {
 		if n < 0 {
 			break
 		}
-		if b = b[n:]; num == fieldAttributes && !bytes.HasPrefix(body, timeEntry) {
+		b = b[n:]
+		if num == fieldAttributes && !bytes.HasPrefix(body, timeEntry) {
 			all = append(all, attribute{})
 			_ = all[len(all)-1].parse(body) // the event was scanned
 		}

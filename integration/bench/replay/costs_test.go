@@ -54,7 +54,8 @@ func TestWorkCostsNoMoreThanBefore(t *testing.T) {
 			if !t.Run("record", func(t *testing.T) { ends, allocs.all = record(t, dir, c.prepare) }) {
 				return
 			}
-			if got, allocs.apply = count(t, dir, ends); got != c.counts {
+			got, allocs.apply = count(t, dir, ends)
+			if got != c.counts {
 				t.Errorf("got %+v, want %+v", got, c.counts)
 			}
 			t.Logf("allocations: %+v", allocs)
@@ -114,7 +115,8 @@ func count(t *testing.T, dir string, ends []uint64) (usual counts, allocs uint64
 		allocated = append(allocated, mallocs()-before)
 		c.rowsRead, c.rowsWritten = state.RowCounts()
 		c.rowsRead, c.rowsWritten = c.rowsRead-read, c.rowsWritten-written
-		if frequency[c]++; frequency[c] > frequency[usual] {
+		frequency[c]++
+		if frequency[c] > frequency[usual] {
 			usual = c
 		}
 	}

@@ -75,7 +75,8 @@ func readCommands(dir string) (entries []raft.Log, err error) {
 	last, err := log.LastIndex()
 	for index := uint64(1); index <= last && err == nil; index++ {
 		var entry raft.Log
-		if err = log.GetLog(index, &entry); entry.Type == raft.LogCommand {
+		err = log.GetLog(index, &entry)
+		if entry.Type == raft.LogCommand {
 			entries = append(entries, entry)
 		}
 	}

@@ -69,7 +69,8 @@ type execution struct {
 // beginExecution returns an empty execution, if possible in the memory of the last one.
 func (m *Machine) beginExecution(tx *core.Tx) *execution {
 	x := m.spare
-	if m.spare = nil; x == nil {
+	m.spare = nil
+	if x == nil {
 		x = &execution{}
 	}
 	*x = execution{m: m, tx: tx, runs: x.runs, ended: x.ended[:0]}
