@@ -260,6 +260,7 @@ deploy-check: dist ## Run the compose file and the Helm chart on the image of ma
 .PHONY: generate
 generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto, and the console's copy of docs/incidents
 	$(GENERATE)
+	$(GO) test ./internal/project -run TestTheNamesOfProceduresAreCurrent -update
 	$(GO) run -C packaging/site . -console
 
 # Two packages write the page of the commands, so the tests run one after the other.

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/services/eventapi"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func TestCommitManyGivesEachCommitItsResult(t *testing.T) {
@@ -26,7 +26,7 @@ func TestCommitManyGivesEachCommitItsResult(t *testing.T) {
 	}
 	want := []string{"1 false ", "2 false revision_conflict", "3 false ", "4 true invalid", "5 false unavailable"}
 	for range 2 { // a repeat gets the same results
-		_, body := f.do(http.MethodPost, edriv1connect.CommitsCommitManyProcedure, jsonHeader(), `{"commits":[`+strings.Join(commits, ",")+`]}`)
+		_, body := f.do(http.MethodPost, rpcnames.CommitsCommitManyProcedure, jsonHeader(), `{"commits":[`+strings.Join(commits, ",")+`]}`)
 		var frame edriv1.CommitResultFrame
 		if err := protojson.Unmarshal([]byte(body), &frame); err != nil {
 			t.Fatalf("decode %s: %v", body, err)
@@ -54,7 +54,7 @@ func TestCommitManyNeedsConsecutiveCommitsOfOneSession(t *testing.T) {
 		{first + `,{"session":1,"sequence":3}`, "commit 1 has"},
 		{first + strings.Repeat(","+first, eventapi.MaxManyCommits), "too_large"},
 	} {
-		response, body := f.do(http.MethodPost, edriv1connect.CommitsCommitManyProcedure, jsonHeader(), `{"commits":[`+tc.commits+`]}`)
+		response, body := f.do(http.MethodPost, rpcnames.CommitsCommitManyProcedure, jsonHeader(), `{"commits":[`+tc.commits+`]}`)
 		if response.StatusCode != http.StatusBadRequest || !strings.Contains(body, tc.want) {
 			t.Errorf("%.80s: got %d %s, want %q", tc.commits, response.StatusCode, body, tc.want)
 		}

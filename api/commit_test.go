@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/backend"
@@ -21,6 +20,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // http2Client speaks HTTP/2 without TLS, as bidirectional streams need.
@@ -45,12 +45,12 @@ func TestCommitWithPlainJSON(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	for _, contentType := range []string{jsonType, jsonType + "; charset=utf-8"} {
-		response, body := f.do("POST", edriv1connect.EventsCommitProcedure, map[string]string{"Content-Type": contentType}, commitJSON("c-1", ""))
+		response, body := f.do("POST", rpcnames.EventsCommitProcedure, map[string]string{"Content-Type": contentType}, commitJSON("c-1", ""))
 		if response.StatusCode != http.StatusOK || !strings.Contains(body, `"position"`) {
 			t.Fatalf("got %d %s", response.StatusCode, body)
 		}
 	}
-	response, body := f.do("POST", edriv1connect.EventsGetProcedure, jsonHeader(), `{"position":"1"}`)
+	response, body := f.do("POST", rpcnames.EventsGetProcedure, jsonHeader(), `{"position":"1"}`)
 	if response.StatusCode != http.StatusOK || !strings.Contains(body, `"c-1"`) {
 		t.Errorf("got %d %s", response.StatusCode, body)
 	}
@@ -59,22 +59,22 @@ func TestCommitWithPlainJSON(t *testing.T) {
 func TestEveryRPCErrorIsTypedOverJSON(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
-	f.do("POST", edriv1connect.EventsCommitProcedure, jsonHeader(), commitJSON("1", `"stream":"s",`))
+	f.do("POST", rpcnames.EventsCommitProcedure, jsonHeader(), commitJSON("1", `"stream":"s",`))
 	for name, tc := range map[string]struct {
 		procedure, body string
 		status          int
 		says            []string
 	}{
-		"conflict":          {edriv1connect.EventsCommitProcedure, commitJSON("2", `"stream":"s","revision":"7",`), 409, []string{"revision_conflict", "7"}},
-		"not JSON":          {edriv1connect.EventsCommitProcedure, `{"ops":`, 400, []string{"invalid"}},
-		"unknown member":    {edriv1connect.EventsCommitProcedure, commitJSON("2", `"expectd":"7",`), 400, []string{"invalid", "expectd"}},
-		"server's field":    {edriv1connect.EventsCommitProcedure, `{"waiter":"9"}`, 400, []string{"invalid", "waiter"}},
-		"not there":         {edriv1connect.EventsGetProcedure, `{"position":"99"}`, 404, []string{"not_found", "99"}},
-		"position 0":        {edriv1connect.EventsGetProcedure, `{}`, 400, []string{"invalid"}},
-		"consistency":       {edriv1connect.EventsGetProcedure, `{"position":"1","consistency":9}`, 400, []string{"invalid", "9"}},
-		"too many streams":  {edriv1connect.EventsListStreamsProcedure, `{"limit":10001}`, 400, []string{"invalid", "10001", "10000"}},
-		"long prefix":       {edriv1connect.EventsListStreamsProcedure, `{"prefix":"` + strings.Repeat("p", 2049) + `"}`, 400, []string{"too_large", "2049", "2048"}},
-		"too large to read": {edriv1connect.EventsCommitProcedure, strings.Repeat(" ", 9<<20), 400, []string{"too_large", fmt.Sprint(9 << 20), fmt.Sprint(8<<20 + 64<<10)}},
+		"conflict":          {rpcnames.EventsCommitProcedure, commitJSON("2", `"stream":"s","revision":"7",`), 409, []string{"revision_conflict", "7"}},
+		"not JSON":          {rpcnames.EventsCommitProcedure, `{"ops":`, 400, []string{"invalid"}},
+		"unknown member":    {rpcnames.EventsCommitProcedure, commitJSON("2", `"expectd":"7",`), 400, []string{"invalid", "expectd"}},
+		"server's field":    {rpcnames.EventsCommitProcedure, `{"waiter":"9"}`, 400, []string{"invalid", "waiter"}},
+		"not there":         {rpcnames.EventsGetProcedure, `{"position":"99"}`, 404, []string{"not_found", "99"}},
+		"position 0":        {rpcnames.EventsGetProcedure, `{}`, 400, []string{"invalid"}},
+		"consistency":       {rpcnames.EventsGetProcedure, `{"position":"1","consistency":9}`, 400, []string{"invalid", "9"}},
+		"too many streams":  {rpcnames.EventsListStreamsProcedure, `{"limit":10001}`, 400, []string{"invalid", "10001", "10000"}},
+		"long prefix":       {rpcnames.EventsListStreamsProcedure, `{"prefix":"` + strings.Repeat("p", 2049) + `"}`, 400, []string{"too_large", "2049", "2048"}},
+		"too large to read": {rpcnames.EventsCommitProcedure, strings.Repeat(" ", 9<<20), 400, []string{"too_large", fmt.Sprint(9 << 20), fmt.Sprint(8<<20 + 64<<10)}},
 	} {
 		response, body := f.do("POST", tc.procedure, jsonHeader(), tc.body)
 		if response.StatusCode != tc.status && !(tc.status == 409 && response.StatusCode == http.StatusConflict) {
@@ -160,7 +160,7 @@ func TestCommitStreamAnswersEveryCommit(t *testing.T) {
 // rawStream opens a CommitStream without the client.
 func rawStream(t *testing.T, f *fixture) *connect.BidiStreamForClient[wire.Frame[edriv1.CommitFrame], wire.Frame[edriv1.CommitResultFrame]] {
 	t.Helper()
-	c := connect.NewClient[wire.Frame[edriv1.CommitFrame], wire.Frame[edriv1.CommitResultFrame]](http2Client(t), f.url+edriv1connect.EventsCommitStreamProcedure,
+	c := connect.NewClient[wire.Frame[edriv1.CommitFrame], wire.Frame[edriv1.CommitResultFrame]](http2Client(t), f.url+rpcnames.EventsCommitStreamProcedure,
 		connect.WithCodec(wire.Binary{}))
 	s := c.CallBidiStream(testContext(t))
 	t.Cleanup(func() {

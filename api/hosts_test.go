@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // The headers that programs and browsers send with a request over plain HTTP.
@@ -68,14 +68,14 @@ func TestSimpleRequestsOfPagesChangeNothing(t *testing.T) {
 	f := serve(t, Config{Keys: true})
 	for _, contentType := range []string{"text/plain", "application/x-www-form-urlencoded", "multipart/form-data; boundary=x", ""} {
 		for path, body := range map[string]string{
-			"/v1/events": ceEvent, edriv1connect.EventsCommitProcedure: commitJSON("1", ""), edriv1connect.KeysPutProcedure: `{"bucket":"default","key":"k"}`,
+			"/v1/events": ceEvent, rpcnames.EventsCommitProcedure: commitJSON("1", ""), rpcnames.KeysPutProcedure: `{"bucket":"default","key":"k"}`,
 		} {
 			if response, answer := f.do("POST", path, map[string]string{"Content-Type": contentType}, body); response.StatusCode < 400 {
 				t.Errorf("%s as %q: got %d %s", path, contentType, response.StatusCode, answer)
 			}
 		}
 	}
-	for _, path := range []string{"/v1/events", edriv1connect.EventsCommitProcedure} {
+	for _, path := range []string{"/v1/events", rpcnames.EventsCommitProcedure} {
 		response, _ := f.do("OPTIONS", path, map[string]string{"Origin": "http://shop.example", "Access-Control-Request-Method": "POST"}, "")
 		if response.StatusCode < 400 || response.Header.Get("Access-Control-Allow-Origin") != "" {
 			t.Errorf("%s: the node lets pages of other sites in: %d %v", path, response.StatusCode, response.Header)

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Some clients, such as Python's urllib, send the whole body before they read the answer.
@@ -28,8 +28,8 @@ func TestClientThatSendsALargeBodyFirstGetsTooLarge(t *testing.T) {
 	}{
 		"route":               {"/v1/events", int64(len(body))},
 		"route in chunks":     {"/v1/events", -1},
-		"procedure":           {edriv1connect.EventsCommitProcedure, int64(len(body))},
-		"procedure in chunks": {edriv1connect.EventsCommitProcedure, -1},
+		"procedure":           {rpcnames.EventsCommitProcedure, int64(len(body))},
+		"procedure in chunks": {rpcnames.EventsCommitProcedure, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := http.NewRequest("POST", f.url+tc.path, bytes.NewReader(body))

@@ -3,7 +3,6 @@ package api
 import (
 	"net/http"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/api/internal/services/accessapi"
@@ -17,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/internal/services/subscriptionapi"
 	"github.com/edri-io/edri/api/internal/services/tunnelapi"
 	"github.com/edri-io/edri/api/internal/services/workflowapi"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // procedures has the rows of all services. It never changes.
@@ -41,23 +41,23 @@ func mountProcedures(s *backend.Service, mux *http.ServeMux) {
 	_, watchesLosses := s.Config.Node.(backend.LossWatcher)
 	_, archives := s.Config.Node.(clusterapi.ArchivingNode)
 	absent := map[string]bool{
-		edriv1connect.ArchiveName:       !archives,
-		edriv1connect.FailoverName:      !watchesLosses,
-		edriv1connect.SubscriptionsName: s.Config.Router == nil,
-		edriv1connect.LossesName:        s.Config.Router == nil,
-		edriv1connect.RequestsName:      s.Config.Router == nil,
-		edriv1connect.FilesName:         s.Config.Router == nil,
-		edriv1connect.KeysName:          !s.Config.Keys,
-		edriv1connect.SchedulesName:     s.Config.Schedules == nil,
-		edriv1connect.DelayedName:       s.Config.Schedules == nil,
-		edriv1connect.WorkflowsName:     s.Config.Workflows == nil,
-		edriv1connect.QueuesName:        s.Config.Workflows == nil,
-		edriv1connect.RepairsName:       s.Config.Workflows == nil,
-		edriv1connect.LinksName:         s.Config.Links == nil,
-		edriv1connect.AccessName:        s.Config.Access == nil,
-		edriv1connect.PeopleName:        s.Config.Access == nil,
-		edriv1connect.TunnelsName:       s.Config.Tunnels == nil,
-		edriv1connect.TunnelOutputName:  s.Config.Tunnels == nil,
+		rpcnames.ArchiveName:       !archives,
+		rpcnames.FailoverName:      !watchesLosses,
+		rpcnames.SubscriptionsName: s.Config.Router == nil,
+		rpcnames.LossesName:        s.Config.Router == nil,
+		rpcnames.RequestsName:      s.Config.Router == nil,
+		rpcnames.FilesName:         s.Config.Router == nil,
+		rpcnames.KeysName:          !s.Config.Keys,
+		rpcnames.SchedulesName:     s.Config.Schedules == nil,
+		rpcnames.DelayedName:       s.Config.Schedules == nil,
+		rpcnames.WorkflowsName:     s.Config.Workflows == nil,
+		rpcnames.QueuesName:        s.Config.Workflows == nil,
+		rpcnames.RepairsName:       s.Config.Workflows == nil,
+		rpcnames.LinksName:         s.Config.Links == nil,
+		rpcnames.AccessName:        s.Config.Access == nil,
+		rpcnames.PeopleName:        s.Config.Access == nil,
+		rpcnames.TunnelsName:       s.Config.Tunnels == nil,
+		rpcnames.TunnelOutputName:  s.Config.Tunnels == nil,
 	}
 	for _, p := range procedures {
 		if absent[p.Service()] {

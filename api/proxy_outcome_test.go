@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -34,15 +34,15 @@ func TestAChangeWhoseAnswerTheLeaderOwesHasAnUnknownOutcome(t *testing.T) {
 		fault, procedure string
 		want             event.Code
 	}{
-		{lost, edriv1connect.WorkflowsCompleteProcedure, event.CodeOutcomeUnknown},
-		{lost, edriv1connect.WorkflowsMoveRunsProcedure, event.CodeOutcomeUnknown},
-		{lost, edriv1connect.LinksCreateProcedure, event.CodeOutcomeUnknown},
-		{lost, edriv1connect.LinksSkipProcedure, event.CodeOutcomeUnknown},
-		{stopping, edriv1connect.WorkflowsCompleteProcedure, event.CodeOutcomeUnknown},
-		{lost, edriv1connect.WorkflowsGetProcedure, event.CodeUnavailable},
-		{lost, edriv1connect.LinksGetProcedure, event.CodeUnavailable},
-		{unreachable, edriv1connect.LinksCreateProcedure, event.CodeUnavailable},
-		{older, edriv1connect.LinksCreateProcedure, event.CodeUnavailable},
+		{lost, rpcnames.WorkflowsCompleteProcedure, event.CodeOutcomeUnknown},
+		{lost, rpcnames.WorkflowsMoveRunsProcedure, event.CodeOutcomeUnknown},
+		{lost, rpcnames.LinksCreateProcedure, event.CodeOutcomeUnknown},
+		{lost, rpcnames.LinksSkipProcedure, event.CodeOutcomeUnknown},
+		{stopping, rpcnames.WorkflowsCompleteProcedure, event.CodeOutcomeUnknown},
+		{lost, rpcnames.WorkflowsGetProcedure, event.CodeUnavailable},
+		{lost, rpcnames.LinksGetProcedure, event.CodeUnavailable},
+		{unreachable, rpcnames.LinksCreateProcedure, event.CodeUnavailable},
+		{older, rpcnames.LinksCreateProcedure, event.CodeUnavailable},
 	} {
 		t.Run(c.fault+c.procedure, func(t *testing.T) {
 			t.Parallel()

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/cloudevents"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func TestANodeWithoutTracesIgnoresTheHeadersOfATrace(t *testing.T) {
@@ -15,7 +15,7 @@ func TestANodeWithoutTracesIgnoresTheHeadersOfATrace(t *testing.T) {
 	for _, call := range []struct{ path, contentType, body string }{
 		{"/v1/events", cloudevents.MediaEvent, ceEvent},
 		{"/v1/events", jsonType, "7"}, // binary mode
-		{edriv1connect.EventsCommitProcedure, jsonType, commitJSON("3", "")},
+		{rpcnames.EventsCommitProcedure, jsonType, commitJSON("3", "")},
 	} {
 		header := map[string]string{
 			"Content-Type": call.contentType, "Ce-Specversion": "1.0", "Ce-Id": "2", "Ce-Source": "/s", "Ce-Type": "t",

@@ -11,20 +11,20 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	accessSetRole     nodes.Unary[edriv1.Role, edriv1.AccessChanged]                   = edriv1connect.AccessSetRoleProcedure
-	accessDeleteRole  nodes.Unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]      = edriv1connect.AccessDeleteRoleProcedure
-	accessBindRole    nodes.Unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessBindRoleProcedure
-	accessUnbindRole  nodes.Unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = edriv1connect.AccessUnbindRoleProcedure
-	accessAddToken    nodes.Unary[edriv1.AccessToken, edriv1.AccessChanged]            = edriv1connect.AccessAddTokenProcedure
-	accessDeleteToken nodes.Unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]     = edriv1connect.AccessDeleteTokenProcedure
-	accessRevokeKey   nodes.Unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRevokeKeyProcedure
-	accessRestoreKey  nodes.Unary[edriv1.RevokedKey, edriv1.AccessChanged]             = edriv1connect.AccessRestoreKeyProcedure
-	accessList        nodes.Unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse] = edriv1connect.AccessListProcedure
+	accessSetRole     nodes.Unary[edriv1.Role, edriv1.AccessChanged]                   = rpcnames.AccessSetRoleProcedure
+	accessDeleteRole  nodes.Unary[edriv1.DeleteRoleRequest, edriv1.AccessChanged]      = rpcnames.AccessDeleteRoleProcedure
+	accessBindRole    nodes.Unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = rpcnames.AccessBindRoleProcedure
+	accessUnbindRole  nodes.Unary[edriv1.BindRoleRequest, edriv1.AccessChanged]        = rpcnames.AccessUnbindRoleProcedure
+	accessAddToken    nodes.Unary[edriv1.AccessToken, edriv1.AccessChanged]            = rpcnames.AccessAddTokenProcedure
+	accessDeleteToken nodes.Unary[edriv1.DeleteTokenRequest, edriv1.AccessChanged]     = rpcnames.AccessDeleteTokenProcedure
+	accessRevokeKey   nodes.Unary[edriv1.RevokedKey, edriv1.AccessChanged]             = rpcnames.AccessRevokeKeyProcedure
+	accessRestoreKey  nodes.Unary[edriv1.RevokedKey, edriv1.AccessChanged]             = rpcnames.AccessRestoreKeyProcedure
+	accessList        nodes.Unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse] = rpcnames.AccessListProcedure
 )
 
 // Role is a named set of permissions. BindRole gives a role to a principal.
@@ -209,7 +209,7 @@ func newAccessList(m *edriv1.ListAccessResponse) AccessList {
 	return list
 }
 
-const peopleLock nodes.Unary[edriv1.LockPersonRequest, edriv1.AccessChanged] = edriv1connect.PeopleLockProcedure
+const peopleLock nodes.Unary[edriv1.LockPersonRequest, edriv1.AccessChanged] = rpcnames.PeopleLockProcedure
 
 // Person is a user of single sign-on, as their newest token described them.
 type Person struct {

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	archiveStatus nodes.Unary[edriv1.ArchiveStatusRequest, edriv1.ArchiveStatus]         = edriv1connect.ArchiveStatusProcedure
-	archiveSet    nodes.Unary[edriv1.SetArchiveRequest, edriv1.SetArchiveResponse]       = edriv1connect.ArchiveSetProcedure
-	archiveResume nodes.Unary[edriv1.ResumeArchiveRequest, edriv1.ResumeArchiveResponse] = edriv1connect.ArchiveResumeProcedure
+	archiveStatus nodes.Unary[edriv1.ArchiveStatusRequest, edriv1.ArchiveStatus]         = rpcnames.ArchiveStatusProcedure
+	archiveSet    nodes.Unary[edriv1.SetArchiveRequest, edriv1.SetArchiveResponse]       = rpcnames.ArchiveSetProcedure
+	archiveResume nodes.Unary[edriv1.ResumeArchiveRequest, edriv1.ResumeArchiveResponse] = rpcnames.ArchiveResumeProcedure
 )
 
 // Archive shows and controls the cluster's continuous backup. The backup's location can be set only in the nodes'

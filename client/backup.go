@@ -6,11 +6,11 @@ import (
 	"io"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
-const adminBackup nodes.Download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1connect.AdminBackupProcedure
+const adminBackup nodes.Download[edriv1.BackupRequest, edriv1.BackupResponse] = rpcnames.AdminBackupProcedure
 
 // BackupOptions say how a backup is made.
 type BackupOptions struct {

@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	keysGetBucket   nodes.Unary[edriv1.GetBucketRequest, edriv1.Bucket]                = edriv1connect.KeysGetBucketProcedure
-	keysListBuckets nodes.Unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse] = edriv1connect.KeysListBucketsProcedure
+	keysGetBucket   nodes.Unary[edriv1.GetBucketRequest, edriv1.Bucket]                = rpcnames.KeysGetBucketProcedure
+	keysListBuckets nodes.Unary[edriv1.ListBucketsRequest, edriv1.ListBucketsResponse] = rpcnames.KeysListBucketsProcedure
 )
 
 // BucketConfig holds the limits of a bucket. The zero value is the default.

@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -86,9 +86,9 @@ type counting struct {
 
 func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
-	case strings.HasSuffix(r.URL.Path, edriv1connect.RequestsCallProcedure):
+	case strings.HasSuffix(r.URL.Path, rpcnames.RequestsCallProcedure):
 		c.calls.Add(1)
-	case strings.HasSuffix(r.URL.Path, edriv1connect.RequestsCallStreamProcedure):
+	case strings.HasSuffix(r.URL.Path, rpcnames.RequestsCallStreamProcedure):
 		c.streams.Add(1)
 	}
 	return c.RoundTripper.RoundTrip(r)
@@ -118,7 +118,7 @@ func TestCallsGoByThemselvesWithoutAStream(t *testing.T) {
 	}
 	proxy := httputil.NewSingleHostReverseProxy(at)
 	front := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, edriv1connect.RequestsCallStreamProcedure) {
+		if strings.HasSuffix(r.URL.Path, rpcnames.RequestsCallStreamProcedure) {
 			http.NotFound(w, r)
 			return
 		}

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/consumer"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -39,7 +39,7 @@ func (c *Client) Epoch(ctx context.Context) (epoch event.Epoch, err error) {
 	return epoch, err
 }
 
-const subscriptionsWait nodes.Unary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled] = edriv1connect.SubscriptionsWaitProcedure
+const subscriptionsWait nodes.Unary[edriv1.WaitSubscriptionRequest, edriv1.SubscriptionHandled] = rpcnames.SubscriptionsWaitProcedure
 
 // Handled says that a subscription has handled all events up to a position.
 type Handled struct {

@@ -8,17 +8,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	subscriptionsListDead nodes.Unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse] = edriv1connect.SubscriptionsListDeadProcedure
-	subscriptionsRedrive  nodes.Unary[edriv1.Redrive, edriv1.Redriven]                 = edriv1connect.SubscriptionsRedriveProcedure
-	subscriptionsDismiss  nodes.Unary[edriv1.Dismiss, edriv1.Dismissed]                = edriv1connect.SubscriptionsDismissProcedure
+	subscriptionsListDead nodes.Unary[edriv1.ListDeadRequest, edriv1.ListDeadResponse] = rpcnames.SubscriptionsListDeadProcedure
+	subscriptionsRedrive  nodes.Unary[edriv1.Redrive, edriv1.Redriven]                 = rpcnames.SubscriptionsRedriveProcedure
+	subscriptionsDismiss  nodes.Unary[edriv1.Dismiss, edriv1.Dismissed]                = rpcnames.SubscriptionsDismissProcedure
 )
 
 // DeadLetter is an event that a subscription has stopped trying to deliver.

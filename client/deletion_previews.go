@@ -7,14 +7,14 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	deletionsPreview     nodes.Unary[edriv1.PreviewDeletionRequest, edriv1.DeletionPreview] = edriv1connect.DeletionsPreviewProcedure
-	deletionsLinkBacklog nodes.Unary[edriv1.LinkBacklogRequest, edriv1.Loss]                = edriv1connect.DeletionsLinkBacklogProcedure
+	deletionsPreview     nodes.Unary[edriv1.PreviewDeletionRequest, edriv1.DeletionPreview] = rpcnames.DeletionsPreviewProcedure
+	deletionsLinkBacklog nodes.Unary[edriv1.LinkBacklogRequest, edriv1.Loss]                = rpcnames.DeletionsLinkBacklogProcedure
 )
 
 // DeletionPreview says what a deletion would do now.

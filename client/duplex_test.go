@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -22,22 +22,22 @@ var streamUses = map[string]struct {
 	anyTime bool // a working node may be silent for any time
 	use     func(ctx context.Context, c *Client)
 }{
-	edriv1connect.EventsCommitStreamProcedure: {false, func(ctx context.Context, c *Client) {
+	rpcnames.EventsCommitStreamProcedure: {false, func(ctx context.Context, c *Client) {
 		_, _ = c.Append(ctx, "s", event.ExpectAny, event.Event{ID: "1", Source: "/test", Type: "t"})
 	}},
-	edriv1connect.KeysGetStreamProcedure: {false, func(ctx context.Context, c *Client) {
+	rpcnames.KeysGetStreamProcedure: {false, func(ctx context.Context, c *Client) {
 		_, _ = c.reads.get(ctx, "b", "k")
 	}},
-	edriv1connect.RequestsCallStreamProcedure: {true, func(ctx context.Context, c *Client) {
+	rpcnames.RequestsCallStreamProcedure: {true, func(ctx context.Context, c *Client) {
 		calls := c.cluster.CallsOf(c.cluster.Servers.Any())
 		for range nodes.FewCalls + 1 { // the last call opens the stream
 			go func() { _, _ = calls.Call(ctx, &nodes.SendFrame{}) }()
 		}
 	}},
-	edriv1connect.WorkflowsWaitManyProcedure: {true, func(ctx context.Context, c *Client) {
+	rpcnames.WorkflowsWaitManyProcedure: {true, func(ctx context.Context, c *Client) {
 		_, _ = c.RunWaiter().Wait(ctx, RunID{ID: "r"})
 	}},
-	edriv1connect.WorkflowsWorkProcedure: {true, func(ctx context.Context, c *Client) {
+	rpcnames.WorkflowsWorkProcedure: {true, func(ctx context.Context, c *Client) {
 		if s, err := c.Work(ctx, workflows.Worker{}); err == nil {
 			_, _ = s.Receive()
 		}
@@ -56,7 +56,7 @@ func TestSilentStreamsAreGivenUp(t *testing.T) {
 			node, aborted := cluster.nodes[0], make(chan struct{}, 1)
 			node.stop()
 			node.heard = func(r *http.Request) {
-				if r.URL.Path == edriv1connect.RequestsCallProcedure {
+				if r.URL.Path == rpcnames.RequestsCallProcedure {
 					<-r.Context().Done()
 				}
 				if r.URL.Path == procedure {

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
-const clusterErase nodes.Unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
+const clusterErase nodes.Unary[edriv1.EraseRequest, edriv1.EraseResponse] = rpcnames.ClusterEraseProcedure
 
 // erasedPoll is how often WaitErased polls the cluster's status.
 const erasedPoll = 500 * time.Millisecond

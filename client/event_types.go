@@ -4,15 +4,15 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	typesApply nodes.Unary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse] = edriv1connect.TypesApplyProcedure
-	typesList  nodes.Unary[edriv1.ListTypesRequest, edriv1.ListTypesResponse]   = edriv1connect.TypesListProcedure
-	typesGet   nodes.Unary[edriv1.GetTypeRequest, edriv1.EventType]             = edriv1connect.TypesGetProcedure
+	typesApply nodes.Unary[edriv1.ApplyTypesRequest, edriv1.ApplyTypesResponse] = rpcnames.TypesApplyProcedure
+	typesList  nodes.Unary[edriv1.ListTypesRequest, edriv1.ListTypesResponse]   = rpcnames.TypesListProcedure
+	typesGet   nodes.Unary[edriv1.GetTypeRequest, edriv1.EventType]             = rpcnames.TypesGetProcedure
 )
 
 // EventType is a registered event type.

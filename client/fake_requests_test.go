@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // fakeRequest is a request and its outcome; under cluster.mu.
@@ -26,7 +26,7 @@ type fakeRequest struct {
 }
 
 func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOption) {
-	mux.Handle(edriv1connect.RequestsSendProcedure, connect.NewUnaryHandler(edriv1connect.RequestsSendProcedure,
+	mux.Handle(rpcnames.RequestsSendProcedure, connect.NewUnaryHandler(rpcnames.RequestsSendProcedure,
 		func(ctx context.Context, r *connect.Request[nodes.SendFrame]) (*connect.Response[edriv1.RequestSent], error) {
 			request, err := n.request(ctx, r.Msg)
 			if err != nil {
@@ -34,7 +34,7 @@ func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOpti
 			}
 			return connect.NewResponse(&edriv1.RequestSent{Position: request.outcome.Position}), nil
 		}, options))
-	mux.Handle(edriv1connect.RequestsCallProcedure, connect.NewUnaryHandler(edriv1connect.RequestsCallProcedure,
+	mux.Handle(rpcnames.RequestsCallProcedure, connect.NewUnaryHandler(rpcnames.RequestsCallProcedure,
 		func(ctx context.Context, r *connect.Request[nodes.SendFrame]) (*connect.Response[nodes.OutcomeFrame], error) {
 			request, err := n.request(ctx, r.Msg)
 			if err != nil {
@@ -42,7 +42,7 @@ func (n *fakeNode) requestRoutes(mux *http.ServeMux, options connect.HandlerOpti
 			}
 			return n.cluster.await(ctx, request, true)
 		}, options))
-	mux.Handle(edriv1connect.RequestsAttachProcedure, connect.NewUnaryHandler(edriv1connect.RequestsAttachProcedure,
+	mux.Handle(rpcnames.RequestsAttachProcedure, connect.NewUnaryHandler(rpcnames.RequestsAttachProcedure,
 		func(ctx context.Context, r *connect.Request[edriv1.AttachRequest]) (*connect.Response[nodes.OutcomeFrame], error) {
 			n.cluster.mu.Lock()
 			var request *fakeRequest
@@ -178,30 +178,30 @@ func change[Q, A any](n *fakeNode, procedure string, options connect.HandlerOpti
 }
 
 func (n *fakeNode) subscriptionRoutes(mux *http.ServeMux, options connect.HandlerOption) {
-	mux.Handle(change(n, edriv1connect.SubscriptionsCreateProcedure, options, (*fakeRouter).create))
-	mux.Handle(change(n, edriv1connect.SubscriptionsUpdateProcedure, options, func(r *fakeRouter, m *edriv1.UpdateSubscription) (*edriv1.Subscription, error) {
+	mux.Handle(change(n, rpcnames.SubscriptionsCreateProcedure, options, (*fakeRouter).create))
+	mux.Handle(change(n, rpcnames.SubscriptionsUpdateProcedure, options, func(r *fakeRouter, m *edriv1.UpdateSubscription) (*edriv1.Subscription, error) {
 		return r.with(m.Name, func(s *edriv1.Subscription) { s.Config = m.Config })
 	}))
-	mux.Handle(change(n, edriv1connect.SubscriptionsPauseProcedure, options, func(r *fakeRouter, m *edriv1.PauseSubscription) (*edriv1.Subscription, error) {
+	mux.Handle(change(n, rpcnames.SubscriptionsPauseProcedure, options, func(r *fakeRouter, m *edriv1.PauseSubscription) (*edriv1.Subscription, error) {
 		return r.with(m.Name, func(s *edriv1.Subscription) { s.Paused, s.Note = m.Paused, m.Note })
 	}))
-	mux.Handle(change(n, edriv1connect.SubscriptionsSeekProcedure, options, func(r *fakeRouter, m *edriv1.SeekSubscription) (*edriv1.Subscription, error) {
+	mux.Handle(change(n, rpcnames.SubscriptionsSeekProcedure, options, func(r *fakeRouter, m *edriv1.SeekSubscription) (*edriv1.Subscription, error) {
 		r.seeks = append(r.seeks, m)
 		return r.with(m.Name, func(s *edriv1.Subscription) { s.Generation++ })
 	}))
-	mux.Handle(change(n, edriv1connect.SubscriptionsGetProcedure, options, func(r *fakeRouter, m *edriv1.GetSubscriptionRequest) (*edriv1.Subscription, error) {
+	mux.Handle(change(n, rpcnames.SubscriptionsGetProcedure, options, func(r *fakeRouter, m *edriv1.GetSubscriptionRequest) (*edriv1.Subscription, error) {
 		return r.with(m.Name, func(*edriv1.Subscription) {})
 	}))
-	mux.Handle(change(n, edriv1connect.SubscriptionsDeleteProcedure, options, func(r *fakeRouter, m *edriv1.DeleteSubscription) (*edriv1.DeleteSubscriptionResponse, error) {
+	mux.Handle(change(n, rpcnames.SubscriptionsDeleteProcedure, options, func(r *fakeRouter, m *edriv1.DeleteSubscription) (*edriv1.DeleteSubscriptionResponse, error) {
 		if r.subscriptions[m.Name] == nil {
 			return nil, fakeError(event.CodeNotFound)
 		}
 		delete(r.subscriptions, m.Name)
 		return &edriv1.DeleteSubscriptionResponse{}, nil
 	}))
-	mux.Handle(change(n, edriv1connect.SubscriptionsListProcedure, options, (*fakeRouter).list))
-	mux.Handle(change(n, edriv1connect.SubscriptionsListDeadProcedure, options, (*fakeRouter).listDead))
-	mux.Handle(change(n, edriv1connect.SubscriptionsRedriveProcedure, options, func(r *fakeRouter, m *edriv1.Redrive) (*edriv1.Redriven, error) {
+	mux.Handle(change(n, rpcnames.SubscriptionsListProcedure, options, (*fakeRouter).list))
+	mux.Handle(change(n, rpcnames.SubscriptionsListDeadProcedure, options, (*fakeRouter).listDead))
+	mux.Handle(change(n, rpcnames.SubscriptionsRedriveProcedure, options, func(r *fakeRouter, m *edriv1.Redrive) (*edriv1.Redriven, error) {
 		r.redrives++
 		return &edriv1.Redriven{Count: uint32(max(len(m.Positions), 1))}, nil
 	}))

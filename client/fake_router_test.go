@@ -15,10 +15,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // fakeSubscription hands events out as the router does: one lease each, a settlement
@@ -73,8 +73,8 @@ type fakeRouter struct {
 }
 
 func (n *fakeNode) routes(mux *http.ServeMux, options connect.HandlerOption) {
-	mux.Handle(edriv1connect.SubscriptionsDeliverProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.SubscriptionsDeliverProcedure, n.deliver, options))
+	mux.Handle(rpcnames.SubscriptionsDeliverProcedure,
+		connect.NewBidiStreamHandler(rpcnames.SubscriptionsDeliverProcedure, n.deliver, options))
 	n.requestRoutes(mux, options)
 	n.subscriptionRoutes(mux, options)
 }

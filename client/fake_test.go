@@ -20,9 +20,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // verdict is a fake node's treatment of one commit.
@@ -149,22 +149,22 @@ func (n *fakeNode) start(address string) {
 	}
 	options := connect.WithCodec(wire.Binary{})
 	mux := http.NewServeMux()
-	mux.Handle(edriv1connect.EventsCommitProcedure,
-		connect.NewUnaryHandler(edriv1connect.EventsCommitProcedure, n.commit, options))
-	mux.Handle(edriv1connect.EventsCommitStreamProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.EventsCommitStreamProcedure, n.commitStream, options))
-	mux.Handle(edriv1connect.EventsReadProcedure,
-		connect.NewServerStreamHandler(edriv1connect.EventsReadProcedure, n.read, options))
-	mux.Handle(edriv1connect.EventsTailProcedure,
-		connect.NewServerStreamHandler(edriv1connect.EventsTailProcedure, n.tail, options))
-	mux.Handle(edriv1connect.KeysGetStreamProcedure,
-		connect.NewBidiStreamHandler(edriv1connect.KeysGetStreamProcedure, n.getStream, options))
-	mux.Handle(edriv1connect.KeysListProcedure,
-		connect.NewUnaryHandler(edriv1connect.KeysListProcedure, n.listKeys, options))
-	mux.Handle(edriv1connect.ClusterStatusProcedure,
-		connect.NewUnaryHandler(edriv1connect.ClusterStatusProcedure, n.status, options))
-	mux.Handle(edriv1connect.FailoverAwaitLossProcedure,
-		connect.NewUnaryHandler(edriv1connect.FailoverAwaitLossProcedure, n.awaitLoss, options))
+	mux.Handle(rpcnames.EventsCommitProcedure,
+		connect.NewUnaryHandler(rpcnames.EventsCommitProcedure, n.commit, options))
+	mux.Handle(rpcnames.EventsCommitStreamProcedure,
+		connect.NewBidiStreamHandler(rpcnames.EventsCommitStreamProcedure, n.commitStream, options))
+	mux.Handle(rpcnames.EventsReadProcedure,
+		connect.NewServerStreamHandler(rpcnames.EventsReadProcedure, n.read, options))
+	mux.Handle(rpcnames.EventsTailProcedure,
+		connect.NewServerStreamHandler(rpcnames.EventsTailProcedure, n.tail, options))
+	mux.Handle(rpcnames.KeysGetStreamProcedure,
+		connect.NewBidiStreamHandler(rpcnames.KeysGetStreamProcedure, n.getStream, options))
+	mux.Handle(rpcnames.KeysListProcedure,
+		connect.NewUnaryHandler(rpcnames.KeysListProcedure, n.listKeys, options))
+	mux.Handle(rpcnames.ClusterStatusProcedure,
+		connect.NewUnaryHandler(rpcnames.ClusterStatusProcedure, n.status, options))
+	mux.Handle(rpcnames.FailoverAwaitLossProcedure,
+		connect.NewUnaryHandler(rpcnames.FailoverAwaitLossProcedure, n.awaitLoss, options))
 	n.routes(mux, options)
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)

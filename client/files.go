@@ -9,19 +9,19 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // Messages with file data are passed as raw bytes (anyFrame), which saves a copy and an allocation.
 const (
-	filesOffer nodes.Unary[nodes.AnyFrame, edriv1.OfferFilesResponse] = edriv1connect.FilesOfferProcedure
-	filesRead  nodes.Unary[edriv1.ReadFileRequest, nodes.AnyFrame]    = edriv1connect.FilesReadProcedure
+	filesOffer nodes.Unary[nodes.AnyFrame, edriv1.OfferFilesResponse] = rpcnames.FilesOfferProcedure
+	filesRead  nodes.Unary[edriv1.ReadFileRequest, nodes.AnyFrame]    = rpcnames.FilesReadProcedure
 )
 
 const (

@@ -5,19 +5,19 @@ import (
 	"iter"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 type recordedFrame = wire.Frame[edriv1.RecordedEvent]
 
 const (
-	eventsGet         nodes.Unary[edriv1.GetRequest, recordedFrame]                      = edriv1connect.EventsGetProcedure
-	eventsListStreams nodes.Unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = edriv1connect.EventsListStreamsProcedure
+	eventsGet         nodes.Unary[edriv1.GetRequest, recordedFrame]                      = rpcnames.EventsGetProcedure
+	eventsListStreams nodes.Unary[edriv1.ListStreamsRequest, edriv1.ListStreamsResponse] = rpcnames.EventsListStreamsProcedure
 )
 
 // ReadOptions say how fresh an answer must be.

@@ -14,9 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // holdingNode holds each call for a minute and then loses its connection, four times in all.
@@ -28,7 +28,7 @@ type holdingNode struct {
 func (n *holdingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	switch {
-	case r.URL.Path == edriv1connect.ClusterStatusProcedure:
+	case r.URL.Path == rpcnames.ClusterStatusProcedure:
 		body, _ = proto.Marshal(&edriv1.StatusResponse{LeaderId: n.leader, Epoch: make([]byte, 16)})
 	case n.held.Add(1) <= 4:
 		time.Sleep(time.Minute)
@@ -85,7 +85,7 @@ func TestAnIdleClientForgetsItsLastBrokenConnection(t *testing.T) {
 	var conn atomic.Pointer[context.Context]
 	cluster.nodes[0].stop()
 	cluster.nodes[0].heard = func(r *http.Request) {
-		if r.URL.Path == edriv1connect.EventsCommitStreamProcedure {
+		if r.URL.Path == rpcnames.EventsCommitStreamProcedure {
 			conn.Store(new(r.Context()))
 		}
 	}

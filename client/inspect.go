@@ -5,16 +5,16 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	inspectWhoAmI    nodes.Unary[edriv1.WhoAmIRequest, edriv1.Identity]             = edriv1connect.InspectWhoAmIProcedure
-	inspectRates     nodes.Unary[edriv1.RatesRequest, edriv1.RatesResponse]         = edriv1connect.InspectRatesProcedure
-	inspectCountRuns nodes.Unary[edriv1.CountRunsRequest, edriv1.CountRunsResponse] = edriv1connect.InspectCountRunsProcedure
+	inspectWhoAmI    nodes.Unary[edriv1.WhoAmIRequest, edriv1.Identity]             = rpcnames.InspectWhoAmIProcedure
+	inspectRates     nodes.Unary[edriv1.RatesRequest, edriv1.RatesResponse]         = rpcnames.InspectRatesProcedure
+	inspectCountRuns nodes.Unary[edriv1.CountRunsRequest, edriv1.CountRunsResponse] = rpcnames.InspectCountRunsProcedure
 )
 
 // Identity describes the principal as which the client is authenticated, and its permissions.

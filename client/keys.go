@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	keysGet       nodes.Unary[edriv1.GetKeyRequest, edriv1.KeyEntry]               = edriv1connect.KeysGetProcedure
-	keysGetStream nodes.TwoWay[getManyFrame, foundFrame]                           = edriv1connect.KeysGetStreamProcedure
-	keysList      nodes.Unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]     = edriv1connect.KeysListProcedure
-	keysHistory   nodes.Unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse] = edriv1connect.KeysHistoryProcedure
+	keysGet       nodes.Unary[edriv1.GetKeyRequest, edriv1.KeyEntry]               = rpcnames.KeysGetProcedure
+	keysGetStream nodes.TwoWay[getManyFrame, foundFrame]                           = rpcnames.KeysGetStreamProcedure
+	keysList      nodes.Unary[edriv1.ListKeysRequest, edriv1.ListKeysResponse]     = rpcnames.KeysListProcedure
+	keysHistory   nodes.Unary[edriv1.KeyHistoryRequest, edriv1.KeyHistoryResponse] = rpcnames.KeysHistoryProcedure
 )
 
 // KeyEntry is a key at one of its revisions.

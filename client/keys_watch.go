@@ -7,17 +7,17 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
-const keysWatch nodes.Download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = edriv1connect.KeysWatchProcedure
+const keysWatch nodes.Download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = rpcnames.KeysWatchProcedure
 
 // maxWatchStartWait is how long Bucket.Watch waits for the cluster. With the defaults of 0.7, it limits only the
 // check that the bucket exists.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/revisions"
@@ -15,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Each of these types holds an RPC message in its encoded form.
@@ -26,8 +26,8 @@ type (
 )
 
 const (
-	eventsCommit       nodes.Unary[commitFrame, commitResultFrame] = edriv1connect.EventsCommitProcedure
-	eventsCommitStream nodes.TwoWay[commitsFrame, resultsFrame]    = edriv1connect.EventsCommitStreamProcedure
+	eventsCommit       nodes.Unary[commitFrame, commitResultFrame] = rpcnames.EventsCommitProcedure
+	eventsCommitStream nodes.TwoWay[commitsFrame, resultsFrame]    = rpcnames.EventsCommitStreamProcedure
 )
 
 // leaveTimeout bounds the closing of a session when the client is closed.

@@ -8,19 +8,19 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	schedulesAppendLater nodes.Unary[edriv1.AppendLater, edriv1.AppendsLater]        = edriv1connect.SchedulesAppendLaterProcedure
-	schedulesCancelLater nodes.Unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = edriv1connect.SchedulesCancelLaterProcedure
+	schedulesAppendLater nodes.Unary[edriv1.AppendLater, edriv1.AppendsLater]        = rpcnames.SchedulesAppendLaterProcedure
+	schedulesCancelLater nodes.Unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = rpcnames.SchedulesCancelLaterProcedure
 )
 
 // AppendLater makes the cluster append an event to a stream at the given time, or at once if that time has passed. The
@@ -86,7 +86,7 @@ func (c *Client) CancelLater(ctx context.Context, source, id string) error {
 	return err
 }
 
-const delayedList nodes.Unary[edriv1.ListLaterRequest, edriv1.ListLaterResponse] = edriv1connect.DelayedListProcedure
+const delayedList nodes.Unary[edriv1.ListLaterRequest, edriv1.ListLaterResponse] = rpcnames.DelayedListProcedure
 
 // DelayedEvent is an event that waits to be appended to Stream at the time At.
 type DelayedEvent struct {

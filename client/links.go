@@ -5,21 +5,21 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	linksCreate nodes.Unary[edriv1.CreateLinkRequest, edriv1.Link]             = edriv1connect.LinksCreateProcedure
-	linksUpdate nodes.Unary[edriv1.UpdateLinkRequest, edriv1.Link]             = edriv1connect.LinksUpdateProcedure
-	linksGet    nodes.Unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksGetProcedure
-	linksList   nodes.Unary[edriv1.ListLinksRequest, edriv1.ListLinksResponse] = edriv1connect.LinksListProcedure
-	linksPause  nodes.Unary[edriv1.PauseLinkRequest, edriv1.Link]              = edriv1connect.LinksPauseProcedure
-	linksResume nodes.Unary[edriv1.LinkRequest, edriv1.Link]                   = edriv1connect.LinksResumeProcedure
-	linksSkip   nodes.Unary[edriv1.SkipLinkEventRequest, edriv1.Link]          = edriv1connect.LinksSkipProcedure
-	linksDelete nodes.Unary[edriv1.LinkRequest, edriv1.DeleteLinkResponse]     = edriv1connect.LinksDeleteProcedure
+	linksCreate nodes.Unary[edriv1.CreateLinkRequest, edriv1.Link]             = rpcnames.LinksCreateProcedure
+	linksUpdate nodes.Unary[edriv1.UpdateLinkRequest, edriv1.Link]             = rpcnames.LinksUpdateProcedure
+	linksGet    nodes.Unary[edriv1.LinkRequest, edriv1.Link]                   = rpcnames.LinksGetProcedure
+	linksList   nodes.Unary[edriv1.ListLinksRequest, edriv1.ListLinksResponse] = rpcnames.LinksListProcedure
+	linksPause  nodes.Unary[edriv1.PauseLinkRequest, edriv1.Link]              = rpcnames.LinksPauseProcedure
+	linksResume nodes.Unary[edriv1.LinkRequest, edriv1.Link]                   = rpcnames.LinksResumeProcedure
+	linksSkip   nodes.Unary[edriv1.SkipLinkEventRequest, edriv1.Link]          = rpcnames.LinksSkipProcedure
+	linksDelete nodes.Unary[edriv1.LinkRequest, edriv1.DeleteLinkResponse]     = rpcnames.LinksDeleteProcedure
 )
 
 // LinkConfig has the settings of a link to another cluster. A pattern is an exact event type, or a prefix followed by

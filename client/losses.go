@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	lossesList                  nodes.Unary[edriv1.ListLossesRequest, edriv1.ListLossesResponse] = edriv1connect.LossesListProcedure
-	lossesDismissOfSubscription nodes.Unary[edriv1.DismissLosses, edriv1.Dismissed]              = edriv1connect.LossesDismissOfSubscriptionProcedure
-	lossesDismissOfLink         nodes.Unary[edriv1.DismissLosses, edriv1.Dismissed]              = edriv1connect.LossesDismissOfLinkProcedure
+	lossesList                  nodes.Unary[edriv1.ListLossesRequest, edriv1.ListLossesResponse] = rpcnames.LossesListProcedure
+	lossesDismissOfSubscription nodes.Unary[edriv1.DismissLosses, edriv1.Dismissed]              = rpcnames.LossesDismissOfSubscriptionProcedure
+	lossesDismissOfLink         nodes.Unary[edriv1.DismissLosses, edriv1.Dismissed]              = rpcnames.LossesDismissOfLinkProcedure
 )
 
 // RecordedLoss says that a subscription or link will never get some events. The cluster keeps it until somebody

@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	clusterRemoveMember  nodes.Unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]  = edriv1connect.ClusterRemoveMemberProcedure
-	clusterReplaceMember nodes.Unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse] = edriv1connect.ClusterReplaceMemberProcedure
-	clusterResume        nodes.Unary[edriv1.ResumeRequest, edriv1.ResumeResponse]        = edriv1connect.ClusterResumeProcedure
+	clusterRemoveMember  nodes.Unary[edriv1.RemoveMemberRequest, edriv1.MemberResponse]  = rpcnames.ClusterRemoveMemberProcedure
+	clusterReplaceMember nodes.Unary[edriv1.ReplaceMemberRequest, edriv1.MemberResponse] = rpcnames.ClusterReplaceMemberProcedure
+	clusterResume        nodes.Unary[edriv1.ResumeRequest, edriv1.ResumeResponse]        = rpcnames.ClusterResumeProcedure
 )
 
 // MemberChange describes the addition, removal or replacement of a node while it is in progress.

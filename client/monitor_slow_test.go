@@ -12,10 +12,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // distantFirst is a network without sockets. The first node answers after a delay, the others at once.
@@ -46,7 +46,7 @@ func distantCluster(t *testing.T, lost string, aliased bool) (c *Client, network
 		n := &fakeNode{cluster: cluster, index: i, url: "http://" + host}
 		cluster.nodes = append(cluster.nodes, n)
 		network.nodes.Handle(host+string(nodes.ClusterStatus), connect.NewUnaryHandler(string(nodes.ClusterStatus), n.status))
-		network.nodes.Handle(host+edriv1connect.FailoverAwaitLossProcedure, connect.NewUnaryHandler(edriv1connect.FailoverAwaitLossProcedure, n.awaitLoss))
+		network.nodes.Handle(host+rpcnames.FailoverAwaitLossProcedure, connect.NewUnaryHandler(rpcnames.FailoverAwaitLossProcedure, n.awaitLoss))
 	}
 	network.nodes.Handle(string(linksSkip), connect.NewUnaryHandlerSimple(string(linksSkip),
 		func(ctx context.Context, _ *edriv1.SkipLinkEventRequest) (*edriv1.Link, error) {

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -171,8 +171,8 @@ func (p *Pending) Wait(ctx context.Context) (Result, error) {
 }
 
 const (
-	eventsListProducers  nodes.Unary[edriv1.ListProducersRequest, edriv1.ListProducersResponse] = edriv1connect.EventsListProducersProcedure
-	eventsDeleteProducer nodes.Unary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]      = edriv1connect.EventsDeleteProducerProcedure
+	eventsListProducers  nodes.Unary[edriv1.ListProducersRequest, edriv1.ListProducersResponse] = rpcnames.EventsListProducersProcedure
+	eventsDeleteProducer nodes.Unary[edriv1.DeleteProducer, edriv1.DeleteProducerResponse]      = rpcnames.EventsDeleteProducerProcedure
 )
 
 // ProducerInfo describes a named producer.

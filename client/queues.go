@@ -4,16 +4,16 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	queuesGet  nodes.Unary[edriv1.GetQueueRequest, edriv1.Queue]                = edriv1connect.QueuesGetProcedure
-	queuesList nodes.Unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = edriv1connect.QueuesListProcedure
+	queuesGet  nodes.Unary[edriv1.GetQueueRequest, edriv1.Queue]                = rpcnames.QueuesGetProcedure
+	queuesList nodes.Unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = rpcnames.QueuesListProcedure
 )
 
 // SetQueue creates a queue, or changes its limits. A value of 0 leaves a limit unchanged, and workflows.NoLimit

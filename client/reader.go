@@ -12,7 +12,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/revisions"
@@ -21,14 +20,15 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/readrights"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 type responseFrame = wire.Frame[edriv1.ReadResponse]
 
 const (
-	eventsRead nodes.Download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsReadProcedure
-	eventsTail nodes.Download[edriv1.ReadRequest, responseFrame] = edriv1connect.EventsTailProcedure
+	eventsRead nodes.Download[edriv1.ReadRequest, responseFrame] = rpcnames.EventsReadProcedure
+	eventsTail nodes.Download[edriv1.ReadRequest, responseFrame] = rpcnames.EventsTailProcedure
 )
 
 // Read returns the events that match and that were there when the read began.

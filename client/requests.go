@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/encode"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	requestsSend   nodes.Unary[nodes.SendFrame, edriv1.RequestSent]      = edriv1connect.RequestsSendProcedure
-	requestsAttach nodes.Unary[edriv1.AttachRequest, nodes.OutcomeFrame] = edriv1connect.RequestsAttachProcedure
+	requestsSend   nodes.Unary[nodes.SendFrame, edriv1.RequestSent]      = rpcnames.RequestsSendProcedure
+	requestsAttach nodes.Unary[edriv1.AttachRequest, nodes.OutcomeFrame] = rpcnames.RequestsAttachProcedure
 )
 
 // DefaultRequestTimeout is how long responses to a request are accepted by default.

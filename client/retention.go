@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	clusterGetRetention nodes.Unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterGetRetentionProcedure
-	clusterSetRetention nodes.Unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]  = edriv1connect.ClusterSetRetentionProcedure
-	clusterPurgeStream  nodes.Unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse] = edriv1connect.ClusterPurgeStreamProcedure
+	clusterGetRetention nodes.Unary[edriv1.GetRetentionRequest, edriv1.RetentionResponse]  = rpcnames.ClusterGetRetentionProcedure
+	clusterSetRetention nodes.Unary[edriv1.SetRetentionRequest, edriv1.RetentionResponse]  = rpcnames.ClusterSetRetentionProcedure
+	clusterPurgeStream  nodes.Unary[edriv1.PurgeStreamRequest, edriv1.PurgeStreamResponse] = rpcnames.ClusterPurgeStreamProcedure
 )
 
 // Retention has the limits on the history, and the range of positions that is still kept. A limit
@@ -165,7 +165,7 @@ func newRetention(m *edriv1.RetentionResponse) Retention {
 	}
 }
 
-const clusterSetRetentionRule nodes.Unary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse] = edriv1connect.ClusterSetRetentionRuleProcedure
+const clusterSetRetentionRule nodes.Unary[edriv1.SetRetentionRuleRequest, edriv1.RetentionResponse] = rpcnames.ClusterSetRetentionRuleProcedure
 
 // RetentionRule removes the events of some streams or types at a given age. Other events stay.
 type RetentionRule struct {

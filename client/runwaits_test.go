@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func TestClosingARunWaiterEndsItsWaits(t *testing.T) {
@@ -15,7 +15,7 @@ func TestClosingARunWaiterEndsItsWaits(t *testing.T) {
 	node, waiters := cluster.nodes[0], make(chan *RunWaiter, 1)
 	node.stop()
 	node.heard = func(r *http.Request) {
-		if r.URL.Path == edriv1connect.WorkflowsWaitManyProcedure {
+		if r.URL.Path == rpcnames.WorkflowsWaitManyProcedure {
 			(<-waiters).Close()
 			<-r.Context().Done()
 		}

@@ -9,23 +9,23 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	schedulesCreate       nodes.Unary[edriv1.CreateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesCreateProcedure
-	schedulesUpdate       nodes.Unary[edriv1.UpdateSchedule, edriv1.Schedule]                        = edriv1connect.SchedulesUpdateProcedure
-	schedulesDelete       nodes.Unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]          = edriv1connect.SchedulesDeleteProcedure
-	schedulesPause        nodes.Unary[edriv1.PauseSchedule, edriv1.Schedule]                         = edriv1connect.SchedulesPauseProcedure
-	schedulesTrigger      nodes.Unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]                  = edriv1connect.SchedulesTriggerProcedure
-	schedulesBackfill     nodes.Unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]                 = edriv1connect.SchedulesBackfillProcedure
-	schedulesStopBackfill nodes.Unary[edriv1.StopBackfill, edriv1.Schedule]                          = edriv1connect.SchedulesStopBackfillProcedure
-	schedulesGet          nodes.Unary[edriv1.GetScheduleRequest, edriv1.Schedule]                    = edriv1connect.SchedulesGetProcedure
-	schedulesList         nodes.Unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]     = edriv1connect.SchedulesListProcedure
-	schedulesPreview      nodes.Unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse] = edriv1connect.SchedulesPreviewProcedure
+	schedulesCreate       nodes.Unary[edriv1.CreateSchedule, edriv1.Schedule]                        = rpcnames.SchedulesCreateProcedure
+	schedulesUpdate       nodes.Unary[edriv1.UpdateSchedule, edriv1.Schedule]                        = rpcnames.SchedulesUpdateProcedure
+	schedulesDelete       nodes.Unary[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse]          = rpcnames.SchedulesDeleteProcedure
+	schedulesPause        nodes.Unary[edriv1.PauseSchedule, edriv1.Schedule]                         = rpcnames.SchedulesPauseProcedure
+	schedulesTrigger      nodes.Unary[edriv1.TriggerSchedule, edriv1.ScheduleFired]                  = rpcnames.SchedulesTriggerProcedure
+	schedulesBackfill     nodes.Unary[edriv1.BackfillSchedule, edriv1.BackfillBegun]                 = rpcnames.SchedulesBackfillProcedure
+	schedulesStopBackfill nodes.Unary[edriv1.StopBackfill, edriv1.Schedule]                          = rpcnames.SchedulesStopBackfillProcedure
+	schedulesGet          nodes.Unary[edriv1.GetScheduleRequest, edriv1.Schedule]                    = rpcnames.SchedulesGetProcedure
+	schedulesList         nodes.Unary[edriv1.ListSchedulesRequest, edriv1.ListSchedulesResponse]     = rpcnames.SchedulesListProcedure
+	schedulesPreview      nodes.Unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse] = rpcnames.SchedulesPreviewProcedure
 )
 
 // CreateSchedule makes a schedule, or fails with the error code exists. If the client had to retry after a lost

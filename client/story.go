@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-const inspectStory nodes.Unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1connect.InspectStoryProcedure
+const inspectStory nodes.Unary[edriv1.StoryRequest, edriv1.StoryResponse] = rpcnames.InspectStoryProcedure
 
 // Story is the causal history of an event: the events that caused it, the event itself, and the events that it
 // caused.

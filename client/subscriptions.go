@@ -9,22 +9,22 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
-	subscriptionsCreate nodes.Unary[edriv1.CreateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsCreateProcedure
-	subscriptionsUpdate nodes.Unary[edriv1.UpdateSubscription, edriv1.Subscription]                    = edriv1connect.SubscriptionsUpdateProcedure
-	subscriptionsDelete nodes.Unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]      = edriv1connect.SubscriptionsDeleteProcedure
-	subscriptionsPause  nodes.Unary[edriv1.PauseSubscription, edriv1.Subscription]                     = edriv1connect.SubscriptionsPauseProcedure
-	subscriptionsSeek   nodes.Unary[edriv1.SeekSubscription, edriv1.Subscription]                      = edriv1connect.SubscriptionsSeekProcedure
-	subscriptionsGet    nodes.Unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]                = edriv1connect.SubscriptionsGetProcedure
-	subscriptionsList   nodes.Unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse] = edriv1connect.SubscriptionsListProcedure
+	subscriptionsCreate nodes.Unary[edriv1.CreateSubscription, edriv1.Subscription]                    = rpcnames.SubscriptionsCreateProcedure
+	subscriptionsUpdate nodes.Unary[edriv1.UpdateSubscription, edriv1.Subscription]                    = rpcnames.SubscriptionsUpdateProcedure
+	subscriptionsDelete nodes.Unary[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse]      = rpcnames.SubscriptionsDeleteProcedure
+	subscriptionsPause  nodes.Unary[edriv1.PauseSubscription, edriv1.Subscription]                     = rpcnames.SubscriptionsPauseProcedure
+	subscriptionsSeek   nodes.Unary[edriv1.SeekSubscription, edriv1.Subscription]                      = rpcnames.SubscriptionsSeekProcedure
+	subscriptionsGet    nodes.Unary[edriv1.GetSubscriptionRequest, edriv1.Subscription]                = rpcnames.SubscriptionsGetProcedure
+	subscriptionsList   nodes.Unary[edriv1.ListSubscriptionsRequest, edriv1.ListSubscriptionsResponse] = rpcnames.SubscriptionsListProcedure
 )
 
 // SubscriptionInfo is a subscription and its progress.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -186,7 +186,7 @@ func TestListsGoOverPages(t *testing.T) {
 	cluster.with(func() {
 		cluster.router.subscriptions["b"].config.Config = &edriv1.SubscriptionConfig{Filter: `{"regex":{}}`}
 		cluster.router.judgeChange = func(procedure string) verdict {
-			if procedure == edriv1connect.SubscriptionsListProcedure {
+			if procedure == rpcnames.SubscriptionsListProcedure {
 				return execute
 			}
 			return sayUnavailable

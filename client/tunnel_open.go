@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/encode"
 	"github.com/edri-io/edri/client/internal/nodes"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	tunnelsOpen  nodes.Unary[edriv1.OpenTunnelRequest, edriv1.Tunnel]               = edriv1connect.TunnelsOpenProcedure
-	tunnelsWrite nodes.Unary[edriv1.WriteTunnelRequest, edriv1.WriteTunnelResponse] = edriv1connect.TunnelsWriteProcedure
+	tunnelsOpen  nodes.Unary[edriv1.OpenTunnelRequest, edriv1.Tunnel]               = rpcnames.TunnelsOpenProcedure
+	tunnelsWrite nodes.Unary[edriv1.WriteTunnelRequest, edriv1.WriteTunnelResponse] = rpcnames.TunnelsWriteProcedure
 )
 
 // TunnelOptions say how a caller opens a tunnel, or attaches to it. The zero TunnelOptions has all

@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	tunnelsGet   nodes.Unary[edriv1.GetTunnelRequest, edriv1.Tunnel]                = edriv1connect.TunnelsGetProcedure
-	tunnelsList  nodes.Unary[edriv1.ListTunnelsRequest, edriv1.ListTunnelsResponse] = edriv1connect.TunnelsListProcedure
-	tunnelsClose nodes.Unary[edriv1.CloseTunnel, edriv1.CloseTunnelResponse]        = edriv1connect.TunnelsCloseProcedure
+	tunnelsGet   nodes.Unary[edriv1.GetTunnelRequest, edriv1.Tunnel]                = rpcnames.TunnelsGetProcedure
+	tunnelsList  nodes.Unary[edriv1.ListTunnelsRequest, edriv1.ListTunnelsResponse] = rpcnames.TunnelsListProcedure
+	tunnelsClose nodes.Unary[edriv1.CloseTunnel, edriv1.CloseTunnelResponse]        = rpcnames.TunnelsCloseProcedure
 )
 
 // TunnelInfo describes a tunnel for operators.

@@ -10,23 +10,23 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	workflowsDefine          nodes.Unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]             = edriv1connect.WorkflowsDefineProcedure
-	workflowsListDefinitions nodes.Unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse] = edriv1connect.WorkflowsListDefinitionsProcedure
-	workflowsUpdate          nodes.Unary[edriv1.UpdateRun, edriv1.UpdateOutcome]                    = edriv1connect.WorkflowsUpdateProcedure
-	workflowsQuery           nodes.Unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]           = edriv1connect.WorkflowsQueryProcedure
-	workflowsWait            nodes.Unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = edriv1connect.WorkflowsWaitProcedure
+	workflowsDefine          nodes.Unary[edriv1.DefineWorkflow, edriv1.WorkflowDefined]             = rpcnames.WorkflowsDefineProcedure
+	workflowsListDefinitions nodes.Unary[edriv1.ListWorkflowsRequest, edriv1.ListWorkflowsResponse] = rpcnames.WorkflowsListDefinitionsProcedure
+	workflowsUpdate          nodes.Unary[edriv1.UpdateRun, edriv1.UpdateOutcome]                    = rpcnames.WorkflowsUpdateProcedure
+	workflowsQuery           nodes.Unary[edriv1.QueryRunRequest, edriv1.QueryRunResponse]           = rpcnames.WorkflowsQueryProcedure
+	workflowsWait            nodes.Unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = rpcnames.WorkflowsWaitProcedure
 )
 
 var (
@@ -259,7 +259,7 @@ func (c *Client) History(ctx context.Context, run string, ranges []workflows.Ran
 	}
 }
 
-const workflowsComplete nodes.Unary[edriv1.CompleteStep, edriv1.StepCompleted] = edriv1connect.WorkflowsCompleteProcedure
+const workflowsComplete nodes.Unary[edriv1.CompleteStep, edriv1.StepCompleted] = rpcnames.WorkflowsCompleteProcedure
 
 // Completion is a result or an error that a person supplies for a step, instead of the step's
 // function.

@@ -10,15 +10,15 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
-const repairsListFailures nodes.Unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
+const repairsListFailures nodes.Unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = rpcnames.RepairsListFailuresProcedure
 
 // Failures summarizes the unresolved failures of runs. A retry, a reset or DismissRun resolves the failure of an ended
 // run.

@@ -8,17 +8,17 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
 const (
-	workflowsList  nodes.Unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse] = edriv1connect.WorkflowsListProcedure
-	workflowsReset nodes.Unary[edriv1.ResetRun, edriv1.RunStarted]              = edriv1connect.WorkflowsResetProcedure
-	workflowsRetry nodes.Unary[edriv1.RetryRun, edriv1.RunChanged]              = edriv1connect.WorkflowsRetryProcedure
+	workflowsList  nodes.Unary[edriv1.ListRunsRequest, edriv1.ListRunsResponse] = rpcnames.WorkflowsListProcedure
+	workflowsReset nodes.Unary[edriv1.ResetRun, edriv1.RunStarted]              = rpcnames.WorkflowsResetProcedure
+	workflowsRetry nodes.Unary[edriv1.RetryRun, edriv1.RunChanged]              = rpcnames.WorkflowsRetryProcedure
 )
 
 // ListOptions say how runs are listed.

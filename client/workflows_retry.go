@@ -10,14 +10,14 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
-const repairsPreview nodes.Unary[edriv1.PreviewRepairRequest, edriv1.RepairPreview] = edriv1connect.RepairsPreviewProcedure
+const repairsPreview nodes.Unary[edriv1.PreviewRepairRequest, edriv1.RepairPreview] = rpcnames.RepairsPreviewProcedure
 
 // RunRetry says how a failed run is retried.
 type RunRetry struct {

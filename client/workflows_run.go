@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-const workflowsGet nodes.Unary[edriv1.GetRunRequest, edriv1.WorkflowRun] = edriv1connect.WorkflowsGetProcedure
+const workflowsGet nodes.Unary[edriv1.GetRunRequest, edriv1.WorkflowRun] = rpcnames.WorkflowsGetProcedure
 
 // Run is the state of a run.
 type Run struct {

@@ -5,18 +5,18 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (
-	workflowsListVersions nodes.Unary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse] = edriv1connect.WorkflowsListVersionsProcedure
-	workflowsSetVersion   nodes.Unary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]       = edriv1connect.WorkflowsSetVersionProcedure
-	workflowsAnswer       nodes.Unary[edriv1.AnswerChanges, edriv1.WorkflowDefined]            = edriv1connect.WorkflowsAnswerProcedure
-	workflowsMoveRuns     nodes.Unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]         = edriv1connect.WorkflowsMoveRunsProcedure
+	workflowsListVersions nodes.Unary[edriv1.ListVersionsRequest, edriv1.ListVersionsResponse] = rpcnames.WorkflowsListVersionsProcedure
+	workflowsSetVersion   nodes.Unary[edriv1.SetWorkflowVersion, edriv1.WorkflowDefined]       = rpcnames.WorkflowsSetVersionProcedure
+	workflowsAnswer       nodes.Unary[edriv1.AnswerChanges, edriv1.WorkflowDefined]            = rpcnames.WorkflowsAnswerProcedure
+	workflowsMoveRuns     nodes.Unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]         = rpcnames.WorkflowsMoveRunsProcedure
 )
 
 // WorkflowVersions lists versions of a workflow: the versions that workers or runs use, the highest defined version,

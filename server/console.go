@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/access"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/ui/console"
 )
 
@@ -93,7 +93,7 @@ func (t *consoleTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // askedMember returns the member whose status a request asks for by its URL, and else this node.
 func (s *Server) askedMember(r *http.Request) string {
-	if place, asks := strings.CutSuffix(r.URL.Host+r.URL.Path, edriv1connect.ClusterStatusProcedure); asks && !strings.HasSuffix(place, memberHost) {
+	if place, asks := strings.CutSuffix(r.URL.Host+r.URL.Path, rpcnames.ClusterStatusProcedure); asks && !strings.HasSuffix(place, memberHost) {
 		for _, m := range s.otherMembers() {
 			if _, named, _ := strings.Cut(m.APIURL, "://"); strings.TrimRight(named, "/") == place {
 				return m.ServerID

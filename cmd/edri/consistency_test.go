@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func TestACommandAsksForEarlierWritesUnlessItMayBeStale(t *testing.T) {
@@ -24,7 +24,7 @@ func TestACommandAsksForEarlierWritesUnlessItMayBeStale(t *testing.T) {
 			cancel()
 			return nil
 		}
-		node := httptest.NewUnstartedServer(connect.NewServerStreamHandler(edriv1connect.EventsReadProcedure, read))
+		node := httptest.NewUnstartedServer(connect.NewServerStreamHandler(rpcnames.EventsReadProcedure, read))
 		node.Config.Protocols = new(http.Protocols)
 		node.Config.Protocols.SetUnencryptedHTTP2(true)
 		node.Start()

@@ -65,18 +65,27 @@ func TestGoModAllowsGoInstall(t *testing.T) {
 	}
 }
 
-// Go compiles generic methods again in each package that reaches their type: see client/internal/nodes/procedure.go.
+// Go compiles generic methods again in each package that reaches their type: see client/internal/nodes/procedure.go
+// and store/layer.go.
 func TestASmallProgramCompilesToASmallPackage(t *testing.T) {
 	t.Parallel()
-	archive, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", "./examples/invoices").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	info, err := os.Stat(strings.TrimSpace(string(archive)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if info.Size() > 4<<20 {
-		t.Errorf("a program of 40 lines compiles to %d bytes, want 4 MiB at most: does client.Client refer to more generic types?", info.Size())
+	for _, c := range []struct {
+		folder, reaches string
+		limit           int64
+	}{
+		{"./examples/invoices", "client.Client", 4 << 20},
+		{"./workflows/engine/internal/definitions", "core.Tx", 2 << 20},
+	} {
+		archive, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", c.folder).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		info, err := os.Stat(strings.TrimSpace(string(archive)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info.Size() > c.limit {
+			t.Errorf("%s compiles to %d bytes, want %d at most: does %s refer to more generic types?", c.folder, info.Size(), c.limit, c.reaches)
+		}
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/secrets"
 	"github.com/edri-io/edri/internal/base/silence"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -122,9 +122,9 @@ func (n *line) connectTLS(ctx context.Context, network, address string) (net.Con
 // transportOf returns the transport for a call.
 func (n *line) transportOf(r *http.Request) transport {
 	switch r.URL.Path {
-	case edriv1connect.LinksPullProcedure:
+	case rpcnames.LinksPullProcedure:
 		return n.pulls
-	case edriv1connect.LinksPushProcedure:
+	case rpcnames.LinksPushProcedure:
 		return n.pushes
 	}
 	return n.calls
@@ -178,7 +178,7 @@ func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {
 	procedure := r.URL.Path[max(strings.LastIndex(r.URL.Path, "/edri.v1."), 0):]
 	r = r.Clone(r.Context())
 	r.URL, r.Host = &url.URL{Scheme: base.Scheme, Host: base.Host, Path: base.Path + procedure, RawQuery: r.URL.RawQuery}, ""
-	if procedure != edriv1connect.LinksGreetProcedure {
+	if procedure != rpcnames.LinksGreetProcedure {
 		r.Header.Set(epochHeader, n.link.Peer.Current().String())
 	}
 	if n.copies {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/internal/base/encryption"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -22,7 +22,7 @@ func TestALinkNeverSendsAnEncryptionKeyAsItsToken(t *testing.T) {
 		link:  &links.Link{Config: links.Config{To: []string{"127.0.0.1"}, Token: "backup.key"}},
 		token: func() (string, error) { return key, nil },
 	}
-	_, err = n.prepare(httptest.NewRequest(http.MethodPost, edriv1connect.LinksGreetProcedure, nil), 0)
+	_, err = n.prepare(httptest.NewRequest(http.MethodPost, rpcnames.LinksGreetProcedure, nil), 0)
 	if err == nil || !strings.Contains(err.Error(), "is an encryption key") {
 		t.Errorf("got %v, want a refusal", err)
 	}

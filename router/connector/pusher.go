@@ -7,12 +7,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/internal/base/pace"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // pusher sends batches of events to the other cluster, and receives their results. It opens its HTTP stream for the
@@ -47,7 +47,7 @@ func (p *pusher) run() {
 		return
 	}
 	stream := connect.NewClient[wire.Frame[edriv1.LinkPush], wire.Frame[edriv1.LinkPushed]](
-		abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions).CallBidiStream(p.ctx)
+		abort.Client{Next: p.line.http}, anyServer+rpcnames.LinksPushProcedure, callOptions).CallBidiStream(p.ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
 	// Ignore the error here, because pusher.result reports it.
 	_ = duplex.Run(p.ctx, p.end, stream, duplex.User{Take: p.take, Wake: p.wake, Accept: p.accept})

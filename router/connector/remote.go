@@ -12,9 +12,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // callOptions disables gzip, because the events are already compressed.
@@ -22,7 +22,7 @@ var callOptions = connect.WithClientOptions(
 	connect.WithCodec(wire.Binary{}), connect.WithReadMaxBytes(2*maxBatchBytes), connect.WithAcceptCompression("gzip", nil, nil))
 
 func (n *line) greet(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error) {
-	call := connect.NewClient[edriv1.LinkGreeting, edriv1.LinkWelcome](n.http, anyServer+edriv1connect.LinksGreetProcedure, callOptions)
+	call := connect.NewClient[edriv1.LinkGreeting, edriv1.LinkWelcome](n.http, anyServer+rpcnames.LinksGreetProcedure, callOptions)
 	response, err := call.CallUnary(ctx, connect.NewRequest(g))
 	if err != nil {
 		return nil, fromCall(err)
@@ -47,7 +47,7 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s, anyServer+edriv1connect.LinksPullProcedure, callOptions)
+	call := connect.NewClient[edriv1.LinkPull, edriv1.LinkBatch](s, anyServer+rpcnames.LinksPullProcedure, callOptions)
 	stream, err := call.CallServerStream(ctx, connect.NewRequest(request))
 	if err != nil {
 		return fromCall(err)

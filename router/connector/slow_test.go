@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
@@ -74,7 +74,7 @@ func (l *slowLine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		l.t.Errorf("%s does not ask for the patience of a link", r.URL.Path)
 	}
 	switch {
-	case r.URL.Path != edriv1connect.LinksPullProcedure:
+	case r.URL.Path != rpcnames.LinksPullProcedure:
 	case l.pullsHang:
 		<-r.Context().Done()
 	case l.pullsLast > 0:

@@ -15,9 +15,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // world has clusters, and is the transport between them.
@@ -132,12 +132,12 @@ func (a *answer) Write(b []byte) (int, error) {
 func handlerOf(c *Connector, procedure string) http.Handler {
 	var anyone consensus.Caller
 	switch procedure {
-	case edriv1connect.LinksGreetProcedure:
+	case rpcnames.LinksGreetProcedure:
 		return connect.NewUnaryHandlerSimple(procedure, func(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error) {
 			welcome, err := c.Greet(ctx, anyone, g)
 			return welcome, callError(err)
 		})
-	case edriv1connect.LinksPullProcedure:
+	case rpcnames.LinksPullProcedure:
 		return connect.NewServerStreamHandlerSimple(procedure, func(ctx context.Context, r *edriv1.LinkPull, s *connect.ServerStream[edriv1.LinkBatch]) error {
 			return callError(c.Pull(ctx, anyone, r, s.Send))
 		})

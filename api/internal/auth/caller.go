@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/access"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -181,7 +181,7 @@ func (c Caller) mayCall() *event.Error {
 	switch g := c.Grants(); {
 	case c.Principal != Local && c.Rights.Outdated():
 		return event.Errorf(event.CodeUnavailable, "this node has lost contact with the leader and cannot check rights; try another node")
-	case g == nil || !nothing(g), c.Principal != Anonymous && c.path == edriv1connect.InspectWhoAmIProcedure:
+	case g == nil || !nothing(g), c.Principal != Anonymous && c.path == rpcnames.InspectWhoAmIProcedure:
 		return nil
 	case c.Person().GetLocked():
 		return event.Errorf(event.CodeDenied, "%s is locked out; an administrator ends the lock with '%s'", c.Principal, shell.Edri("people unlock", c.Principal))

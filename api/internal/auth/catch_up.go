@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // A node's rights are as new as the entries that it has applied, and clients take a refusal as
@@ -72,14 +72,14 @@ func judge(rights Rights, r *http.Request) (Caller, *event.Error) {
 // nevertheless: operators must see why it is not ready. An empty state lets anonymous do
 // everything, so over TLS the caller needs a credential.
 func (c Caller) servedWhileBehind(r *http.Request) bool {
-	aboutNode := r.URL.Path == edriv1connect.ClusterStatusProcedure || r.URL.Path == "/metrics"
+	aboutNode := r.URL.Path == rpcnames.ClusterStatusProcedure || r.URL.Path == "/metrics"
 	return c.Principal == Local || isHealth(r) || aboutNode && (c.Principal != Anonymous || r.TLS == nil)
 }
 
 // isTail reports whether a request follows the history.
 func isTail(r *http.Request) bool {
 	follow, _ := strconv.ParseBool(r.URL.Query().Get("follow")) // getEvents refuses other words
-	return follow || r.URL.Path == edriv1connect.EventsTailProcedure || r.URL.Path == edriv1connect.KeysWatchProcedure
+	return follow || r.URL.Path == rpcnames.EventsTailProcedure || r.URL.Path == rpcnames.KeysWatchProcedure
 }
 
 func catchUp(ctx context.Context, replica replicated, token string) *event.Error {

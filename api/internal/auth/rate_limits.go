@@ -11,9 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/access"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Flow holds one request to the limits of its caller's roles. A nil one holds nothing back.
@@ -48,8 +48,8 @@ func metersOf(r *http.Request) []*access.Meter {
 	}
 	grants, _ := c.Rights.GrantsOf(c.Principal)
 	limited, _ := grants.(interface{ Meters() []*access.Meter })
-	if limited == nil || len(limited.Meters()) == 0 || isHealth(r) || r.URL.Path == edriv1connect.ClusterStatusProcedure ||
-		r.URL.Path == edriv1connect.FailoverAwaitLossProcedure {
+	if limited == nil || len(limited.Meters()) == 0 || isHealth(r) || r.URL.Path == rpcnames.ClusterStatusProcedure ||
+		r.URL.Path == rpcnames.FailoverAwaitLossProcedure {
 		return nil
 	}
 	return limited.Meters()

@@ -9,9 +9,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/host"
 )
 
@@ -96,14 +96,14 @@ func (c Caller) LackedIn(right, settles core.Right) {
 
 // servedBy has the paths that workers and consumers call when they connect, and the kinds of work that they serve.
 var servedBy = map[string][]core.Object{
-	host.Path:                                   {core.Workflows, core.Subscriptions},
-	edriv1connect.ClusterStatusProcedure:        {core.Workflows, core.Subscriptions}, // a Go program first asks for the epoch
-	edriv1connect.WorkflowsDefineProcedure:      {core.Workflows},
-	edriv1connect.WorkflowsWorkProcedure:        {core.Workflows},
-	edriv1connect.SubscriptionsGetProcedure:     {core.Subscriptions},
-	edriv1connect.SubscriptionsCreateProcedure:  {core.Subscriptions},
-	edriv1connect.SubscriptionsDeliverProcedure: {core.Subscriptions},
-	edriv1connect.SubscriptionsFetchProcedure:   {core.Subscriptions},
+	host.Path:                              {core.Workflows, core.Subscriptions},
+	rpcnames.ClusterStatusProcedure:        {core.Workflows, core.Subscriptions}, // a Go program first asks for the epoch
+	rpcnames.WorkflowsDefineProcedure:      {core.Workflows},
+	rpcnames.WorkflowsWorkProcedure:        {core.Workflows},
+	rpcnames.SubscriptionsGetProcedure:     {core.Subscriptions},
+	rpcnames.SubscriptionsCreateProcedure:  {core.Subscriptions},
+	rpcnames.SubscriptionsDeliverProcedure: {core.Subscriptions},
+	rpcnames.SubscriptionsFetchProcedure:   {core.Subscriptions},
 }
 
 // shutOut reports a worker or a consumer that may not call at all.

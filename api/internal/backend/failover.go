@@ -10,9 +10,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
@@ -73,7 +73,8 @@ func (s *Service) AskLeaderForLoss(ctx context.Context, header http.Header, r *e
 	}()
 	request := connect.NewRequest(r)
 	s.PassedOn(ctx, request.Header())
-	response, err := edriv1connect.NewFailoverClient(s.Members, url, LeaderOptions).AwaitLoss(ctx, request)
+	leader := connect.NewClient[edriv1.AwaitLossRequest, edriv1.AwaitLossResponse](s.Members, url+rpcnames.FailoverAwaitLossProcedure, LeaderOptions)
+	response, err := leader.CallUnary(ctx, request)
 	if err != nil {
 		return nil
 	}

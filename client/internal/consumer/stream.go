@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/client/internal/sending"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
@@ -21,7 +21,7 @@ type (
 	deliveriesFrame = wire.Frame[edriv1.DeliverResponse]
 )
 
-const subscriptionsDeliver nodes.TwoWay[memberFrame, deliveriesFrame] = edriv1connect.SubscriptionsDeliverProcedure
+const subscriptionsDeliver nodes.TwoWay[memberFrame, deliveriesFrame] = rpcnames.SubscriptionsDeliverProcedure
 
 const (
 	// againPause is the wait before the member resends a handler's result that the cluster could not commit. It

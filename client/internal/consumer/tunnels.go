@@ -4,15 +4,15 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/tunnelstream"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-const tunnelsAttach nodes.Unary[edriv1.AttachTunnel, edriv1.Tunnel] = edriv1connect.TunnelsAttachProcedure
+const tunnelsAttach nodes.Unary[edriv1.AttachTunnel, edriv1.Tunnel] = rpcnames.TunnelsAttachProcedure
 
 // attacher returns the function that attaches a handler to a tunnel. Pass the delivery of the event that opened the
 // tunnel.

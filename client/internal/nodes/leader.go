@@ -7,14 +7,14 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // ClusterStatus is the procedure that returns a node's view of its cluster.
-const ClusterStatus Unary[edriv1.StatusRequest, edriv1.StatusResponse] = edriv1connect.ClusterStatusProcedure
+const ClusterStatus Unary[edriv1.StatusRequest, edriv1.StatusResponse] = rpcnames.ClusterStatusProcedure
 
 const (
 	// LocateTimeout limits a request for a node's status.

@@ -14,8 +14,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
@@ -189,7 +189,7 @@ func (l *monitor) awaitLoss(witness *Server) *edriv1.AwaitLossResponse {
 	defer cancel()
 	loss := new(edriv1.AwaitLossResponse)
 	// No monitor watches this request. Otherwise the monitors of two nodes would keep each other running.
-	if exchange(ctx, clientOf[AnyFrame, AnyFrame](witness, witness.http, edriv1connect.FailoverAwaitLossProcedure), request, loss) != nil {
+	if exchange(ctx, clientOf[AnyFrame, AnyFrame](witness, witness.http, rpcnames.FailoverAwaitLossProcedure), request, loss) != nil {
 		return nil
 	}
 	return loss

@@ -10,18 +10,18 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/client/internal/sending"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
-	requestsCall       Unary[SendFrame, OutcomeFrame]     = edriv1connect.RequestsCallProcedure
-	requestsCallStream TwoWay[callFrame, callResultFrame] = edriv1connect.RequestsCallStreamProcedure
+	requestsCall       Unary[SendFrame, OutcomeFrame]     = rpcnames.RequestsCallProcedure
+	requestsCallStream TwoWay[callFrame, callResultFrame] = rpcnames.RequestsCallStreamProcedure
 )
 
 type (

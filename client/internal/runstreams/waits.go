@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
@@ -18,11 +17,12 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-const workflowsWaitMany nodes.TwoWay[waitsFrame, outcomesFrame] = edriv1connect.WorkflowsWaitManyProcedure
+const workflowsWaitMany nodes.TwoWay[waitsFrame, outcomesFrame] = rpcnames.WorkflowsWaitManyProcedure
 
 type (
 	waitsFrame    = wire.Frame[edriv1.WaitRunsRequest]

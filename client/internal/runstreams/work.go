@@ -9,7 +9,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/revisions"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -27,7 +27,7 @@ type (
 	workedFrame = wire.Frame[edriv1.WorkResponse]
 )
 
-const workflowsWork nodes.TwoWay[workFrame, workedFrame] = edriv1connect.WorkflowsWorkProcedure
+const workflowsWork nodes.TwoWay[workFrame, workedFrame] = rpcnames.WorkflowsWorkProcedure
 
 // workSession is a worker's stream to the leader. Send queues a reply, and the stream's sender writes the queue in
 // frames of up to sending.MaxFrame bytes. A larger reply gets its own frame, and Send refuses a reply that is too large

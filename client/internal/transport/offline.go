@@ -10,8 +10,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // noCluster is a fake transport for a program that only replays workflow histories to check its code
@@ -22,14 +22,14 @@ type noCluster struct{}
 // waiting lists the procedures whose responses depend on other programs. noCluster fails them with unavailable, so the
 // client retries until the caller's context ends.
 var waiting = map[string]bool{
-	edriv1connect.EventsCommitStreamProcedure: true, edriv1connect.EventsTailProcedure: true,
-	edriv1connect.SubscriptionsDeliverProcedure: true, edriv1connect.KeysWatchProcedure: true,
-	edriv1connect.RequestsCallProcedure: true, edriv1connect.RequestsCallStreamProcedure: true, edriv1connect.RequestsAttachProcedure: true,
-	edriv1connect.WorkflowsWaitProcedure: true, edriv1connect.WorkflowsWaitManyProcedure: true,
-	edriv1connect.WorkflowsUpdateProcedure: true, edriv1connect.WorkflowsQueryProcedure: true,
-	edriv1connect.FilesOfferProcedure: true, edriv1connect.FilesReadProcedure: true,
-	edriv1connect.WorkflowsWorkProcedure: true, edriv1connect.AdminBackupProcedure: true,
-	edriv1connect.TunnelsOpenProcedure: true, edriv1connect.TunnelsConnectProcedure: true, edriv1connect.TunnelsWriteProcedure: true,
+	rpcnames.EventsCommitStreamProcedure: true, rpcnames.EventsTailProcedure: true,
+	rpcnames.SubscriptionsDeliverProcedure: true, rpcnames.KeysWatchProcedure: true,
+	rpcnames.RequestsCallProcedure: true, rpcnames.RequestsCallStreamProcedure: true, rpcnames.RequestsAttachProcedure: true,
+	rpcnames.WorkflowsWaitProcedure: true, rpcnames.WorkflowsWaitManyProcedure: true,
+	rpcnames.WorkflowsUpdateProcedure: true, rpcnames.WorkflowsQueryProcedure: true,
+	rpcnames.FilesOfferProcedure: true, rpcnames.FilesReadProcedure: true,
+	rpcnames.WorkflowsWorkProcedure: true, rpcnames.AdminBackupProcedure: true,
+	rpcnames.TunnelsOpenProcedure: true, rpcnames.TunnelsConnectProcedure: true, rpcnames.TunnelsWriteProcedure: true,
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -41,7 +41,7 @@ func (noCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch procedure := r.URL.Path[max(0, strings.LastIndex(r.URL.Path, "/edri.")):]; {
 	case waiting[procedure]:
 		failed = event.Errorf(event.CodeUnavailable, "the program only replays histories")
-	case path.Base(procedure) == "Get", procedure == edriv1connect.KeysGetStreamProcedure:
+	case path.Base(procedure) == "Get", procedure == rpcnames.KeysGetStreamProcedure:
 		failed = event.Errorf(event.CodeNotFound, "the program only replays histories, so it sees an empty cluster")
 	}
 	contentType := r.Header.Get("Content-Type")

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
@@ -16,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
@@ -23,9 +23,9 @@ import (
 type packetsFrame = wire.Frame[edriv1.TunnelPackets]
 
 const (
-	tunnelsConnect nodes.TwoWay[packetsFrame, packetsFrame] = edriv1connect.TunnelsConnectProcedure
+	tunnelsConnect nodes.TwoWay[packetsFrame, packetsFrame] = rpcnames.TunnelsConnectProcedure
 
-	tunnelOutputRead nodes.Unary[edriv1.ReadTunnelOutputRequest, edriv1.ReadTunnelOutputResponse] = edriv1connect.TunnelOutputReadProcedure
+	tunnelOutputRead nodes.Unary[edriv1.ReadTunnelOutputRequest, edriv1.ReadTunnelOutputResponse] = rpcnames.TunnelOutputReadProcedure
 )
 
 // lineLinger is how long the stream that all tunnels share stays open after the last tunnel has ended.

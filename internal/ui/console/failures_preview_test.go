@@ -17,10 +17,10 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/managers"
@@ -112,7 +112,7 @@ func TestAPreviewNamesTheRefundOfARunThatFailedOutsideItsSteps(t *testing.T) {
 type withoutPreviews struct{ *http.Transport }
 
 func (t withoutPreviews) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.URL.Path != edriv1connect.RepairsPreviewProcedure {
+	if r.URL.Path != rpcnames.RepairsPreviewProcedure {
 		return t.Transport.RoundTrip(r)
 	}
 	w := httptest.NewRecorder()

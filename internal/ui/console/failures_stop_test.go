@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -23,7 +23,7 @@ type runningRepair struct {
 
 func (t runningRepair) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := t.Transport.RoundTrip(r)
-	if err != nil || response.StatusCode != http.StatusOK || r.URL.Path != edriv1connect.RepairsListFailuresProcedure {
+	if err != nil || response.StatusCode != http.StatusOK || r.URL.Path != rpcnames.RepairsListFailuresProcedure {
 		return response, err
 	}
 	defer response.Body.Close()

@@ -5,13 +5,13 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerPeople(t *rpc.Table) {
-	changeAccess(t, edriv1connect.PeopleLockProcedure, "edri.role.locked", func(ctx context.Context, s *backend.Service, m *edriv1.LockPersonRequest) error {
+	changeAccess(t, rpcnames.PeopleLockProcedure, "edri.role.locked", func(ctx context.Context, s *backend.Service, m *edriv1.LockPersonRequest) error {
 		if err := checkPeople(ctx, s); err != nil {
 			return err
 		}

@@ -8,22 +8,22 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerRoles(t *rpc.Table) {
-	changeAccess(t, edriv1connect.AccessSetRoleProcedure, "edri.role.set", func(ctx context.Context, s *backend.Service, m *edriv1.Role) error {
+	changeAccess(t, rpcnames.AccessSetRoleProcedure, "edri.role.set", func(ctx context.Context, s *backend.Service, m *edriv1.Role) error {
 		return access.SetRole(ctx, s.Config.Node, roleOf(m))
 	})
-	changeAccess(t, edriv1connect.AccessDeleteRoleProcedure, "edri.role.deleted", func(ctx context.Context, s *backend.Service, m *edriv1.DeleteRoleRequest) error {
+	changeAccess(t, rpcnames.AccessDeleteRoleProcedure, "edri.role.deleted", func(ctx context.Context, s *backend.Service, m *edriv1.DeleteRoleRequest) error {
 		return access.DeleteRole(ctx, s.Config.Node, m.Name)
 	})
-	changeAccess(t, edriv1connect.AccessBindRoleProcedure, "edri.role.bound", func(ctx context.Context, s *backend.Service, m *edriv1.BindRoleRequest) error {
+	changeAccess(t, rpcnames.AccessBindRoleProcedure, "edri.role.bound", func(ctx context.Context, s *backend.Service, m *edriv1.BindRoleRequest) error {
 		if err := checkRole(ctx, s, m.Role); err != nil {
 			return err
 		}
@@ -34,10 +34,10 @@ func registerRoles(t *rpc.Table) {
 		}
 		return access.Bind(ctx, s.Config.Node, m.Principal, m.Role)
 	})
-	changeAccess(t, edriv1connect.AccessUnbindRoleProcedure, "edri.role.unbound", func(ctx context.Context, s *backend.Service, m *edriv1.BindRoleRequest) error {
+	changeAccess(t, rpcnames.AccessUnbindRoleProcedure, "edri.role.unbound", func(ctx context.Context, s *backend.Service, m *edriv1.BindRoleRequest) error {
 		return access.Unbind(ctx, s.Config.Node, m.Principal, m.Role)
 	})
-	changeAccess(t, edriv1connect.AccessAddTokenProcedure, "edri.token.created", func(ctx context.Context, s *backend.Service, m *edriv1.AccessToken) error {
+	changeAccess(t, rpcnames.AccessAddTokenProcedure, "edri.token.created", func(ctx context.Context, s *backend.Service, m *edriv1.AccessToken) error {
 		return withHash(m.Hash, func(hash access.Key) error {
 			t := access.Token{Hash: hash, Name: m.Name}
 			if m.Ends != 0 {
@@ -46,16 +46,16 @@ func registerRoles(t *rpc.Table) {
 			return access.AddToken(ctx, s.Config.Node, t)
 		})
 	})
-	changeAccess(t, edriv1connect.AccessDeleteTokenProcedure, "edri.token.deleted", func(ctx context.Context, s *backend.Service, m *edriv1.DeleteTokenRequest) error {
+	changeAccess(t, rpcnames.AccessDeleteTokenProcedure, "edri.token.deleted", func(ctx context.Context, s *backend.Service, m *edriv1.DeleteTokenRequest) error {
 		return withHash(m.Hash, func(hash access.Key) error { return access.DeleteToken(ctx, s.Config.Node, hash) })
 	})
-	changeAccess(t, edriv1connect.AccessRevokeKeyProcedure, "edri.key.revoked", func(ctx context.Context, s *backend.Service, m *edriv1.RevokedKey) error {
+	changeAccess(t, rpcnames.AccessRevokeKeyProcedure, "edri.key.revoked", func(ctx context.Context, s *backend.Service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Revoke(ctx, s.Config.Node, key, m.Name) })
 	})
-	changeAccess(t, edriv1connect.AccessRestoreKeyProcedure, "edri.key.restored", func(ctx context.Context, s *backend.Service, m *edriv1.RevokedKey) error {
+	changeAccess(t, rpcnames.AccessRestoreKeyProcedure, "edri.key.restored", func(ctx context.Context, s *backend.Service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Restore(ctx, s.Config.Node, key) })
 	})
-	rpc.Unary(t, edriv1connect.AccessListProcedure, rpc.Decoded(listAccess), auth.Part(core.Read, core.PartAccess).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.AccessListProcedure, rpc.Decoded(listAccess), auth.Part(core.Read, core.PartAccess).Unaudited(auth.OnlyReads))
 }
 
 // changeAccess adds the row of a procedure that changes roles, tokens or revoked keys.

@@ -5,19 +5,19 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Set and Resume both decide which backups are deleted, so they need the right to retention.
 func registerArchive(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.ArchiveStatusProcedure, rpc.Decoded(archiveStatus), auth.Part(core.Read, core.PartStatus).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.ArchiveSetProcedure, rpc.Decoded(setArchive), auth.Part(core.Control, core.PartRetention).Audited("edri.cluster.archive.set"))
-	rpc.UnaryAtLeader(t, edriv1connect.ArchiveResumeProcedure, rpc.Decoded(resumeArchive), auth.Part(core.Control, core.PartRetention).Audited("edri.cluster.archive.resumed"))
+	rpc.UnaryAtLeader(t, rpcnames.ArchiveStatusProcedure, rpc.Decoded(archiveStatus), auth.Part(core.Read, core.PartStatus).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.ArchiveSetProcedure, rpc.Decoded(setArchive), auth.Part(core.Control, core.PartRetention).Audited("edri.cluster.archive.set"))
+	rpc.UnaryAtLeader(t, rpcnames.ArchiveResumeProcedure, rpc.Decoded(resumeArchive), auth.Part(core.Control, core.PartRetention).Audited("edri.cluster.archive.resumed"))
 }
 
 // ArchivingNode is a Node that can have an archive.

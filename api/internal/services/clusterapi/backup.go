@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Types of the audit events that handlers record themselves. All others are part of their operation's commit.
@@ -27,7 +27,7 @@ const typeBackupStarted = "edri.cluster.backup.started"
 const backupPiece = 256 << 10
 
 func registerBackup(t *rpc.Table) {
-	rpc.ServerStream(t, edriv1connect.AdminBackupProcedure, sendBackup, auth.Part(core.Read, core.PartBackup).Audited(typeBackupStarted))
+	rpc.ServerStream(t, rpcnames.AdminBackupProcedure, sendBackup, auth.Part(core.Read, core.PartBackup).Audited(typeBackupStarted))
 }
 
 func sendBackup(ctx context.Context, s *backend.Service, r *connect.Request[wire.Frame[edriv1.BackupRequest]], stream *connect.ServerStream[edriv1.BackupResponse]) error {

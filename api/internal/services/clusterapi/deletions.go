@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -17,6 +16,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/log"
 )
@@ -27,8 +27,8 @@ const maxLossesListed = 1000
 func registerDeletions(t *rpc.Table) {
 	previews := auth.Part(core.Control, core.PartRetention)
 	previews.Changes = false
-	rpc.Unary(t, edriv1connect.DeletionsPreviewProcedure, previewDeletion, previews.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.DeletionsLinkBacklogProcedure, linkBacklog, auth.On(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.DeletionsPreviewProcedure, previewDeletion, previews.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.DeletionsLinkBacklogProcedure, linkBacklog, auth.On(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName).Unaudited(auth.OnlyReads))
 }
 
 func previewDeletion(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.PreviewDeletionRequest]) (*edriv1.DeletionPreview, error) {

@@ -9,15 +9,15 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerFailover(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.FailoverAwaitLossProcedure, rpc.Decoded(awaitLoss), auth.Need{Why: "every client must find the nodes that work"}.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.FailoverAwaitLossProcedure, rpc.Decoded(awaitLoss), auth.Need{Why: "every client must find the nodes that work"}.Unaudited(auth.OnlyReads))
 }
 
 // awaitLoss waits until the leader has lost a member. Only the leader hears all members, so a follower

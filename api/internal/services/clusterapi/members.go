@@ -7,19 +7,19 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerMembers(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.ClusterRemoveMemberProcedure, rpc.Decoded(removeMember), auth.Part(core.Control, core.PartMembers).Audited("edri.members.changing"))
-	rpc.Unary(t, edriv1connect.ClusterReplaceMemberProcedure, rpc.Decoded(replaceMember), auth.Part(core.Control, core.PartMembers).Audited("edri.replacement.expected"))
-	rpc.Unary(t, edriv1connect.ClusterResumeProcedure, resume, auth.Part(core.Control, core.PartStatus).Audited("edri.cluster.resumed"))
+	rpc.Unary(t, rpcnames.ClusterRemoveMemberProcedure, rpc.Decoded(removeMember), auth.Part(core.Control, core.PartMembers).Audited("edri.members.changing"))
+	rpc.Unary(t, rpcnames.ClusterReplaceMemberProcedure, rpc.Decoded(replaceMember), auth.Part(core.Control, core.PartMembers).Audited("edri.replacement.expected"))
+	rpc.Unary(t, rpcnames.ClusterResumeProcedure, resume, auth.Part(core.Control, core.PartStatus).Audited("edri.cluster.resumed"))
 }
 
 func removeMember(ctx context.Context, s *backend.Service, request *edriv1.RemoveMemberRequest) (*edriv1.MemberResponse, error) {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
@@ -14,14 +13,15 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerRetention(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.ClusterGetRetentionProcedure, rpc.Decoded(getRetention), auth.Part(core.Read, core.PartRetention).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.ClusterSetRetentionProcedure, rpc.Decoded(setRetention), auth.Part(core.Control, core.PartRetention).Audited("edri.retention.set"))
-	rpc.Unary(t, edriv1connect.ClusterSetRetentionRuleProcedure, rpc.Decoded(setRetentionRule), auth.Part(core.Control, core.PartRetention).Audited("edri.retention.set"))
-	rpc.Unary(t, edriv1connect.ClusterPurgeStreamProcedure, rpc.Decoded(purgeStream), auth.Part(core.Control, core.PartRetention).Audited("edri.stream.purged"))
-	rpc.Unary(t, edriv1connect.ClusterEraseProcedure, rpc.Decoded(erase), auth.Part(core.Control, core.PartRetention).Audited("edri.erasure"))
+	rpc.Unary(t, rpcnames.ClusterGetRetentionProcedure, rpc.Decoded(getRetention), auth.Part(core.Read, core.PartRetention).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.ClusterSetRetentionProcedure, rpc.Decoded(setRetention), auth.Part(core.Control, core.PartRetention).Audited("edri.retention.set"))
+	rpc.Unary(t, rpcnames.ClusterSetRetentionRuleProcedure, rpc.Decoded(setRetentionRule), auth.Part(core.Control, core.PartRetention).Audited("edri.retention.set"))
+	rpc.Unary(t, rpcnames.ClusterPurgeStreamProcedure, rpc.Decoded(purgeStream), auth.Part(core.Control, core.PartRetention).Audited("edri.stream.purged"))
+	rpc.Unary(t, rpcnames.ClusterEraseProcedure, rpc.Decoded(erase), auth.Part(core.Control, core.PartRetention).Audited("edri.erasure"))
 }
 
 func getRetention(ctx context.Context, s *backend.Service, request *edriv1.GetRetentionRequest) (*edriv1.RetentionResponse, error) {

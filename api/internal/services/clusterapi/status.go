@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
@@ -14,10 +13,11 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerStatus(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.ClusterStatusProcedure, rpc.Decoded(getStatus), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.ClusterStatusProcedure, rpc.Decoded(getStatus), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func getStatus(ctx context.Context, s *backend.Service, _ *edriv1.StatusRequest) (*edriv1.StatusResponse, error) {

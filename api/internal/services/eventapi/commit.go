@@ -4,19 +4,19 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/api/internal/services/workflowapi"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 type commitResultFrame = wire.Frame[edriv1.CommitResult]
 
 func registerCommit(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.EventsCommitProcedure, commit, auth.ByCommit.Unaudited(auth.PerOperation))
+	rpc.Unary(t, rpcnames.EventsCommitProcedure, commit, auth.ByCommit.Unaudited(auth.PerOperation))
 }
 
 // commit executes one commit and answers with its result, or with the error

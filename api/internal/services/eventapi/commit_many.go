@@ -3,7 +3,6 @@ package eventapi
 import (
 	"context"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -11,13 +10,14 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/api/internal/services/workflowapi"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // MaxManyCommits bounds a call of CommitMany. A session keeps no more results than this for a retry.
 const MaxManyCommits = 256
 
 func registerCommitMany(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.CommitsCommitManyProcedure, commitMany, auth.ByCommit.Unaudited(auth.PerOperation))
+	rpc.Unary(t, rpcnames.CommitsCommitManyProcedure, commitMany, auth.ByCommit.Unaudited(auth.PerOperation))
 }
 
 // commitMany executes consecutive commits of one session, and answers with their results in the same order.

@@ -8,7 +8,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -17,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/internal/services/workflowapi"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 type (
@@ -50,7 +50,7 @@ type commitStream struct {
 }
 
 func registerCommitStream(t *rpc.Table) {
-	rpc.TwoWayStream(t, edriv1connect.EventsCommitStreamProcedure, serveCommitStream, auth.ByCommit.Unaudited(auth.PerOperation), rpc.AnyCommitSize)
+	rpc.TwoWayStream(t, rpcnames.EventsCommitStreamProcedure, serveCommitStream, auth.ByCommit.Unaudited(auth.PerOperation), rpc.AnyCommitSize)
 }
 
 func serveCommitStream(ctx context.Context, s *backend.Service, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {

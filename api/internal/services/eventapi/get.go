@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -14,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 type (
@@ -22,8 +22,8 @@ type (
 )
 
 func registerGet(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.EventsGetProcedure, rpc.Decoded(get), auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.EventsListStreamsProcedure, listStreams, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.EventsGetProcedure, rpc.Decoded(get), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.EventsListStreamsProcedure, listStreams, auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func get(ctx context.Context, s *backend.Service, request *edriv1.GetRequest) (*recordedFrame, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 type listProducersFrame = wire.Frame[edriv1.ListProducersRequest]
@@ -20,8 +20,8 @@ type listProducersFrame = wire.Frame[edriv1.ListProducersRequest]
 // ops.DeleteProducer is the operation's number in edri.v1.Op.
 
 func registerProducers(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.EventsListProducersProcedure, listProducers, auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.EventsDeleteProducerProcedure, rpc.OpWithoutResult[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](ops.DeleteProducer), auth.ByCommit.Audited("edri.control.deleted"))
+	rpc.Unary(t, rpcnames.EventsListProducersProcedure, listProducers, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.EventsDeleteProducerProcedure, rpc.OpWithoutResult[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](ops.DeleteProducer), auth.ByCommit.Audited("edri.control.deleted"))
 }
 
 func listProducers(ctx context.Context, s *backend.Service, f *listProducersFrame) (*edriv1.ListProducersResponse, error) {

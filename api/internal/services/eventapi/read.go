@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -15,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/log"
 )
 
@@ -24,8 +24,8 @@ type (
 )
 
 func registerRead(t *rpc.Table) {
-	rpc.ServerStream(t, edriv1connect.EventsReadProcedure, read, auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.ServerStream(t, edriv1connect.EventsTailProcedure, tail, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.ServerStream(t, rpcnames.EventsReadProcedure, read, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.ServerStream(t, rpcnames.EventsTailProcedure, tail, auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func read(ctx context.Context, s *backend.Service, r *connect.Request[readFrame], stream *connect.ServerStream[responseFrame]) error {

@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/registry"
 	schema "github.com/edri-io/edri/schema/check"
 )
@@ -18,9 +18,9 @@ import (
 const maxPlans = 10
 
 func registerTypes(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.TypesApplyProcedure, rpc.Decoded(applyTypes), auth.ChangesInHandler.Unaudited(auth.InOwnStream)) // for each difference
-	rpc.Unary(t, edriv1connect.TypesListProcedure, rpc.Decoded(listTypes), auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.TypesGetProcedure, rpc.Decoded(getType), auth.On(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.TypesApplyProcedure, rpc.Decoded(applyTypes), auth.ChangesInHandler.Unaudited(auth.InOwnStream)) // for each difference
+	rpc.Unary(t, rpcnames.TypesListProcedure, rpc.Decoded(listTypes), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.TypesGetProcedure, rpc.Decoded(getType), auth.On(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName).Unaudited(auth.OnlyReads))
 }
 
 func applyTypes(ctx context.Context, s *backend.Service, request *edriv1.ApplyTypesRequest) (*edriv1.ApplyTypesResponse, error) {

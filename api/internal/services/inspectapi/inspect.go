@@ -7,20 +7,20 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/api/internal/services/accessapi"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerInspect(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.InspectWhoAmIProcedure, rpc.Decoded(whoAmI), auth.Need{Why: "callers learn only their own rights"}.Unaudited(auth.OnlyReads))
-	rpc.UnaryAtLeader(t, edriv1connect.InspectRatesProcedure, rpc.Decoded(rates), auth.Part(core.Read, core.PartStatus).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.InspectCountRunsProcedure, rpc.Decoded(countRuns), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.InspectWhoAmIProcedure, rpc.Decoded(whoAmI), auth.Need{Why: "callers learn only their own rights"}.Unaudited(auth.OnlyReads))
+	rpc.UnaryAtLeader(t, rpcnames.InspectRatesProcedure, rpc.Decoded(rates), auth.Part(core.Read, core.PartStatus).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.InspectCountRunsProcedure, rpc.Decoded(countRuns), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func whoAmI(ctx context.Context, s *backend.Service, _ *edriv1.WhoAmIRequest) (*edriv1.Identity, error) {

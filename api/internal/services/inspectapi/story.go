@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
@@ -20,6 +19,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
@@ -35,7 +35,7 @@ const (
 )
 
 func registerStory(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.InspectStoryProcedure, rpc.Decoded(getStory), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.InspectStoryProcedure, rpc.Decoded(getStory), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 // teller tells one story to one caller.

@@ -4,25 +4,25 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/lists"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers/kv"
 )
 
 func registerBuckets(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.KeysCreateBucketProcedure, rpc.NamedOp(ops.CreateBucket, (*edriv1.CreateBucket).GetName, changeBucket), auth.ByCommit.Unaudited(auth.InOwnStream))
-	rpc.Unary(t, edriv1connect.KeysUpdateBucketProcedure, rpc.NamedOp(ops.UpdateBucket, (*edriv1.UpdateBucket).GetName, changeBucket), auth.ByCommit.Unaudited(auth.InOwnStream))
-	rpc.Unary(t, edriv1connect.KeysDeleteBucketProcedure, rpc.OpWithoutResult[edriv1.DeleteBucket, edriv1.DeleteBucketResponse](ops.DeleteBucket), auth.ByCommit.Unaudited(auth.InOwnStream))
-	rpc.Unary(t, edriv1connect.KeysGetBucketProcedure, rpc.Decoded(getBucket),
+	rpc.Unary(t, rpcnames.KeysCreateBucketProcedure, rpc.NamedOp(ops.CreateBucket, (*edriv1.CreateBucket).GetName, changeBucket), auth.ByCommit.Unaudited(auth.InOwnStream))
+	rpc.Unary(t, rpcnames.KeysUpdateBucketProcedure, rpc.NamedOp(ops.UpdateBucket, (*edriv1.UpdateBucket).GetName, changeBucket), auth.ByCommit.Unaudited(auth.InOwnStream))
+	rpc.Unary(t, rpcnames.KeysDeleteBucketProcedure, rpc.OpWithoutResult[edriv1.DeleteBucket, edriv1.DeleteBucketResponse](ops.DeleteBucket), auth.ByCommit.Unaudited(auth.InOwnStream))
+	rpc.Unary(t, rpcnames.KeysGetBucketProcedure, rpc.Decoded(getBucket),
 		auth.On(core.Read, core.Keys, func(r *edriv1.GetBucketRequest) string {
 			return r.Name + "/*"
 		}).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.KeysListBucketsProcedure, rpc.Decoded(listBuckets), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.KeysListBucketsProcedure, rpc.Decoded(listBuckets), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 // changeBucket executes an operation and returns how the bucket is then.

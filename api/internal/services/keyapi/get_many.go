@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -15,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers/kv"
 )
 
@@ -30,8 +30,8 @@ const (
 )
 
 func registerGetMany(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.KeysGetManyProcedure, getManyKeys, auth.InHandler.Unaudited(auth.OnlyReads)) // for each key
-	rpc.TwoWayStream(t, edriv1connect.KeysGetStreamProcedure, getKeyStream, auth.InHandler.Unaudited(auth.OnlyReads), rpc.AnyCommitSize)
+	rpc.Unary(t, rpcnames.KeysGetManyProcedure, getManyKeys, auth.InHandler.Unaudited(auth.OnlyReads)) // for each key
+	rpc.TwoWayStream(t, rpcnames.KeysGetStreamProcedure, getKeyStream, auth.InHandler.Unaudited(auth.OnlyReads), rpc.AnyCommitSize)
 }
 
 func getManyKeys(ctx context.Context, s *backend.Service, f *getManyFrame) (*foundFrame, error) {

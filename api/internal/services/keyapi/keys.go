@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -14,6 +13,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers/kv"
 )
 
@@ -26,18 +26,18 @@ const (
 )
 
 func registerKeys(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.KeysPutProcedure, rpc.OneOp[edriv1.PutKey](ops.PutKey, (*edriv1.OpResult).GetKeyChanged), auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.KeysDeleteProcedure, rpc.OneOp[edriv1.DeleteKey](ops.DeleteKey, (*edriv1.OpResult).GetKeyChanged), auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.KeysTransactProcedure, rpc.OneOp[edriv1.KeyTransaction](ops.KeyTransaction, (*edriv1.OpResult).GetKeyTransactionDone), auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.KeysGetProcedure, getKey,
+	rpc.Unary(t, rpcnames.KeysPutProcedure, rpc.OneOp[edriv1.PutKey](ops.PutKey, (*edriv1.OpResult).GetKeyChanged), auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.KeysDeleteProcedure, rpc.OneOp[edriv1.DeleteKey](ops.DeleteKey, (*edriv1.OpResult).GetKeyChanged), auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.KeysTransactProcedure, rpc.OneOp[edriv1.KeyTransaction](ops.KeyTransaction, (*edriv1.OpResult).GetKeyTransactionDone), auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.KeysGetProcedure, getKey,
 		auth.On(core.Read, core.Keys, func(r *edriv1.GetKeyRequest) string {
 			return r.Bucket + "/" + r.Key
 		}).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.KeysListProcedure, rpc.Decoded(listKeys),
+	rpc.Unary(t, rpcnames.KeysListProcedure, rpc.Decoded(listKeys),
 		auth.On(core.Read, core.Keys, func(r *edriv1.ListKeysRequest) string {
 			return r.Bucket + "/" + r.Prefix + "*"
 		}).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.KeysHistoryProcedure, rpc.Decoded(keyHistory),
+	rpc.Unary(t, rpcnames.KeysHistoryProcedure, rpc.Decoded(keyHistory),
 		auth.On(core.Read, core.Keys, func(r *edriv1.KeyHistoryRequest) string {
 			return r.Bucket + "/" + r.Key
 		}).Unaudited(auth.OnlyReads))

@@ -8,7 +8,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
@@ -17,13 +16,14 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/managers/kv"
 )
 
 func registerWatch(t *rpc.Table) {
-	rpc.ServerStream(t, edriv1connect.KeysWatchProcedure, watchKeys,
+	rpc.ServerStream(t, rpcnames.KeysWatchProcedure, watchKeys,
 		auth.On(core.Read, core.Keys, func(r *edriv1.WatchKeysRequest) string {
 			if r.Key != "" {
 				return r.Bucket + "/" + r.Key

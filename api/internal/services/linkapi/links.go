@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
@@ -28,35 +28,35 @@ const (
 )
 
 func registerLinks(t *rpc.Table) {
-	onLinks(t, edriv1connect.LinksCreateProcedure, auth.ChangesInHandler.Audited("edri.control.created"), backend.Links.Create)
-	onLinks(t, edriv1connect.LinksUpdateProcedure, auth.ChangesInHandler.Audited("edri.control.changed"), backend.Links.Update)
-	onLinks(t, edriv1connect.LinksGetProcedure, auth.On(core.Read, core.Links, (*edriv1.LinkRequest).GetName).Unaudited(auth.OnlyReads),
+	onLinks(t, rpcnames.LinksCreateProcedure, auth.ChangesInHandler.Audited("edri.control.created"), backend.Links.Create)
+	onLinks(t, rpcnames.LinksUpdateProcedure, auth.ChangesInHandler.Audited("edri.control.changed"), backend.Links.Update)
+	onLinks(t, rpcnames.LinksGetProcedure, auth.On(core.Read, core.Links, (*edriv1.LinkRequest).GetName).Unaudited(auth.OnlyReads),
 		func(l backend.Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
 			return l.Get(ctx, r.Name)
 		})
-	onLinks(t, edriv1connect.LinksListProcedure, auth.Filtered.Unaudited(auth.OnlyReads),
+	onLinks(t, rpcnames.LinksListProcedure, auth.Filtered.Unaudited(auth.OnlyReads),
 		func(l backend.Links, ctx context.Context, c consensus.Caller, _ *edriv1.ListLinksRequest) (*edriv1.ListLinksResponse, error) {
 			return l.List(ctx, c)
 		})
-	onLinks(t, edriv1connect.LinksPauseProcedure, auth.On(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName).Audited("edri.control.paused"),
+	onLinks(t, rpcnames.LinksPauseProcedure, auth.On(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName).Audited("edri.control.paused"),
 		func(l backend.Links, ctx context.Context, _ consensus.Caller, r *edriv1.PauseLinkRequest) (*edriv1.Link, error) {
 			return l.Pause(ctx, r.Name, r.Note)
 		})
-	onLinks(t, edriv1connect.LinksResumeProcedure, auth.On(core.Control, core.Links, (*edriv1.LinkRequest).GetName).Audited("edri.control.resumed"),
+	onLinks(t, rpcnames.LinksResumeProcedure, auth.On(core.Control, core.Links, (*edriv1.LinkRequest).GetName).Audited("edri.control.resumed"),
 		func(l backend.Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
 			return l.Resume(ctx, r.Name)
 		})
-	onLinks(t, edriv1connect.LinksSkipProcedure, auth.On(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName).Audited("edri.control.skipped"),
+	onLinks(t, rpcnames.LinksSkipProcedure, auth.On(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName).Audited("edri.control.skipped"),
 		func(l backend.Links, ctx context.Context, _ consensus.Caller, r *edriv1.SkipLinkEventRequest) (*edriv1.Link, error) {
 			return l.Skip(ctx, r.Name, r.Position)
 		})
-	onLinks(t, edriv1connect.LinksDeleteProcedure, auth.ChangesInHandler.Audited("edri.control.deleted"),
+	onLinks(t, rpcnames.LinksDeleteProcedure, auth.ChangesInHandler.Audited("edri.control.deleted"),
 		func(l backend.Links, ctx context.Context, c consensus.Caller, r *edriv1.LinkRequest) (*edriv1.DeleteLinkResponse, error) {
 			return &edriv1.DeleteLinkResponse{}, l.Delete(ctx, c, r.Name)
 		})
-	rpc.UnaryAtLeader(t, edriv1connect.LinksGreetProcedure, greetLink, auth.ChangesInHandler.Audited("edri.control.accepted"))
-	rpc.ServerStream(t, edriv1connect.LinksPullProcedure, pullLink, auth.On(core.Connect, core.Links, (*edriv1.LinkPull).GetName).Unaudited(auth.DailyWork))
-	rpc.TwoWayStreamAtLeader(t, edriv1connect.LinksPushProcedure, pushLink, auth.On(core.Connect, core.Links, (*edriv1.LinkPush).GetName).Unaudited(auth.DailyWork))
+	rpc.UnaryAtLeader(t, rpcnames.LinksGreetProcedure, greetLink, auth.ChangesInHandler.Audited("edri.control.accepted"))
+	rpc.ServerStream(t, rpcnames.LinksPullProcedure, pullLink, auth.On(core.Connect, core.Links, (*edriv1.LinkPull).GetName).Unaudited(auth.DailyWork))
+	rpc.TwoWayStreamAtLeader(t, rpcnames.LinksPushProcedure, pushLink, auth.On(core.Connect, core.Links, (*edriv1.LinkPush).GetName).Unaudited(auth.DailyWork))
 }
 
 // onLinks adds a procedure that the leader's connector answers.

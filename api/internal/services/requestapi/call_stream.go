@@ -7,13 +7,13 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 type (
@@ -41,7 +41,7 @@ type callStream struct {
 }
 
 func registerCallStream(t *rpc.Table) {
-	rpc.TwoWayStream(t, edriv1connect.RequestsCallStreamProcedure, serveCallStream, auth.ByCommit.Unaudited(auth.DailyWork), rpc.AnyCommitSize)
+	rpc.TwoWayStream(t, rpcnames.RequestsCallStreamProcedure, serveCallStream, auth.ByCommit.Unaudited(auth.DailyWork), rpc.AnyCommitSize)
 }
 
 func serveCallStream(ctx context.Context, s *backend.Service, stream *connect.BidiStream[callFrame, callResultFrame]) error {

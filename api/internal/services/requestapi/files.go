@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -16,6 +15,7 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
@@ -37,8 +37,8 @@ type (
 )
 
 func registerFiles(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.FilesOfferProcedure, offerFiles, auth.On(core.Append, core.Streams, (*edriv1.OfferFilesRequest).GetStream).Unaudited(auth.DailyWork))
-	rpc.UnaryAtLeader(t, edriv1connect.FilesReadProcedure, rpc.Decoded(readFile), auth.On(core.Consume, core.Subscriptions, (*edriv1.ReadFileRequest).GetSubscription).Unaudited(auth.OnlyReads))
+	rpc.UnaryAtLeader(t, rpcnames.FilesOfferProcedure, offerFiles, auth.On(core.Append, core.Streams, (*edriv1.OfferFilesRequest).GetStream).Unaudited(auth.DailyWork))
+	rpc.UnaryAtLeader(t, rpcnames.FilesReadProcedure, rpc.Decoded(readFile), auth.On(core.Consume, core.Subscriptions, (*edriv1.ReadFileRequest).GetSubscription).Unaudited(auth.OnlyReads))
 }
 
 func offerFiles(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.OfferFilesRequest]) (*offeredFrame, error) {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -16,6 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router"
 )
@@ -26,9 +26,9 @@ type (
 )
 
 func registerRequests(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.RequestsSendProcedure, sendRequest, auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.RequestsCallProcedure, call, auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.RequestsAttachProcedure, rpc.Decoded(attach), auth.InHandler.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.RequestsSendProcedure, sendRequest, auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.RequestsCallProcedure, call, auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.RequestsAttachProcedure, rpc.Decoded(attach), auth.InHandler.Unaudited(auth.OnlyReads))
 }
 
 func sendRequest(ctx context.Context, s *backend.Service, f *sendFrame) (*edriv1.RequestSent, error) {
@@ -75,7 +75,7 @@ func callUntil(ctx context.Context, s *backend.Service, f *sendFrame) (*outcomeF
 		if err := mayAsk(); err != nil {
 			return nil, err
 		}
-		outcome, err := rpc.AtLeader(edriv1connect.RequestsCallProcedure, false, ask)(ctx, s, f)
+		outcome, err := rpc.AtLeader(rpcnames.RequestsCallProcedure, false, ask)(ctx, s, f)
 		return outcome, cmp.Or(auth.Withheld(ctx, mayAsk()), err)
 	}
 	body := f.Bytes

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/lists"
@@ -16,10 +15,11 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerDelayed(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.DelayedListProcedure, rpc.Decoded(listLater), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.DelayedListProcedure, rpc.Decoded(listLater), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func listLater(ctx context.Context, s *backend.Service, request *edriv1.ListLaterRequest) (*edriv1.ListLaterResponse, error) {

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Bounds of one Preview.
@@ -27,25 +27,25 @@ const (
 )
 
 func registerSchedules(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.SchedulesCreateProcedure, rpc.NamedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.created"))
-	rpc.Unary(t, edriv1connect.SchedulesUpdateProcedure, rpc.NamedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.changed"))
-	rpc.Unary(t, edriv1connect.SchedulesDeleteProcedure, rpc.OpWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), auth.ByCommit.Audited("edri.control.deleted"))
-	rpc.Unary(t, edriv1connect.SchedulesPauseProcedure, rpc.NamedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.paused"))
-	rpc.Unary(t, edriv1connect.SchedulesTriggerProcedure, rpc.OneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), auth.ByCommit.Audited("edri.control.triggered"))
-	rpc.Unary(t, edriv1connect.SchedulesBackfillProcedure, rpc.OneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), auth.ByCommit.Audited("edri.control.backfilled"))
-	rpc.Unary(t, edriv1connect.SchedulesStopBackfillProcedure, rpc.NamedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.stopped"))
-	rpc.Unary(t, edriv1connect.SchedulesGetProcedure, rpc.Decoded(getSchedule),
+	rpc.Unary(t, rpcnames.SchedulesCreateProcedure, rpc.NamedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.created"))
+	rpc.Unary(t, rpcnames.SchedulesUpdateProcedure, rpc.NamedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.changed"))
+	rpc.Unary(t, rpcnames.SchedulesDeleteProcedure, rpc.OpWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), auth.ByCommit.Audited("edri.control.deleted"))
+	rpc.Unary(t, rpcnames.SchedulesPauseProcedure, rpc.NamedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.paused"))
+	rpc.Unary(t, rpcnames.SchedulesTriggerProcedure, rpc.OneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), auth.ByCommit.Audited("edri.control.triggered"))
+	rpc.Unary(t, rpcnames.SchedulesBackfillProcedure, rpc.OneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), auth.ByCommit.Audited("edri.control.backfilled"))
+	rpc.Unary(t, rpcnames.SchedulesStopBackfillProcedure, rpc.NamedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, changeSchedule), auth.ByCommit.Audited("edri.control.stopped"))
+	rpc.Unary(t, rpcnames.SchedulesGetProcedure, rpc.Decoded(getSchedule),
 		auth.On(core.Read, core.Schedules, (*edriv1.GetScheduleRequest).GetName).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.SchedulesListProcedure, rpc.Decoded(listSchedules), auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.SchedulesPreviewProcedure, rpc.Decoded(previewSchedule),
+	rpc.Unary(t, rpcnames.SchedulesListProcedure, rpc.Decoded(listSchedules), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.SchedulesPreviewProcedure, rpc.Decoded(previewSchedule),
 		auth.Need{Rights: func(request proto.Message) []core.Right {
 			if name := request.(*edriv1.PreviewScheduleRequest).Name; name != "" {
 				return []core.Right{{Verb: core.Read, Object: core.Schedules, Name: name}}
 			}
 			return nil // a preview of a spec reads no state
 		}}.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.SchedulesAppendLaterProcedure, rpc.OneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.SchedulesCancelLaterProcedure, rpc.OpWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.SchedulesAppendLaterProcedure, rpc.OneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.SchedulesCancelLaterProcedure, rpc.OpWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), auth.ByCommit.Unaudited(auth.DailyWork))
 }
 
 // changeSchedule executes an operation and returns how the schedule is then.

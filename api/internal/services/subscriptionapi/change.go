@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -13,15 +12,16 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router"
 )
 
 func registerChange(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.SubscriptionsCreateProcedure, createSubscription, auth.ByCommit.Audited("edri.control.created"))
-	rpc.Unary(t, edriv1connect.SubscriptionsUpdateProcedure, rpc.NamedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, changeSubscription), auth.ByCommit.Audited("edri.control.changed"))
-	rpc.Unary(t, edriv1connect.SubscriptionsDeleteProcedure, rpc.OpWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), auth.ByCommit.Audited("edri.control.deleted"))
-	rpc.Unary(t, edriv1connect.SubscriptionsPauseProcedure, rpc.NamedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, changeSubscription), auth.ByCommit.Audited("edri.control.paused"))
-	rpc.Unary(t, edriv1connect.SubscriptionsSeekProcedure, seekSubscription, auth.ByCommit.Audited("edri.control.moved"))
+	rpc.Unary(t, rpcnames.SubscriptionsCreateProcedure, createSubscription, auth.ByCommit.Audited("edri.control.created"))
+	rpc.Unary(t, rpcnames.SubscriptionsUpdateProcedure, rpc.NamedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, changeSubscription), auth.ByCommit.Audited("edri.control.changed"))
+	rpc.Unary(t, rpcnames.SubscriptionsDeleteProcedure, rpc.OpWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), auth.ByCommit.Audited("edri.control.deleted"))
+	rpc.Unary(t, rpcnames.SubscriptionsPauseProcedure, rpc.NamedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, changeSubscription), auth.ByCommit.Audited("edri.control.paused"))
+	rpc.Unary(t, rpcnames.SubscriptionsSeekProcedure, seekSubscription, auth.ByCommit.Audited("edri.control.moved"))
 }
 
 func createSubscription(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.CreateSubscription]) (*edriv1.Subscription, error) {

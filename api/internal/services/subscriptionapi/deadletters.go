@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/lists"
@@ -15,6 +14,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router"
 )
 
@@ -25,10 +25,10 @@ const (
 )
 
 func registerDeadLetters(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.SubscriptionsListDeadProcedure, rpc.Decoded(listDead),
+	rpc.Unary(t, rpcnames.SubscriptionsListDeadProcedure, rpc.Decoded(listDead),
 		auth.On(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.SubscriptionsRedriveProcedure, rpc.OneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), auth.ByCommit.Audited("edri.control.redriven"))
-	rpc.Unary(t, edriv1connect.SubscriptionsDismissProcedure, rpc.OneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), auth.ByCommit.Audited("edri.control.dismissed"))
+	rpc.Unary(t, rpcnames.SubscriptionsRedriveProcedure, rpc.OneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), auth.ByCommit.Audited("edri.control.redriven"))
+	rpc.Unary(t, rpcnames.SubscriptionsDismissProcedure, rpc.OneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), auth.ByCommit.Audited("edri.control.dismissed"))
 }
 
 func listDead(ctx context.Context, s *backend.Service, request *edriv1.ListDeadRequest) (*edriv1.ListDeadResponse, error) {

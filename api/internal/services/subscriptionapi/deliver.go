@@ -8,7 +8,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -19,6 +18,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/router"
 )
@@ -47,7 +47,7 @@ type deliverStream struct {
 }
 
 func registerDeliver(t *rpc.Table) {
-	rpc.TwoWayStreamAtLeader(t, edriv1connect.SubscriptionsDeliverProcedure, deliver,
+	rpc.TwoWayStreamAtLeader(t, rpcnames.SubscriptionsDeliverProcedure, deliver,
 		auth.On(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription).Unaudited(auth.DailyWork), rpc.AnyCommitSize)
 }
 

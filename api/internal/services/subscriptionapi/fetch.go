@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router"
 )
 
@@ -26,9 +26,9 @@ const (
 )
 
 func registerFetch(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.SubscriptionsFetchProcedure, rpc.Decoded(fetch),
+	rpc.UnaryAtLeader(t, rpcnames.SubscriptionsFetchProcedure, rpc.Decoded(fetch),
 		auth.On(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription).Unaudited(auth.DailyWork))
-	rpc.UnaryAtLeader(t, edriv1connect.SubscriptionsExtendProcedure, rpc.Decoded(extend),
+	rpc.UnaryAtLeader(t, rpcnames.SubscriptionsExtendProcedure, rpc.Decoded(extend),
 		auth.On(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription).Unaudited(auth.DailyWork))
 }
 

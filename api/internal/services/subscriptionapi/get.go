@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -18,12 +17,13 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router"
 )
 
 func registerGet(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.SubscriptionsGetProcedure, getSubscription, auth.InHandler.Unaudited(auth.OnlyReads)) // read or define
-	rpc.UnaryAtLeader(t, edriv1connect.SubscriptionsListProcedure, listSubscriptions, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.UnaryAtLeader(t, rpcnames.SubscriptionsGetProcedure, getSubscription, auth.InHandler.Unaudited(auth.OnlyReads)) // read or define
+	rpc.UnaryAtLeader(t, rpcnames.SubscriptionsListProcedure, listSubscriptions, auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func describeSubscription(ctx context.Context, s *backend.Service, name string) (*edriv1.Subscription, error) {

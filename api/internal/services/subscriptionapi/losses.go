@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/reading"
@@ -15,13 +14,14 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 func registerLosses(t *rpc.Table) {
 	dismisses := auth.ByCommit.Audited("edri.control.losses_dismissed")
-	rpc.Unary(t, edriv1connect.LossesListProcedure, rpc.Decoded(listLosses), auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.LossesDismissOfSubscriptionProcedure, rpc.OneOp[edriv1.DismissLosses](ops.DismissSubscriptionLosses, (*edriv1.OpResult).GetDismissed), dismisses)
-	rpc.Unary(t, edriv1connect.LossesDismissOfLinkProcedure, rpc.OneOp[edriv1.DismissLosses](ops.DismissLinkLosses, (*edriv1.OpResult).GetDismissed), dismisses)
+	rpc.Unary(t, rpcnames.LossesListProcedure, rpc.Decoded(listLosses), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.LossesDismissOfSubscriptionProcedure, rpc.OneOp[edriv1.DismissLosses](ops.DismissSubscriptionLosses, (*edriv1.OpResult).GetDismissed), dismisses)
+	rpc.Unary(t, rpcnames.LossesDismissOfLinkProcedure, rpc.OneOp[edriv1.DismissLosses](ops.DismissLinkLosses, (*edriv1.OpResult).GetDismissed), dismisses)
 }
 
 // lossObjects maps the kinds in a ListLossesRequest to the objects of rights.

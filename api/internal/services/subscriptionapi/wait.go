@@ -6,17 +6,17 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router"
 )
 
 func registerWait(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.SubscriptionsWaitProcedure, rpc.Decoded(waitSubscription),
+	rpc.UnaryAtLeader(t, rpcnames.SubscriptionsWaitProcedure, rpc.Decoded(waitSubscription),
 		auth.On(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName).Unaudited(auth.OnlyReads))
 }
 

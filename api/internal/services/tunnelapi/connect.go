@@ -9,12 +9,12 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router/tunnels"
 )
 
@@ -24,7 +24,7 @@ type (
 )
 
 func registerConnect(t *rpc.Table) {
-	rpc.TwoWayStream(t, edriv1connect.TunnelsConnectProcedure, connectTunnels, auth.InHandler.Unaudited(auth.DailyWork)) // for each end that joins
+	rpc.TwoWayStream(t, rpcnames.TunnelsConnectProcedure, connectTunnels, auth.InHandler.Unaudited(auth.DailyWork)) // for each end that joins
 }
 
 func connectTunnels(ctx context.Context, s *backend.Service, stream *packetsStream) error {

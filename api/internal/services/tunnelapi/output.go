@@ -4,17 +4,17 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router/tunnels"
 )
 
 func registerOutput(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.TunnelOutputReadProcedure, rpc.Decoded(readTunnelOutput), auth.InHandler.Unaudited(auth.OnlyReads)) // consume on its subscription
+	rpc.Unary(t, rpcnames.TunnelOutputReadProcedure, rpc.Decoded(readTunnelOutput), auth.InHandler.Unaudited(auth.OnlyReads)) // consume on its subscription
 }
 
 func readTunnelOutput(ctx context.Context, s *backend.Service, r *edriv1.ReadTunnelOutputRequest) (*edriv1.ReadTunnelOutputResponse, error) {

@@ -7,13 +7,13 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 const (
@@ -58,7 +58,7 @@ func keepPeerStreams(s *backend.Service) {
 
 func keepPeerStream(ctx context.Context, s *backend.Service, serverID string) {
 	client := connect.NewClient[packetsFrame, packetsFrame](
-		abort.Client{Next: s.Members}, "http://"+serverID+backend.MemberHost+edriv1connect.TunnelsConnectProcedure, backend.LeaderOptions)
+		abort.Client{Next: s.Members}, "http://"+serverID+backend.MemberHost+rpcnames.TunnelsConnectProcedure, backend.LeaderOptions)
 	for ctx.Err() == nil {
 		err := runPeerStream(ctx, s, serverID, client)
 		s.Config.Logger.Debug("a peer stream of tunnels has ended", "member", serverID, "error", err)

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router/tunnels"
 )
@@ -28,11 +28,11 @@ const (
 )
 
 func registerTunnels(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.TunnelsOpenProcedure, openTunnel, auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.TunnelsAttachProcedure, rpc.Decoded(attachTunnel), auth.ByCommit.Unaudited(auth.DailyWork))
-	rpc.Unary(t, edriv1connect.TunnelsCloseProcedure, rpc.Decoded(closeTunnel), auth.ByCommit.Audited("edri.control.closed"))
-	rpc.Unary(t, edriv1connect.TunnelsGetProcedure, rpc.Decoded(getTunnel), auth.InHandler.Unaudited(auth.OnlyReads)) // read on its stream
-	rpc.Unary(t, edriv1connect.TunnelsListProcedure, rpc.Decoded(listTunnels), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.TunnelsOpenProcedure, openTunnel, auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.TunnelsAttachProcedure, rpc.Decoded(attachTunnel), auth.ByCommit.Unaudited(auth.DailyWork))
+	rpc.Unary(t, rpcnames.TunnelsCloseProcedure, rpc.Decoded(closeTunnel), auth.ByCommit.Audited("edri.control.closed"))
+	rpc.Unary(t, rpcnames.TunnelsGetProcedure, rpc.Decoded(getTunnel), auth.InHandler.Unaudited(auth.OnlyReads)) // read on its stream
+	rpc.Unary(t, rpcnames.TunnelsListProcedure, rpc.Decoded(listTunnels), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func hashTunnelKey(key string) ([]byte, error) {

@@ -6,7 +6,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -15,12 +14,13 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
 
 func registerWrite(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.TunnelsWriteProcedure, writeTunnel, auth.ChangesInHandler.Unaudited(auth.DailyWork)) // append on its stream
+	rpc.Unary(t, rpcnames.TunnelsWriteProcedure, writeTunnel, auth.ChangesInHandler.Unaudited(auth.DailyWork)) // append on its stream
 }
 
 func writeTunnel(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.WriteTunnelRequest]) (*edriv1.WriteTunnelResponse, error) {
@@ -73,7 +73,7 @@ func writeTunnelAt(ctx context.Context, s *backend.Service, serverID string, f *
 	request := connect.NewRequest(f)
 	s.PassedOn(ctx, request.Header())
 	_, err := connect.NewClient[wire.Frame[edriv1.WriteTunnelRequest], edriv1.WriteTunnelResponse](
-		s.Members, "http://"+serverID+backend.MemberHost+edriv1connect.TunnelsWriteProcedure, backend.LeaderOptions).CallUnary(ctx, request)
+		s.Members, "http://"+serverID+backend.MemberHost+rpcnames.TunnelsWriteProcedure, backend.LeaderOptions).CallUnary(ctx, request)
 	if err != nil && wire.ErrorDetail(err) == nil && ctx.Err() == nil {
 		return event.Errorf(event.CodeOutcomeUnknown, "the node of the tunnel's handler did not answer; send the frame again")
 	}

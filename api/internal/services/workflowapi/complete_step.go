@@ -6,13 +6,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -20,7 +20,7 @@ import (
 const maxLooks = 20
 
 func registerCompleteStep(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsCompleteProcedure, rpc.Decoded(completeStep), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsCompleteProcedure, rpc.Decoded(completeStep), auth.ByCommit.Unaudited(auth.InRunHistory))
 }
 
 // completeStep gives a step of a run the result or the error that a person has for it.

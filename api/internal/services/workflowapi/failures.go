@@ -4,18 +4,18 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
 func registerFailures(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.RepairsListFailuresProcedure, rpc.Decoded(listFailures), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.UnaryAtLeader(t, rpcnames.RepairsListFailuresProcedure, rpc.Decoded(listFailures), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func listFailures(ctx context.Context, s *backend.Service, m *edriv1.ListFailuresRequest) (*edriv1.ListFailuresResponse, error) {

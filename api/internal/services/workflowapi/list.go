@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/lists"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -23,8 +23,8 @@ const (
 )
 
 func registerList(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.WorkflowsResetProcedure, rpc.Decoded(resetRun), auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.Unary(t, edriv1connect.WorkflowsListProcedure, rpc.Decoded(listRuns), auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.WorkflowsResetProcedure, rpc.Decoded(resetRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.Unary(t, rpcnames.WorkflowsListProcedure, rpc.Decoded(listRuns), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 func listRuns(ctx context.Context, s *backend.Service, m *edriv1.ListRunsRequest) (*edriv1.ListRunsResponse, error) {

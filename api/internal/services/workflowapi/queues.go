@@ -4,23 +4,23 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerQueues(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), auth.ByCommit.Audited("edri.control.set"))
-	rpc.Unary(t, edriv1connect.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), auth.ByCommit.Audited("edri.control.paused"))
-	rpc.Unary(t, edriv1connect.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), auth.ByCommit.Audited("edri.control.deleted"))
-	rpc.Unary(t, edriv1connect.QueuesGetProcedure, rpc.Decoded(getQueue), auth.On(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.QueuesListProcedure, listQueues, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), auth.ByCommit.Audited("edri.control.set"))
+	rpc.Unary(t, rpcnames.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), auth.ByCommit.Audited("edri.control.paused"))
+	rpc.Unary(t, rpcnames.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), auth.ByCommit.Audited("edri.control.deleted"))
+	rpc.Unary(t, rpcnames.QueuesGetProcedure, rpc.Decoded(getQueue), auth.On(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName).Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.QueuesListProcedure, listQueues, auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
 // changeQueue returns the handler of an operation on a queue.

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -17,13 +16,14 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
 func registerRetry(t *rpc.Table) {
-	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsRetryProcedure, rpc.Decoded(retryRun), auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.UnaryAtLeader(t, edriv1connect.RepairsPreviewProcedure, previewRepair, auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsRetryProcedure, rpc.Decoded(retryRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.UnaryAtLeader(t, rpcnames.RepairsPreviewProcedure, previewRepair, auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
 }
 
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.

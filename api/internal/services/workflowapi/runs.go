@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -19,23 +18,24 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerRuns(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.WorkflowsDefineProcedure, defineWorkflow, auth.ByCommit.Audited("edri.control.created"))
-	rpc.Unary(t, edriv1connect.WorkflowsListDefinitionsProcedure, listDefinitions, auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.Unary(t, edriv1connect.WorkflowsStartProcedure, startRun, auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.Unary(t, edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.Unary(t, edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.Unary(t, edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.Unary(t, edriv1connect.WorkflowsPauseProcedure, pauseRun, auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.Unary(t, edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), auth.ByCommit.Audited("edri.control.deleted"))
-	rpc.Unary(t, edriv1connect.WorkflowsUpdateProcedure, updateRun, auth.ByCommit.Unaudited(auth.InRunHistory))
-	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsGetProcedure, rpc.Decoded(getRun), auth.InHandler.Unaudited(auth.OnlyReads))     // the request does not name the run's workflow
-	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsQueryProcedure, rpc.Decoded(queryRun), auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
+	rpc.Unary(t, rpcnames.WorkflowsDefineProcedure, defineWorkflow, auth.ByCommit.Audited("edri.control.created"))
+	rpc.Unary(t, rpcnames.WorkflowsListDefinitionsProcedure, listDefinitions, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.Unary(t, rpcnames.WorkflowsStartProcedure, startRun, auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.Unary(t, rpcnames.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.Unary(t, rpcnames.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.Unary(t, rpcnames.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.Unary(t, rpcnames.WorkflowsPauseProcedure, pauseRun, auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.Unary(t, rpcnames.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), auth.ByCommit.Audited("edri.control.deleted"))
+	rpc.Unary(t, rpcnames.WorkflowsUpdateProcedure, updateRun, auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsGetProcedure, rpc.Decoded(getRun), auth.InHandler.Unaudited(auth.OnlyReads))     // the request does not name the run's workflow
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsQueryProcedure, rpc.Decoded(queryRun), auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
 }
 
 func defineWorkflow(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.DefineWorkflow]) (*edriv1.WorkflowDefined, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -20,10 +20,10 @@ import (
 const typeRunsMoved = "edri.control.moved"
 
 func registerVersions(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.WorkflowsSetVersionProcedure, setVersion, auth.ByCommit.Audited("edri.control.set"))
-	rpc.Unary(t, edriv1connect.WorkflowsAnswerProcedure, rpc.OneOp[edriv1.AnswerChanges](ops.AnswerChanges, (*edriv1.OpResult).GetWorkflowDefined), auth.ByCommit.Audited("edri.control.set"))
-	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsListVersionsProcedure, listVersions, auth.Filtered.Unaudited(auth.OnlyReads))
-	rpc.UnaryAtLeader(t, edriv1connect.WorkflowsMoveRunsProcedure, rpc.Decoded(moveRuns),
+	rpc.Unary(t, rpcnames.WorkflowsSetVersionProcedure, setVersion, auth.ByCommit.Audited("edri.control.set"))
+	rpc.Unary(t, rpcnames.WorkflowsAnswerProcedure, rpc.OneOp[edriv1.AnswerChanges](ops.AnswerChanges, (*edriv1.OpResult).GetWorkflowDefined), auth.ByCommit.Audited("edri.control.set"))
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsListVersionsProcedure, listVersions, auth.Filtered.Unaudited(auth.OnlyReads))
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsMoveRunsProcedure, rpc.Decoded(moveRuns),
 		auth.On(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow).Audited(typeRunsMoved))
 }
 

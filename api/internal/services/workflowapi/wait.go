@@ -7,19 +7,19 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerWait(t *rpc.Table) {
-	rpc.Unary(t, edriv1connect.WorkflowsWaitProcedure, rpc.Decoded(waitRun), auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
+	rpc.Unary(t, rpcnames.WorkflowsWaitProcedure, rpc.Decoded(waitRun), auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
 }
 
 // stopError is the error of a wait that ends because the node stops.

@@ -9,13 +9,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -42,7 +42,7 @@ type waitStream struct {
 }
 
 func registerWaitStream(t *rpc.Table) {
-	rpc.TwoWayStream(t, edriv1connect.WorkflowsWaitManyProcedure, waitMany, auth.InHandler.Unaudited(auth.OnlyReads), rpc.AnyCommitSize) // the request does not name the run's workflow
+	rpc.TwoWayStream(t, rpcnames.WorkflowsWaitManyProcedure, waitMany, auth.InHandler.Unaudited(auth.OnlyReads), rpc.AnyCommitSize) // the request does not name the run's workflow
 }
 
 // waitMany answers for each run once it has ended.

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
@@ -17,6 +16,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
@@ -44,7 +44,7 @@ type workStream struct {
 }
 
 func registerWork(t *rpc.Table) {
-	rpc.TwoWayStreamAtLeader(t, edriv1connect.WorkflowsWorkProcedure, work, auth.Need{Rights: rightsToWork}.Unaudited(auth.DailyWork), rpc.AnyCommitSize)
+	rpc.TwoWayStreamAtLeader(t, rpcnames.WorkflowsWorkProcedure, work, auth.Need{Rights: rightsToWork}.Unaudited(auth.DailyWork), rpc.AnyCommitSize)
 }
 
 // rightsToWork returns the right to work for each workflow that the first message names.
