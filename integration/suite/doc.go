@@ -7,6 +7,6 @@
 // test. A test that leaves out only a part of itself logs a line that begins with "left out: ". A line that begins
 // with "result: " is printed even if its test passes.
 //
-// With -short, the file of -remaining gets the names of the tests that did not pass in full. Without -short, only
-// the tests in that file run. So CI runs make test and make test-all, and repeats no test.
+// With -short, the file of -remaining gets the tests that did not pass in full, with their packages. Without -short, that
+// file takes the place of the packages in the arguments. So CI runs make test and make test-all, and repeats no test.
 package main

@@ -111,6 +111,8 @@ func (r *report) endTest(name string, e event) {
 		}
 		if result, ok := strings.CutPrefix(lastMessage, "result: "); ok {
 			r.printf("     %s\n", result)
+		} else if e.Action == "fail" && r.causes[name] == "" {
+			r.causes[name] = lastMessage
 		}
 	}
 	if e.Action == "skip" {
@@ -120,9 +122,6 @@ func (r *report) endTest(name string, e event) {
 	if e.Action != "pass" || strings.Contains(output, "left out: ") || strings.Contains(output, "[rapid]") {
 		function, _, _ := strings.Cut(e.Test, "/")
 		r.remaining[e.Package] = append(r.remaining[e.Package], function)
-	}
-	if match := logLine.FindStringSubmatch(output); e.Action == "fail" && match != nil {
-		r.causes[name] = match[1]
 	}
 	if e.Elapsed >= slowTest.Seconds() {
 		r.printf("slow %s %.0fs\n", name, e.Elapsed)

@@ -70,7 +70,7 @@ func TestCompatSuites(t *testing.T) {
 	needsCompatAlone(t)
 	options := suiteOptions{tree: harness.ReleasedTree(t, releases[0].commit)}
 	var firstTries sync.Map // []releasedResult by suite
-	t.Run("run", func(t *testing.T) {
+	t.Run("of", func(t *testing.T) {
 		for name, suite := range releasedSuites() {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -78,26 +78,22 @@ func TestCompatSuites(t *testing.T) {
 			})
 		}
 	})
-	t.Run("judge", func(t *testing.T) {
-		for name, suite := range releasedSuites() {
-			if results, ran := firstTries.Load(name); ran {
-				t.Run(name, func(t *testing.T) {
-					suite.judge(t, options, results.([]releasedResult), exceptions[name]).report(t, name)
-				})
-			}
+	for name, suite := range releasedSuites() { // in no subtest, which -run could leave out
+		if results, ran := firstTries.Load(name); ran {
+			suite.judge(t, options, results.([]releasedResult), exceptions[name]).report(t, name)
 		}
-	})
+	}
 }
 
 func (j judgement) report(t *testing.T, suite string) {
 	for _, test := range slices.Sorted(maps.Keys(j.broken)) {
-		t.Errorf("%s fails. Fix edri, or see exceptions_test.go.\n%s", test, strings.Join(j.broken[test], "\n"))
+		t.Errorf("%s: %s fails. Fix edri, or see exceptions_test.go.\n%s", suite, test, strings.Join(j.broken[test], "\n"))
 	}
 	for _, e := range j.needless {
-		t.Errorf("%s does not fail with %q: delete its exception", e.test, e.failure)
+		t.Errorf("%s: %s does not fail with %q: delete its exception", suite, e.test, e.failure)
 	}
 	if j.passed == 0 {
-		t.Error("no test passed")
+		t.Errorf("%s: no test passed", suite)
 	}
 	t.Logf("result: %-20s %4d passed, %2d excepted, %3d left out for private names, %2d skipped",
 		suite, j.passed, j.excepted, j.private, j.skipped)
