@@ -80,7 +80,9 @@ func (f *Files) shouldPostponeFlush(waited time.Duration, entries uint64) bool {
 	if leaves := core.DirtyLeaves(); leaves >= scatteredLeaves {
 		return leaves < gatheredLeaves
 	}
-	return entries >= busyEntries && waited < busyIntervals*f.Config.FlushInterval && core.DirtyBytes() < smallFlushBytes
+	interval := f.Config.FlushInterval
+	mayWait := (waited + interval).Round(interval) <= min(busyIntervals*interval, gatherTime) // until the next tick
+	return entries >= busyEntries && mayWait && core.DirtyBytes() < smallFlushBytes
 }
 
 // awaitApplied waits until the node applies a Raft entry, but no longer than flushIdle. It reports whether it had to
