@@ -108,6 +108,6 @@ func (a *applyState) repinLocked() (release *fileView) {
 	a.file = now.file
 	a.file.retain()
 	clear(a.depths[:])
-	a.places.forget()
+	clear(a.places[:]) // with its copies of keys, which may be erased by now
 	return release
 }

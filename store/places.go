@@ -25,12 +25,6 @@ func (p *places) slot(t Table, key []byte) *place {
 	return &p[at]
 }
 
-func (p *places) forget() {
-	for i := range p {
-		p[i].known, p[i].raw = false, nil
-	}
-}
-
 // has reports whether a search for key would end here.
 func (p *place) has(t Table, key []byte) bool {
 	switch {
