@@ -315,8 +315,8 @@ func (c *State) writeRows() {
 	c.tx.Put(c.tables.meta, metaKey, c.scratch)
 }
 
-// RowCounts returns how many rows were read and written since Open, by anything but views. Call it on the goroutine
-// that calls Apply.
+// RowCounts returns how many rows were read and written since Open. Reads of views do not count. Call it on the
+// goroutine that calls Apply.
 func (c *State) RowCounts() (read, written uint64) { return c.tx.RowCounts() }
 
 // Close waits until all views are closed, and then closes the files. It does not write pending changes to disk. After a

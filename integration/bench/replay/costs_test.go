@@ -74,7 +74,7 @@ func record(t *testing.T, dir string, prepare func(*testing.T, *client.Client) w
 	t.Cleanup(func() { c.Close() })
 	pause := time.Millisecond // grows until one call for the status is enough
 	reach := func(position event.Position) uint64 {
-		for ; ; pause += time.Millisecond {
+		for ; pause < 500*time.Millisecond; pause += time.Millisecond {
 			time.Sleep(pause)
 			status, err := c.Status(t.Context())
 			must(t, err)
@@ -82,6 +82,8 @@ func record(t *testing.T, dir string, prepare func(*testing.T, *client.Client) w
 				return status.AppliedIndex
 			}
 		}
+		t.Fatalf("the node does not reach position %d", position)
+		return 0
 	}
 	reach(0)
 	do, fewest := prepare(t, c), math.MaxUint64

@@ -19,7 +19,7 @@ import (
 	"github.com/edri-io/edri/internal/node/machines"
 )
 
-// flushInterval is the recorded time between two flushes. A busy node waits up to so long.
+// flushInterval is the recorded time between two flushes. It is the longest time that a node waits by default.
 const flushInterval = time.Second
 
 // report is the command's output.

@@ -88,7 +88,10 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 }
 
 // isFirstAttempt reports whether a step's record is of attempt 1. Workers write that number before the result, which
-// may be large, so the result is seldom parsed. Only a record with a timer can lead to a row, and it is read whole.
+// may be large, so the result is seldom parsed.
+//
+// This shortcut may misjudge a record that has the number twice. Without a timer, that changes only a note in the
+// leader's memory, and never a row.
 func isFirstAttempt(o *runop.Record) bool {
 	before, _, found := bytes.Cut(o.Data, []byte(`,"attempt":1,`))
 	if found && bytes.LastIndexByte(before, '{') == 0 && o.Do != runop.DoSetTimer {
