@@ -136,8 +136,10 @@ class Copies(Part):
             answer = copy.play(job.message)
         elif job.kind == "look":
             answer = _guarded(copy.look, job.message, self._steps)
-        else:
+        elif copy.has_open_code():
             _guarded(copy.unwind)
+        else:
+            copy.unwind()
         replaced = self._playing.pop(job, None) is None
         if replaced:
             _guarded(copy.unwind)

@@ -87,6 +87,7 @@ class Copy(Loop):
         self._canceled = self._timed_out = False
         self._returned = False
         """The function has succeeded. Its tasks then get no signals, which the result or the next run would miss."""
+        self._main: Task[None] | None = None
         self._closing: list[Task[None]] = []
         self.queries: dict[str, Function] = {}
         self.updates: dict[str, tuple[Function, Function | None]] = {}
@@ -159,6 +160,7 @@ class Copy(Loop):
     def unwind(self) -> None:
         super().unwind()
         self.kept_inputs.clear()
+        self._main = None  # it refers to the copy, and only the collector could free that cycle
 
     def _close_left_generators(self) -> bool:
         """Gives each a task, as asyncio does. Reports whether there were any."""
@@ -241,7 +243,7 @@ class Copy(Loop):
         elif "cancel" in news:
             self._canceled = True
             self._timed_out = news["cancel"].get("timedOut", False)
-            for task in [self._main, *self.updating.values()]:
+            for task in filter(None, [self._main, *self.updating.values()]):
                 task.cancel()
 
     async def _run(self) -> None:

@@ -125,10 +125,16 @@ class Loop(TaskLoop):
                 return True
         return False
 
+    def has_open_code(self) -> bool:
+        """Reports whether unwind may run code of the workflow."""
+        return bool(self.generators.looped or self.generators.others) or not all(map(Task.done, self._tasks))
+
     def unwind(self) -> None:
         """Ends all code here and now. The collector would run `finally` blocks inside another run."""
         self.dropped = True
         for task in list(self._tasks):
+            if task.done():
+                continue
             coroutine: Any = task.get_coro()
             for _ in range(_MAX_THROWS):
                 try:
