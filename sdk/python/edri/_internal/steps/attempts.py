@@ -31,6 +31,7 @@ from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ..operations.failures import describe, encode_failure
 from ..runtime.user_lines import stack_of_error
 from ..values.encode import encode_as, to_json
+from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import inside_run
 from ..workflows.declared_errors import Classes, as_failure
 from ..workflows.definitions import Step
@@ -190,7 +191,7 @@ class Attempt:
             self._has_returned = True
         try:
             hint = self._code.result_type if self._code else Any
-            text = with_rules(self._has_earlier_rules, inside_run, encode_as, value, hint, what)
+            text = write_scalar(value, hint) or with_rules(self._has_earlier_rules, inside_run, encode_as, value, hint, what)
             result = f'"value":{text}'.encode()
             effects = self._encode_effects() if self._effects else b""
         except Exception as error:  # noqa: BLE001

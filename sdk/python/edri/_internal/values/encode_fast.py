@@ -31,6 +31,23 @@ SCALARS = frozenset({str, int, float, bool, type(None)})
 _write = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
 
+def write_scalar(value: Any, hint: Any) -> str:
+    """Returns the JSON of a string, a 64-bit integer, a bool or None that fits its annotation, or else "".
+
+    No defaults and no rules apply to these values, so the caller need not set them.
+    """
+    kind = type(value)
+    if hint is not Any and hint is not kind:
+        return ""
+    if kind is str:
+        return json.encoder.encode_basestring(value)
+    if kind is int and -(1 << 64) < value < 1 << 64:
+        return str(value)
+    if kind is bool:
+        return "true" if value else "false"
+    return "null" if value is None else ""
+
+
 def write_simple(value: Any, hint: Any) -> str:
     """Returns the JSON of a simple value, or else ""."""
     try:

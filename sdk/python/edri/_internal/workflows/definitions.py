@@ -18,6 +18,7 @@ from ..defaults.refusals import Unsendable
 from ..defaults.warnings import meet, reduce_with_mistake, warn_here
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import encode_as, encode_public, from_json, to_json
+from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import inside_run
 from .declared_errors import Classes, Origin
 from .function import Function, decode
@@ -34,6 +35,8 @@ if TYPE_CHECKING:
 
 In = TypeVar("In")
 Out = TypeVar("Out")
+
+_encode_argument = functools.partial(encode_as, must_fit=False)
 
 
 @checked
@@ -232,7 +235,7 @@ class Step(_Generic[P, Out]):
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
         meet(self)
-        text = inside_run(self._encode, arguments)
+        text = self._encode(arguments)
         if len(text) > SMALL_INPUT_CHARACTERS:
             return functools.partial(self._start_large, loop, text)
         return functools.partial(Operation, loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
@@ -302,12 +305,15 @@ class Step(_Generic[P, Out]):
         """An argument that does not fit is sent, and fails the step."""
         types, text = self._code.argument_types, ""
         for name, value in arguments.items():
-            encoded = encode_as(value, types[name], f"argument {name} of step {self.name}", must_fit=False)
+            encoded = write_scalar(value, types[name])
+            if not encoded:
+                encoded = inside_run(_encode_argument, value, types[name], f"argument {name} of step {self.name}")
             text += f',"{name}":{encoded}'
         return f"{{{text[1:]}}}"
 
     def _result(self, value: Any) -> Any:
-        return decode(value, self._code.result_type, f"result of step {self.name}")
+        hint = self._code.result_type
+        return value if hint is Any else decode(value, hint, f"result of step {self.name}")
 
     def _call(self, input: Message | str, has_earlier_rules: bool) -> Any:
         """input has the arguments. It is still JSON if it has stayed in the worker."""
@@ -318,7 +324,7 @@ class Step(_Generic[P, Out]):
         for name, value in arguments.items():
             hint = code.argument_types.get(name, Any)
             try:
-                decoded[name] = with_rules(has_earlier_rules, decode, value, hint, f"argument {name}")
+                decoded[name] = value if hint is Any else with_rules(has_earlier_rules, decode, value, hint, f"argument {name}")
             except TypeError as error:  # the annotation has no JSON form, so no retry can pass
                 raise Unsendable(f"argument {name}: {error}") from error
         if code.positional is not None and len(decoded) == len(code.positional):
@@ -356,7 +362,8 @@ class Workflow(Generic[In, Out]):
         return self._code.result_type
 
     def _encode_result(self, value: Any) -> str:
-        return inside_run(encode_public, value, self._code.result_type, "result of workflow " + self.name)
+        hint = self._code.result_type
+        return write_scalar(value, hint) or inside_run(encode_public, value, hint, "result of workflow " + self.name)
 
     @property
     def _definition(self) -> Message:
