@@ -68,6 +68,7 @@ UNDECLARED = Declaration()
 _followed = ContextVar("edri.declaration", default=UNDECLARED)
 _step: ContextVar[Declaration | None] = ContextVar("edri.step_declaration", default=None)
 current = _followed.get
+set_current = _followed.set
 
 
 def follow(step: Declaration) -> None:

@@ -42,7 +42,12 @@ class Written(str):
 def from_json(text: str | bytes) -> Any:
     if not isinstance(text, str):
         text = text.decode(json.detect_encoding(text), "surrogatepass")
-    return (_short_decoder if len(text) <= _SAFE_INT_DIGITS else _decoder).decode(text)
+    decoder = _short_decoder if len(text) <= _SAFE_INT_DIGITS else _decoder
+    if text and text[0] == "{" and text[-1] == "}":  # decode would search both ends for white space
+        value, end = decoder.raw_decode(text)
+        if end == len(text):
+            return value
+    return decoder.decode(text)
 
 
 def write(value: Any, other: Callable[[Any], str] | None = None) -> str:

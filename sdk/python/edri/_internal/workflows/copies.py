@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 from ..._errors import Error
 from ..._values import Message
-from ..defaults.declaration import Following
+from ..defaults.declaration import set_current
 from ..host.link import start_thread
 from ..host.parts import Outbox, Part, Wire
 from ..runtime.interpreter import first_iteration_hook, frame_of_thread
@@ -113,9 +113,9 @@ class Copies(Part):
         ended = threading.Event()
         try:
             while job := self._jobs.get():
-                with Following(job.copy.declaration):
-                    if not self._do(job, ended):
-                        return
+                set_current(job.copy.declaration)
+                if not self._do(job, ended):
+                    return
         except Dropped:  # the watchdog's came late
             pass
         except BaseException as error:  # noqa: BLE001
