@@ -92,7 +92,7 @@ def _new_with_mistake(cls: type[object], mistake: Mistake) -> object:
 
 def meet(value: object) -> None:
     """Refuses a value that was built with a mistake, if the current defaults say so."""
-    if mistake := mistake_in(value):
+    if _mistakes and (mistake := mistake_in(value)):
         declaration = current()
         declaration.tolerated = declaration.tolerated or mistake  # it names its line already
         refuse_mistake(*mistake)

@@ -114,15 +114,20 @@ class Copy(Loop):
             late = self._take_signals(turn["signals"]) if "signals" in turn else None
             if "start" in turn:
                 self._main = self.create_task(self._run())
+            all_news = turn.get("news", ())
             guard_thread()  # so far, no code of the workflow has run
             if self.ready or self.watches.due or self.watches.idle:
                 self.run_until_waiting()
-            for news in turn.get("news", ()):
+                if self.generators.looped:
+                    self._run_left_generators()
+            for news in all_news:
                 if not self.ended:
                     self._give(news)
                     while late and late[0]["after"] == news.get("seq"):
                         self._deliver(late.popleft())
                     self.run_until_waiting()
+                    if self.generators.looped:
+                        self._run_left_generators()
             if self.failed:
                 self._report_lost_bugs()
         except BaseException as error:  # noqa: BLE001 - of a callback
@@ -152,15 +157,14 @@ class Copy(Loop):
             value = await call_on_thread(self, self._prepare_thread, partial(function, *args, **kwargs))
         return await value if type(value) is CoroutineType or inspect.isawaitable(value) else value
 
-    def run_until_waiting(self) -> None:
-        super().run_until_waiting()
-        while self.generators.looped and self.is_playing() and self._close_left_generators():
-            super().run_until_waiting()
-
     def unwind(self) -> None:
         super().unwind()
         self.kept_inputs.clear()
         self._main = None  # it refers to the copy, and only the collector could free that cycle
+
+    def _run_left_generators(self) -> None:
+        while self.generators.looped and self.is_playing() and self._close_left_generators():
+            self.run_until_waiting()
 
     def _close_left_generators(self) -> bool:
         """Gives each a task, as asyncio does. Reports whether there were any."""

@@ -78,14 +78,20 @@ class Function:
     def result_type(self) -> Any:
         return self.types.get("return", Any)
 
+    @functools.cached_property
+    def _input_parameter(self) -> inspect.Parameter | None:
+        return next(iter(self.signature.parameters.values()), None)
+
     def arguments(self, value: Any, what: str) -> list[Any]:
         """Returns the arguments of a function that takes one input or none."""
-        parameter = next(iter(self.signature.parameters.values()), None)
+        parameter = self._input_parameter
         if parameter is None:
             return []
         argument = decode(value, self.input_type, what)
+        if value is not None:
+            return [argument]
         has_default = parameter.default is not parameter.empty and parameter.default is not None
-        if value is None and has_default and fingerprint(argument) != fingerprint(parameter.default):
+        if has_default and fingerprint(argument) != fingerprint(parameter.default):
             warn_about(
                 "default-not-used",
                 what,

@@ -340,7 +340,8 @@ class Operation(Future[T]):
         if self._asked and error and error["type"] == "edri.canceled":
             super().cancel()
             return
-        self._loop.pass_cancel_on(self)
+        if self._canceler is not None:
+            self._loop.pass_cancel_on(self)
         try:
             if error:
                 raise self._origin.exception(error, self._loop)

@@ -76,7 +76,8 @@ class TurnLoop(_Base):
             raise RuntimeError("a query or a validator must not change the run, nor wait")
 
     def do(self, command: Command) -> None:
-        self.check_playing()
+        if self.dropped or self.commands is None or collector.runs:  # the guard slows each call
+            self.check_playing()
         text = command if type(command) is str else to_json(command)  # at once: the code may change the value later
         if self.trace:
             text = f'{text[:-1]},"at":{to_json(describe(place_of_frame(frame_at()) or self.trace))}}}'
