@@ -45,6 +45,9 @@ class Kept {
   /** How long it may run while no host is heard, and whether it was interrupted for that reason. */
   cutOffMs = Infinity;
   isCutOff = false;
+  effectId = "";
+  /** The function has read its effect id, or has made effects. */
+  mayHaveEffects = false;
   #controller?: AbortController;
 
   get controller(): AbortController {
@@ -55,6 +58,28 @@ class Kept {
     if (this.ended === undefined)
       this.controller.abort(new Failure(canceled, `the attempt was interrupted: ${reason}`));
   }
+}
+
+const keptKey = Symbol("kept");
+
+function readEffectId(this: { [keptKey]: Kept }): string {
+  this[keptKey].mayHaveEffects = true;
+  return this[keptKey].effectId;
+}
+
+function readSignal(this: { [keptKey]: Kept }): AbortSignal {
+  return this[keptKey].controller.signal;
+}
+
+/**
+ * All attempts share their getters. V8 would keep a new getter, with all that it refers to, until a full collection.
+ * They are own properties, so that `{ ...attempt }` has their values.
+ */
+function withGetters(kept: Kept, attempt: Omit<Attempt, "effectId" | "signal">): Attempt {
+  Object.defineProperty(attempt, keptKey, { value: kept });
+  Object.defineProperty(attempt, "effectId", { get: readEffectId, enumerable: true, configurable: true });
+  Object.defineProperty(attempt, "signal", { get: readSignal, enumerable: true, configurable: true });
+  return attempt as Attempt;
 }
 
 export class Attempts {
@@ -132,28 +157,21 @@ export class Attempts {
     const { name, memo, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
     const judge = { ...this.judge, defaults: message.defaults };
     const writes = new Writes(judge);
-    let mayHaveEffects = false;
+    kept.effectId = effectId;
     let hasReturned = false;
     let output: OutputWriter | undefined;
     let takesOutput = true;
-    const attempt: Attempt = {
+    const attempt = withGetters(kept, {
       number,
       runId,
       workflow,
       details,
       memo,
       client: this.client,
-      get effectId() {
-        mayHaveEffects = true;
-        return effectId;
-      },
-      get signal() {
-        return kept.controller.signal;
-      },
       commit: (...effects: Write[]) => {
         if (kept.ended !== undefined) return this.#warnOfLateCommit(name, runId);
         writes.add(effects);
-        mayHaveEffects = true;
+        kept.mayHaveEffects = true;
       },
       output: (item: unknown) => {
         if (!takesOutput) return this.#warnOfLateCommit(name, runId);
@@ -165,7 +183,7 @@ export class Attempts {
         if (performance.now() - kept.beatAt >= beatMs) this.#beat(kept);
         else kept.beatTimer ??= setTimeout(() => this.#beat(kept), beatMs);
       },
-    };
+    });
     try {
       const value = await followingRun(this.judge, message.defaults, () => this.#call(message, attempt));
       takesOutput = false;
@@ -173,7 +191,7 @@ export class Attempts {
       const effects = await writes.fields();
       hasReturned = true;
       if (hasDefaults(judge, "0.7") && hasEffects(value)) {
-        mayHaveEffects = true;
+        kept.mayHaveEffects = true;
         refuseResult(`step ${name} returns effects, which would not be committed: pass them to attempt.commit, or wrap them in an object if they are data`);
       }
       if (message.rules) checkValue(value, `result of step ${name}`, { ...judge, refuse: refuseResult });
@@ -182,7 +200,7 @@ export class Attempts {
       takesOutput = false;
       output?.discard();
       try {
-        this.#fail(kept, message, thrown, hasReturned && mayHaveEffects);
+        this.#fail(kept, message, thrown, hasReturned && kept.mayHaveEffects);
       } catch {
         // A getter of the error has thrown, or the program's logger.
         kept.result ??= failed(thrown instanceof Failure ? thrown : describe(thrown));
