@@ -14,9 +14,17 @@ import type { Workflow } from "./definitions.js";
 
 const resolved = Promise.resolve();
 
+/**
+ * Holds a copy until it is dropped. V8 keeps the former tables of a Map until a full collection.
+ * If these referred to the copies themselves, no dropped copy would be freed before then.
+ */
+interface Slot {
+  copy?: Copy;
+}
+
 export class Copies {
   readonly #programs = new Map<string, Program>();
-  readonly #copies = new Map<number, Copy>();
+  readonly #copies = new Map<number, Slot>();
 
   constructor(
     workflows: readonly Workflow[],
@@ -31,9 +39,9 @@ export class Copies {
     const { copy: id, start } = turn;
     const program = start && this.#programs.get(`${start.workflow}/${start.version}`);
     if (program) {
-      const send = (line: string) => this.#copies.get(id) === copy && this.link.send(line);
+      const send = (line: string) => this.#copies.get(id)?.copy === copy && this.link.send(line);
       const copy: Copy = new Copy(id, start, program, send, this.warn, this.link, this.silence);
-      this.#copies.set(id, copy);
+      this.#copies.set(id, { copy });
     }
     this.#schedule(id, (copy) => copy.play(turn));
   }
@@ -44,7 +52,10 @@ export class Copies {
 
   /** The promises of a dropped copy never settle, so none of its code runs again. */
   drop(id: number): void {
-    this.#copies.get(id)?.inputs.releaseAll();
+    const slot = this.#copies.get(id);
+    if (!slot) return;
+    slot.copy?.inputs.releaseAll();
+    slot.copy = undefined;
     this.#copies.delete(id);
   }
 
@@ -53,11 +64,11 @@ export class Copies {
   }
 
   #schedule(id: number, play: (copy: Copy) => Iterator<void>): void {
-    const copy = this.#copies.get(id);
+    const copy = this.#copies.get(id)?.copy;
     if (!copy) return;
     let entered = false;
     setImmediate(() => {
-      entered = this.#copies.get(id) === copy;
+      entered = this.#copies.get(id)?.copy === copy;
       if (!entered) return;
       this.link.playing(id);
       enter(copy);
