@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import functools
 import inspect
-import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -24,7 +23,6 @@ from ..values.pydantic_unset import inside_run
 from .declared_errors import Classes, Origin
 from .function import Function, decode
 from .futures import Future, Operation
-from .guard import GUARD, unguard_thread
 from .large_inputs import SMALL_INPUT_CHARACTERS, InputOwner, input_field
 from .loop import Loop, running_loop
 from .methods import Receiver, is_unbound_method, needing_instance
@@ -218,13 +216,7 @@ class Step(_Generic[P, Out]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Future[Out]:
         """Starts the step, whether or not the code waits for it."""
-        if sys.getprofile() is not GUARD or kwargs or self._receiver or not self._code.takes_scalars(*map(type, args)):
-            return self._prepare(args, kwargs)()
-        unguard_thread()  # the guard slows each call, and scalars are encoded without any code of the application
-        try:
-            return self._prepare(args, kwargs)()
-        finally:
-            sys.setprofile(GUARD)
+        return self._prepare(args, kwargs)()
 
     def _prepare(self, args: tuple[Any, ...], kwargs: Message) -> Callable[[], Future[Out]]:
         """Encodes the arguments, and returns the function that starts the step."""

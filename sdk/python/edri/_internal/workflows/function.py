@@ -71,19 +71,6 @@ class Function:
         return list(parameters) if all(p.kind is p.POSITIONAL_OR_KEYWORD for p in parameters.values()) else None
 
     @functools.cached_property
-    def takes_scalars(self) -> Callable[..., bool]:
-        """Gets the types of a call's arguments. Reports whether each parameter gets a scalar that needs no conversion."""
-
-        @functools.lru_cache(maxsize=32)
-        def takes(*kinds: type) -> bool:
-            if self.positional is None or len(kinds) != len(self.positional):
-                return False
-            pairs = zip(kinds, self.argument_types.values())
-            return all(kind in _SCALARS and (hint is Any or hint is kind) for kind, hint in pairs)
-
-        return takes
-
-    @functools.cached_property
     def input_type(self) -> Any:
         return self.types.get(next(iter(self.signature.parameters), ""), Any)
 

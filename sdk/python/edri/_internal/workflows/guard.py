@@ -77,10 +77,6 @@ def _profile(frame: FrameType, event: str, function: Any) -> None:
         _check(frame, function)
 
 
-GUARD = _profile
-"""The profile function of a guarded thread."""
-
-
 def _check(frame: FrameType, function: Any) -> None:
     loop = _get_running_loop()
     if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or collector.runs:
