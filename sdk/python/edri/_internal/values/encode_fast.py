@@ -32,7 +32,7 @@ _write = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", 
 
 
 def write_scalar(value: Any, hint: Any) -> str:
-    """Returns the JSON of a string, a 64-bit integer, a bool or None that fits its annotation, or else "".
+    """Returns the JSON of a string, an integer of up to 64 bits, a bool or None that fits its annotation, or else "".
 
     No defaults and no rules apply to these values, so the caller need not set them.
     """
