@@ -123,7 +123,11 @@ func TestOnlyABusyNodeGathersSmallFlushes(t *testing.T) {
 			durable := map[uint64]bool{}
 			for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(pause) {
 				c.expectAppend(time.Now().Format(time.RFC3339Nano))
-				durable[leader.Status().DurableIndex] = true
+				status, err := leader.Status()
+				if err != nil {
+					t.Fatal(err)
+				}
+				durable[status.DurableIndex] = true
 			}
 			return len(durable) - 1
 		}

@@ -141,9 +141,9 @@ func flip(t *testing.T, path string, offset int64, mask byte) (undo func()) {
 	return change
 }
 
-// places returns offsets to damage: all of the first bytes of each page, where
+// targets returns offsets to damage: all of the first bytes of each page, where
 // its header and elements are, and some of the rest.
-func places(size, pageSize int64, each int) (offsets []int64) {
+func targets(size, pageSize int64, each int) (offsets []int64) {
 	rnd := rand.New(rand.NewPCG(3, 3))
 	for page := int64(0); page < size; page += pageSize {
 		for i := range int64(80) {
@@ -172,7 +172,7 @@ func TestFlippedBitIsNoticedOrWithoutEffect(t *testing.T) {
 	inUse := usedBytes(t, path)
 	var refused, noticed, harmless int
 	rnd := rand.New(rand.NewPCG(5, 5))
-	offsets := places(min(info.Size(), highWater), pageSize, 40)
+	offsets := targets(min(info.Size(), highWater), pageSize, 40)
 	stride := campaign(len(offsets)/800, 1)
 	for i := rnd.IntN(stride); i < len(offsets); i += stride {
 		offset := offsets[i]
