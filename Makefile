@@ -233,7 +233,8 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 	  micromamba create --yes --quiet --prefix $(BIN)/.buckets --override-channels --channel conda-forge seaweedfs=4.18 garage=2.2.0
 
 .PHONY: soak
-soak: ## Run the long campaigns: older releases, faults, damage, simulated clusters, models (hours)
+soak: ## Run the long campaigns: the race detector, older releases, faults, damage, simulated clusters, models (hours)
+	$(MAKE) race-short
 	$(MAKE) compat RELEASES=all ARGS=
 	if command -v micromamba; then $(MAKE) pandas; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -p 1 -v ./integration/tests/... $(ARGS)
