@@ -64,7 +64,8 @@ class Attempt:
         """The id of the run."""
         self.details: Any = step.get("heartbeat")
         """The details of the last heartbeat of earlier attempts, or None."""
-        self._canceled: threading.Event | None = None  # made at its first use, since few attempts need it
+        self.canceled = threading.Event()
+        """Set when the function should stop. An async function is canceled as a task, too."""
         self._effect_id: str = step.get("effectId", "")
         self._gave_effect_id = False
         self._name = step.get("name", "")
@@ -91,18 +92,6 @@ class Attempt:
         self._is_among_few = False
         self._cut_off_after: float = step.get("cutOffMs", math.inf) / 1000
         self._is_cut_off = False
-
-    @property
-    def canceled(self) -> threading.Event:
-        """Set when the function should stop. An async function is canceled as a task, too."""
-        if self._canceled is None:
-            with self._lock:
-                self._canceled = self._canceled or threading.Event()
-        return self._canceled
-
-    @canceled.setter
-    def canceled(self, event: threading.Event) -> None:
-        self._canceled = event
 
     @property
     def effect_id(self) -> str:
@@ -162,9 +151,6 @@ class Attempt:
         if self.canceled.wait(seconds):
             raise asyncio.CancelledError
 
-    def _is_canceled(self) -> bool:
-        return self._canceled is not None and self._canceled.is_set()
-
     def _work(self) -> Work:
         return Work(self._name, self.run, self._memo)
 
@@ -192,7 +178,7 @@ class Attempt:
             put(b'{"result":{"id":%d,%b}}\n' % (id, self._result))
 
     def _cancel(self) -> None:
-        if self._result is None and not self._is_canceled():
+        if self._result is None and not self.canceled.is_set():
             self.canceled.set()
             if task := self._task:
                 with suppress(RuntimeError):  # the loop is closed
@@ -258,7 +244,7 @@ class Attempt:
         if not isinstance(error, Failure) and (refusal := refusal_in(error)):
             error = Failure("edri.invalid", f"step {self._name}: {describe(refusal)}", final=True)
             options = ',"pause":true' if self._retries_for_ever else ""  # the code of such a step expects no failure
-        if isinstance(error, asyncio.CancelledError) and not self._is_canceled():
+        if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             level = logging.INFO if type(error).__name__ in self._non_retryable else logging.WARNING
@@ -325,7 +311,7 @@ class Attempts(Part):
         self._silence = self._silence + seconds if self._wire.heard == self._heard else 0
         self._heard = self._wire.heard
         for kept in list(self._kept.values()):
-            if self._silence >= kept._cut_off_after and not self._wire.debugging and not kept._is_canceled():
+            if self._silence >= kept._cut_off_after and not self._wire.debugging and not kept.canceled.is_set():
                 kept._is_cut_off = True
                 kept._cancel()
 
@@ -414,7 +400,7 @@ class Attempts(Part):
         follow(begun._declaration)
         begun._task = asyncio.current_task()
         try:
-            if begun._is_canceled():
+            if begun.canceled.is_set():
                 raise asyncio.CancelledError
             with begun._span():
                 value = await (await_within(self._middleware, begun._work(), function) if self._middleware else function())
