@@ -245,6 +245,7 @@ soak: ## Run the long campaigns: the race detector, older releases, faults, dama
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./cmd/edri/internal/export
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./cmd/edri/internal/sqldb ./cmd/edri
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./workflows/internal/simulator
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CrashAtEveryStep ./consensus
 	$(GO) test -count=20 -timeout 3h -run ARefusedStart ./consensus
 	$(GO) test -count=20 -timeout 3h -run ACloneStops ./consensus
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000

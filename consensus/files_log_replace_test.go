@@ -93,10 +93,7 @@ func TestDamageInStateAndRaftLogForbidsToVoteAgain(t *testing.T) {
 func TestReplacingTheRaftLogSurvivesACrashAtEveryStep(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	stride := 1
-	if slow.Shortened(t) {
-		stride = 7
-	}
+	stride := crashStride(t)
 	for n := 1; ; n += stride {
 		reached := true
 		synctest.Test(t, func(t *testing.T) {

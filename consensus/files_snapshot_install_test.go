@@ -109,13 +109,19 @@ func TestInstallSurvivesACrashAtEveryStep(t *testing.T) {
 	crashAtEveryStep(t, crashInstall)
 }
 
-// crashAtEveryStep calls crash with 1, 2 and so on, until it was not reached.
+// crashStride returns the distance between the steps at which a test crashes. Each crash needs a cluster of its own.
+func crashStride(t *testing.T) int {
+	if os.Getenv("EDRI_SOAK") != "" {
+		return 1
+	}
+	t.Log("left out: two of three steps run only in make soak")
+	return 3
+}
+
+// crashAtEveryStep calls crash with rising steps, until it was not reached.
 func crashAtEveryStep(t *testing.T, crash func(t *testing.T, n int) (reached bool)) {
 	t.Helper()
-	stride := 1
-	if slow.Shortened(t) {
-		stride = 7
-	}
+	stride := crashStride(t)
 	reached := true
 	for n := 1; reached; n += stride {
 		synctest.Test(t, func(t *testing.T) { reached = crash(t, n) })
