@@ -213,7 +213,7 @@ demo: build ## Import, run workflows, take orders, kill, delete all disks, resto
 	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 
 .PHONY: pictures
-pictures: build ## Take the pictures of docs/console.md from the demo's cluster (needs Chromium)
+pictures: build ## Take the pictures of docs/operate/console.md from the demo's cluster (needs Chromium)
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop ./integration/demo
 	cd integration/browser && EDRI_PICTURES=$(CURDIR)/docs/console $(GO) test -count=1 -timeout 20m -run TestTakePictures .
 

@@ -1,5 +1,5 @@
 // Package api serves a node's interfaces over HTTP, on one port. It decodes a request, checks the
-// caller's rights, calls the [Node] or a state machine, and encodes the answer. docs/http.md is the
+// caller's rights, calls the [Node] or a state machine, and encodes the answer. docs/guides/protocols/http.md is the
 // callers' manual.
 //
 // The services of package edriv1 speak gRPC, gRPC-Web and plain JSON, at POST /edri.v1.SERVICE/PROCEDURE:

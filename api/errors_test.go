@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -17,14 +16,15 @@ import (
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-// Each code is provoked in each protocol. The table of docs/http.md must have the statuses that arrive.
+// Each code is provoked in each protocol. The table of docs/guides/protocols/http.md must have the statuses that arrive.
 func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	page, err := os.ReadFile("../docs/http.md")
+	page, err := guide.Text("../docs/guides/protocols/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}

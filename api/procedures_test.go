@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/integration/guide"
 )
 
 // A procedure without a row would not be served.
@@ -69,7 +70,7 @@ func TestTheOverviewNamesEveryService(t *testing.T) {
 
 func TestEveryProcedureSaysWhetherItIsAudited(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../docs/security-reference.md")
+	manual, err := guide.Text("../docs/reference/security/authentication.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func TestEveryProcedureSaysWhetherItIsAudited(t *testing.T) {
 		case a.Exemption == auth.OnlyReads && p.Need.Changes:
 			t.Errorf("%s changes state, but its row says that it only reads", p.Name)
 		case a.EventType != "" && !strings.Contains(string(manual), "`"+strings.TrimPrefix(a.EventType, "edri.control.")+"`"):
-			t.Errorf("%s: docs/security-reference.md does not list %s", p.Name, a.EventType)
+			t.Errorf("%s: docs/reference/security/authentication.md does not list %s", p.Name, a.EventType)
 		}
 	}
 }

@@ -10,11 +10,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
 
-// The code of docs/delivery.md stands here, so that it is compiled.
+// The code of docs/guides/delivery/subscriptions.md stands here, so that it is compiled.
 
 type Order struct{ Items []string }
 
@@ -64,7 +65,7 @@ func orderDesk(ctx context.Context, c *client.Client, checkout string) (Receipt,
 
 func TestTheDeliveryGuideHasCodeThatIsCompiled(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../docs/delivery.md")
+	manual, err := guide.Text("../docs/guides/delivery/subscriptions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +73,7 @@ func TestTheDeliveryGuideHasCodeThatIsCompiled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(guide), -1)
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(manual), -1)
 	if len(blocks) < 3 {
 		t.Fatalf("the guide has %d pieces of code", len(blocks))
 	}

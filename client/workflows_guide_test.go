@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// The definitions that the code in docs/workflows.md names.
+// The definitions that the code in docs/go/workflows.md names.
 var (
 	Fulfil  = workflows.Define("fulfil", 1, func(workflows.Context, string) (string, error) { return "", nil })
 	Counter = workflows.Define("counter", 1, func(workflows.Context, int) (int, error) { return 0, nil })

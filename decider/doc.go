@@ -1,6 +1,6 @@
 // Package decider keeps an aggregate, such as a bank account, as a stream of events. You write two functions.
 // Decide turns a command into events, and Evolve applies an event to the state. A [Decider] loads the stream, calls
-// them, and appends the new events if the stream has not changed meanwhile. docs/event-sourcing.md is the manual.
+// them, and appends the new events if the stream has not changed meanwhile. docs/guides/events/event-sourcing.md is the manual.
 //
 // # Why a command with an id takes effect once
 //

@@ -1,4 +1,4 @@
-# Three nodes with TLS on one machine. docs/deploy.md is the guide.
+# Three nodes with TLS on one machine. docs/operate/deploy/compose.md is the guide.
 #
 #   docker compose up certs     # once
 #   docker compose up --wait

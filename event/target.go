@@ -11,7 +11,7 @@ import (
 const maxURLBytes = 2048
 
 // Target makes the nodes handle a subscription's events themselves, so that it needs no program.
-// They push each event to a URL, or they start or signal a run. See docs/push.md.
+// They push each event to a URL, or they start or signal a run. See docs/guides/delivery/push.md.
 type Target struct {
 	// Push is the URL to which each event is posted.
 	Push string `json:"push,omitempty"`

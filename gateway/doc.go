@@ -1,4 +1,4 @@
-// Package gateway serves web applications on a cluster. docs/gateway.md is the user's manual.
+// Package gateway serves web applications on a cluster. docs/web/gateway.md is the user's manual.
 //
 // A site is a folder that maps HTTP requests to events, requests and pages:
 //

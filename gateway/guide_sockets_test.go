@@ -17,11 +17,11 @@ import (
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
-// Each fragment of docs/gateway-sockets.md becomes a part of a site, and does as the guide says.
+// Each fragment of docs/web/sockets.md becomes a part of a site, and does as the guide says.
 func TestFragmentsOfTheSocketsGuideWork(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	f, s := readFragments(t, "gateway-sockets.md", "go", "nginx"), openTalk(t) // integration/browser runs nginx
+	f, s := readFragments(t, "web/sockets.md", "go", "nginx"), openTalk(t) // integration/browser runs nginx
 	types, err := os.ReadFile(filepath.Join(s.dir, "types.yaml"))
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -28,7 +29,7 @@ type fragments map[string]string
 // readFragments returns the blocks of a page, except those in languages that other tests run.
 func readFragments(t *testing.T, name string, skipped ...string) fragments {
 	t.Helper()
-	page, err := os.ReadFile("../docs/" + name)
+	page, err := guide.Text("../docs/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func (f fragments) take(t *testing.T, name string) string {
 func TestFragmentsOfTheGuideWork(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	f, s := readFragments(t, "gateway.md", "sh", "nginx"), openShop(t)
+	f, s := readFragments(t, "web/gateway.md", "sh", "nginx"), openShop(t)
 	orders := &shop{cluster: s.cluster}
 	orders.url, _ = openGateway(t, s.cluster, siteOf(t, map[string]string{
 		"site.yaml":         f.take(t, "Routes: yaml") + f.take(t, "CORS and CSRF protection: yaml") + f.take(t, "Buckets: yaml"),

@@ -17,7 +17,7 @@
 // ([Effects.Emit]), changes of keys, the response to a request ([Effects.Respond]). If it returns
 // an error, the event is redelivered, except after [Reject] or [ErrSkip]. A handler's actions
 // outside the cluster may happen more than once. Deduplicate them there with [Delivery.EffectID];
-// [DeliveryFrom] returns the delivery. docs/delivery.md says more; examples/invoices is a whole
+// [DeliveryFrom] returns the delivery. docs/guides/delivery/subscriptions.md says more; examples/invoices is a whole
 // program.
 //
 // [HandleEvent] and [HandleRequest] take an event type of package schema instead of a name. Senders
@@ -27,7 +27,7 @@
 //
 // A handler runs for one event at a time (Config.Concurrency 1), in a pool of goroutines (n), or in
 // a process of any language ([Process]), which speaks lines of JSON on its standard input and
-// output: docs/worker-protocol.md says how.
+// output: docs/guides/protocols/worker-protocol.md says how.
 //
 // An SDK speaks the same protocol on its socket to a host (socket.go).
 //

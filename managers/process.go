@@ -20,7 +20,7 @@ const (
 )
 
 // Process is a worker that is a program of any language, which speaks the protocol of
-// docs/worker-protocol.md on its standard input and output.
+// docs/guides/protocols/worker-protocol.md on its standard input and output.
 type Process struct {
 	// Command is the program and its arguments; without a slash the program is
 	// looked for in PATH.

@@ -14,7 +14,7 @@ import (
 )
 
 // The protocol between this process and a worker process is described, for those who
-// write workers, in docs/worker-protocol.md. A message is a line: a JSON object with
+// write workers, in docs/guides/protocols/worker-protocol.md. A message is a line: a JSON object with
 // one member, whose name is its kind.
 const (
 	protocolVersion = 1

@@ -1,12 +1,12 @@
 package managers
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -97,7 +97,7 @@ func TestLinesToAWorker(t *testing.T) {
 // The worker's lines are accepted, and edri's lines are as shown. In these, … stands for any text.
 func TestConversationOfTheGuideIsTrue(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../docs/worker-protocol.md")
+	manual, err := guide.Text("../docs/guides/protocols/worker-protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestConversationOfTheGuideIsTrue(t *testing.T) {
 	tunnel.Deliver.Tunnel = &tunnelMessage{Kept: true, Next: 1}
 	sent = append(sent, hostMessage{Hello: &hostHello{1, "chat", 0, 1, 10}}, tunnel,
 		newFrame(7, schema.Message{Number: 1, Kind: schema.MessageText, Data: []byte("Why?")}), hostMessage{End: &hostEnd{ID: 7}})
-	for line := range strings.Lines(string(guide)) {
+	for line := range strings.Lines(string(manual)) {
 		if text, ok := strings.CutPrefix(line, "< {"); ok {
 			m, err := decodeMessage([]byte("{" + text))
 			switch {

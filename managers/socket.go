@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// An SDK speaks the worker protocol on its socket to a host (docs/host-protocol.md). Each of its subscriptions
+// An SDK speaks the worker protocol on its socket to a host (docs/internals/host-protocol.md). Each of its subscriptions
 // has a manager with one instance, which has no process. The ids of an instance's deliveries leave its index
 // as the remainder, so that an answer needs no other address.
 

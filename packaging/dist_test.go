@@ -65,7 +65,7 @@ func TestTheTourNeedsNeitherGoNorACheckout(t *testing.T) {
 		go() { false; }
 		tar --strip-components 1 -xzf `+archiveOf(host)+`
 		PATH=$PWD/bin:$PATH
-		grep -Eoh '(^|[ >(/])(bin|examples|deploy)/[a-z][a-z/.]*[a-z]' manual/docs/{delivery,event-sourcing,http,queues,three-nodes,tour}.html |
+		grep -Eoh '(^|[ >(/])(bin|examples|deploy)/[a-z][a-z/.]*[a-z]' manual/docs/{guides/*/*,start/three-nodes,start/tour}.html |
 			grep -o '[a-z].*' | grep -v txt$ | xargs ls -d
 		(edri-server dev &)
 	`+tour(), offline...)

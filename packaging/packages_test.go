@@ -106,7 +106,7 @@ func TestPackagesRunTheTourUpgradeAndLeaveTheData(t *testing.T) {
 func TestPackagesUpgradeThePreviousRelease(t *testing.T) {
 	old := t.TempDir()
 	run(t, inCheckout("."), "git archive "+previousRelease+" | tar -x -C "+old+"; cd "+old+"; go build -trimpath -buildvcs=false -o bin/ ./cmd/edri ./cmd/edri-server")
-	unit := blocks(string(must(os.ReadFile(filepath.Join(old, "docs/operations.md")))), "", "ini")[0]
+	unit := blocks(string(must(os.ReadFile(filepath.Join(old, "docs", "operations.md")))), "", "ini")[0]
 	for _, f := range formats() {
 		t.Run(f.name, func(t *testing.T) {
 			m, shown := bootFor(t, f), installBlocks("Packages")
@@ -220,7 +220,7 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 }
 
 func lowPortSettings() string {
-	_, line, _ := strings.Cut(page("operations.md"), "For a port below 1024, add `")
+	_, line, _ := strings.Cut(page("operate/operations.md"), "For a port below 1024, add `")
 	line, _, _ = strings.Cut(line, "`.\n")
 	return strings.ReplaceAll(line, "` and `", " ")
 }

@@ -48,7 +48,7 @@ const withoutEdri = `
 `
 
 func TestTheWheelsInstallOfflineAndRunTheExamples(t *testing.T) {
-	run(t, project(t, "python-workflows.md", "python"), withoutEdri+installBlocks("Python packages")[0]+`
+	run(t, project(t, "python/quickstart.md", "python"), withoutEdri+installBlocks("Python packages")[0]+`
 		pip check
 		python -c 'import edri, pathlib; assert (pathlib.Path(edri.__file__).parent / "py.typed").exists()'
 		env -i .venv/bin/python -m unittest test_shop 2>&1 | tee /dev/stderr | grep 'Ran [1-9]'
@@ -60,7 +60,7 @@ func TestTheWheelsInstallOfflineAndRunTheExamples(t *testing.T) {
 }
 
 func TestTheNPMPackagesInstallOfflineAndRunTheExamples(t *testing.T) {
-	dir, compiler := project(t, "typescript-workflows.md", "ts", "js"), t.TempDir()
+	dir, compiler := project(t, "typescript/quickstart.md", "ts", "js"), t.TempDir()
 	run(t, compiler, "cp "+inCheckout("sdk/typescript/package.json")+" .; npm install --include=dev --prefer-offline --no-audit")
 	run(t, dir, withoutEdri+`
 		export npm_config_cache=$PWD/empty-cache
@@ -88,7 +88,7 @@ func TestNewProjectsTakeTheSDKAndTheManualFromDist(t *testing.T) {
 				make -C shop test demo
 				cd shop
 				grep -F '`+manual+`/docs' README.md
-				ls `+manual+`/{llms.txt,docs/new.md,docs/event-sourcing.md}`)
+				ls `+manual+`/{llms.txt,docs/start/new.md,docs/guides/events/event-sourcing.md}`)
 		})
 	}
 }

@@ -52,12 +52,12 @@ func page(name string) string { return string(must(os.ReadFile(inCheckout("docs/
 
 // installBlocks returns the shell blocks of a chapter of the page about installing.
 func installBlocks(heading string) []string {
-	return blocks(hostWords.Replace(page("install.md")), heading, "sh")
+	return blocks(hostWords.Replace(page("start/install.md")), heading, "sh")
 }
 
 // tour returns the tour's commands for a node that runs already.
 func tour() string {
-	lines := strings.Split(strings.Join(blocks(page("tour.md"), "", "sh"), ""), "\n")
+	lines := strings.Split(strings.Join(blocks(page("start/tour.md"), "", "sh"), ""), "\n")
 	lines = slices.DeleteFunc(lines, func(line string) bool {
 		return line == "edri-server dev &" || line == "rm -r edri-dev"
 	})

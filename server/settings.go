@@ -108,7 +108,7 @@ var settings = []Setting{
 		func(c *Config) *time.Duration { return &c.HeaderTimeout }),
 	interval("idle-timeout", "2m", 10*time.Millisecond, 24*time.Hour, "time after which an idle API connection is closed",
 		func(c *Config) *time.Duration { return &c.IdleTimeout }),
-	path("site", "DIR", "directory of a web application that this node serves, see docs/gateway.md",
+	path("site", "DIR", "directory of a web application that this node serves, see docs/web/gateway.md",
 		func(c *Config) *string { return &c.Gateway.Site }),
 	text("gateway-listen", "HOST:PORT", "127.0.0.1:8080", "address at which browsers reach the site",
 		func(c *Config) *string { return &c.Gateway.Listen }),

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
@@ -134,12 +135,12 @@ func TestAFileWithoutWorkersHasNone(t *testing.T) {
 func TestTheGuideHasEveryKeyOfAWorker(t *testing.T) {
 	t.Parallel()
 	var documented []string
-	for page, title := range map[string]string{"reference.md": "Workers", "delivery.md": "Settings"} {
-		guide, err := os.ReadFile(filepath.Join("..", "docs", page))
+	for page, title := range map[string]string{"reference/configuration.md": "Workers", "guides/delivery/subscriptions.md": "Settings"} {
+		manual, err := guide.Text("../docs/" + page)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, chapter, _ := strings.Cut(string(guide), "\n## "+title+"\n")
+		_, chapter, _ := strings.Cut(string(manual), "\n## "+title+"\n")
 		chapter, _, _ = strings.Cut(chapter, "\n## ")
 		for line := range strings.Lines(chapter) {
 			cells := strings.Split(line, "|")
@@ -147,7 +148,7 @@ func TestTheGuideHasEveryKeyOfAWorker(t *testing.T) {
 				continue
 			}
 			keys := cells[1]
-			if page == "delivery.md" {
+			if page == "guides/delivery/subscriptions.md" {
 				keys = cells[2]
 			}
 			for _, match := range regexp.MustCompile("`(.+?)`").FindAllStringSubmatch(keys, -1) {

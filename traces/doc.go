@@ -1,4 +1,4 @@
-// Package traces makes a program record edri's spans with OpenTelemetry. docs/traces.md is the guide to it.
+// Package traces makes a program record edri's spans with OpenTelemetry. docs/operate/traces.md is the guide to it.
 //
 // No other package for users imports OpenTelemetry, so a program links it only by importing this package.
 // Call [Start] to export as the OTEL_ variables say:

@@ -1,5 +1,5 @@
 // Package workflows runs workflows: Go functions of many steps that survive any crash of their
-// worker, the leader or all nodes. docs/workflows.md is the guide to it.
+// worker, the leader or all nodes. docs/go/workflows.md is the guide to it.
 //
 // # Write a workflow, and run it
 //

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
-// Foreign code is a workflow's code in another language, which an SDK runs behind a socket (docs/host-protocol.md).
+// Foreign code is a workflow's code in another language, which an SDK runs behind a socket (docs/internals/host-protocol.md).
 // For such code, the worker starts no coroutines. It sends the run's new inputs to the SDK in a "turn" message. The
 // SDK answers with commands, and the worker calls the ordinary Go API for each command. So histories, replay and
 // limits are the same as for Go code.

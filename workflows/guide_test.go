@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// The code of docs/workflows.md stands here and in the files that the test below reads, so that
+// The code of docs/go/workflows.md stands here and in the files that the test below reads, so that
 // it is compiled. guide_run_test.go, example_test.go, and the tests beside the others run it.
 
 var (
@@ -138,7 +138,7 @@ var Checked = workflows.Define("checked", 1, func(ctx workflows.Context, o Order
 
 func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 	t.Parallel()
-	guide := read(t, "../docs/workflows.md")
+	guide := read(t, "../docs/go/workflows.md")
 	var code string
 	for _, file := range []string{
 		"guide_test.go", "guide_run_test.go", "example_test.go", "send_test.go", "../client/workflows_guide_test.go",

@@ -12,7 +12,7 @@ import (
 )
 
 // Queue limits runs or steps in the whole cluster. Work needs a permit from its queue: see Options.Queue and
-// StepOptions.Queue. docs/queues.md is the guide.
+// StepOptions.Queue. docs/guides/workflows/queues.md is the guide.
 type Queue struct {
 	name   string
 	limits Limits

@@ -20,7 +20,7 @@ var statusAfter = map[string]Status{
 }
 
 // RunEvent is an event of a history that begins, pauses, resumes or ends a run. Each one gives the run's whole status,
-// so a handler needs no earlier event. docs/workflows-events.md says how to subscribe to them.
+// so a handler needs no earlier event. docs/guides/workflows/run-events.md says how to subscribe to them.
 type RunEvent struct {
 	// Kind is the event's type without HistoryPrefix, such as KindFailed.
 	Kind     string

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
@@ -144,7 +145,7 @@ func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
 func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "delivery.md"))
+	manual, err := guide.Text("../../docs/guides/delivery/subscriptions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +159,7 @@ func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 		if flag == nil || flag.Usage != f.Help() {
 			t.Errorf("--%s should have the help %q", f.Flag(), f.Help())
 		}
-		named := regexp.MustCompile("(?m)^\\|.*`" + f.Flag() + "`(?: \\((.*?)\\))?").FindStringSubmatch(string(guide))
+		named := regexp.MustCompile("(?m)^\\|.*`" + f.Flag() + "`(?: \\((.*?)\\))?").FindStringSubmatch(string(manual))
 		if named == nil || named[1] != "" && named[1] != explain.FieldText(f) {
 			t.Errorf("the guide has %q, want %s with the default %q", named, f.Flag(), explain.FieldText(f))
 		}

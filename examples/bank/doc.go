@@ -1,2 +1,2 @@
-// Bank keeps accounts as events: a program for docs/event-sourcing.md, which explains it.
+// Bank keeps accounts as events: a program for docs/guides/events/event-sourcing.md, which explains it.
 package main

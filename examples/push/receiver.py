@@ -3,7 +3,7 @@
 
     python3 receiver.py 127.0.0.1:8090 billing.key
 
-It needs no library. docs/push.md explains it.
+It needs no library. docs/guides/delivery/push.md explains it.
 """
 
 import base64

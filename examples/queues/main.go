@@ -1,4 +1,4 @@
-// Queues is the worker of docs/queues.md: imports that customers take in turn, and payments that spare a bank.
+// Queues is the worker of docs/guides/workflows/queues.md: imports that customers take in turn, and payments that spare a bank.
 package main
 
 import (

@@ -19,6 +19,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/nginx"
 )
 
@@ -106,9 +107,9 @@ func TestPhotoAndChatSurviveKills(t *testing.T) {
 		nginx.Find(t)
 		tab := openBrowser(t)
 		d := deploy(t)
-		guide, err := os.ReadFile("../../docs/gateway-sockets.md")
+		manual, err := guide.Text("../../docs/web/sockets.md")
 		d.must(err)
-		directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(guide)[1]
+		directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(manual)[1]
 		d.visit(tab, nginx.Start(t, strings.ReplaceAll(string(directives), "http://127.0.0.1:8080", d.url))+"/shop/")
 	})
 }

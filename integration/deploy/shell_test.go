@@ -92,7 +92,7 @@ func (s *shell) run(t *testing.T, commands ...string) (out string) {
 // chapter saves the files of the guide's chapter, and returns its commands.
 func (s *shell) chapter(t *testing.T, title string) []string {
 	t.Helper()
-	chapters, err := guide.Read(repository + "/docs/deploy.md")
+	chapters, err := guide.Read(repository + "/docs/operate/deploy/compose.md")
 	must(t, err)
 	chapter, err := guide.Find(chapters, title)
 	must(t, err)

@@ -1,7 +1,9 @@
 package guide
 
 import (
+	"cmp"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,137 +17,137 @@ type blocks struct{ page, kind string }
 
 // runBy names the test that reads such blocks from their page and runs them.
 var runBy = map[blocks]string{
-	{"README.md", "sh"}:                  "TestWorkflowOfTheReadmeRuns",
-	{"README.md", "python"}:              "TestWorkflowOfTheReadmeRuns",
-	{"archive.md", "sh"}:                 "TestRehearsalsOfTheArchivePageRun",
-	{"encryption.md", "sh"}:              "TestCommandsOfTheEncryptionPageRun",
-	{"archive.md", "json"}:               "TestTheManualsLifecycleRuleEndsTheWarningAboutVersions",
-	{"archive.md", "yaml"}:               "TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole",
-	{"delivery.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
-	{"deploy.md", "sh"}:                  "TestKubernetesChaptersRun",
-	{"deploy.md", "yaml"}:                "TestKubernetesChaptersRun",
-	{"event-sourcing.md", "sh"}:          "TestCommandsOfTheUsersPagesRun",
-	{"event-sourcing.md", "go"}:          "TestCodeOfTheEventSourcingPageIsTheExample",
-	{"event-sourcing.md", "python"}:      "TestCodeOfTheEventSourcingPageIsTheExample",
-	{"event-sourcing.md", "ts"}:          "TestCodeOfTheEventSourcingPageIsTheExample",
-	{"gateway.md", "html"}:               "TestFragmentsOfTheGuideWork",
-	{"gateway.md", "js"}:                 "TestFragmentsOfTheGuideWork",
-	{"gateway.md", "json"}:               "TestFragmentsOfTheGuideWork",
-	{"gateway.md", "nginx"}:              "TestASiteWorksBehindNginx",
-	{"gateway.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
-	{"gateway.md", "yaml"}:               "TestFragmentsOfTheGuideWork",
-	{"gateway-sockets.md", "js"}:         "TestFragmentsOfTheSocketsGuideWork",
-	{"gateway-sockets.md", "json"}:       "TestFragmentsOfTheSocketsGuideWork",
-	{"gateway-sockets.md", "sh"}:         "TestFragmentsOfTheSocketsGuideWork",
-	{"gateway-sockets.md", "yaml"}:       "TestFragmentsOfTheSocketsGuideWork",
-	{"gateway-sockets.md", "nginx"}:      "TestPhotoAndChatSurviveKills",
-	{"history.md", "sh"}:                 "TestCommandsOfTheHistoryPageRun",
-	{"history.md", "text"}:               "TestCommandsOfTheHistoryPageRun",
-	{"history-reference.md", "sh"}:       "TestCommandsOfTheHistoryPageRun",
-	{"export.md", "sh"}:                  "TestCommandsOfTheHistoryPageRun",
-	{"export.md", "text"}:                "TestCommandsOfTheHistoryPageRun",
-	{"read-models.md", "sh"}:             "TestCommandsOfTheHistoryPageRun",
-	{"read-models.md", "text"}:           "TestCommandsOfTheHistoryPageRun",
-	{"read-models.md", "sql"}:            "TestRecipesOfTheHistoryPageStayExact",
-	{"read-models.md", "python"}:         "TestRecipesOfTheHistoryPageStayExact",
-	{"host-protocol.md", "plain"}:        "TestTheConversationOfThePageTakesPlace",
-	{"workflows-elsewhere.md", "js"}:     "TestTypeScriptWorkers",
-	{"workflows-elsewhere.md", "python"}: "TestTypeScriptWorkers",
-	{"workflows-elsewhere.md", "sh"}:     "TestTypeScriptWorkers",
-	{"workflows-elsewhere.md", "text"}:   "TestTypeScriptWorkers",
-	{"workflows-events.md", "python"}:    "TestEachSDKHandlesRunEventsWithTheRoleOfThePage",
-	{"workflows-events.md", "ts"}:        "TestEachSDKHandlesRunEventsWithTheRoleOfThePage",
-	{"workflows-events.md", "yaml"}:      "TestEachSDKHandlesRunEventsWithTheRoleOfThePage",
-	{"workflows-events.md", "sh"}:        "TestRunEventsNeedThePermissionsOfThePage",
-	{"workflows-operating.md", "nginx"}:  "TestAWorkerConnectsThroughNginx",
-	{"http.md", "nginx"}:                 "TestCommandLineAndGoClientBehindNginx",
-	{"http.md", "sh"}:                    "TestCommandsOfTheHTTPPageGetTheAnswersShown",
-	{"import.md", "plain"}:               "TestCommandsOfTheUsersPagesRun",
-	{"import.md", "sh"}:                  "TestCommandsOfTheUsersPagesRun",
-	{"incidents", "sh"}:                  "TestCommandsOfTheOperationsGuideRun",
-	{"production.md", "sh"}:              "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
-	{"production.md", "yaml"}:            "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
-	{"install.md", "sh"}:                 "TestFirstStepsRun",
-	{"go.md", "go"}:                      "TestFirstStepsRun",
-	{"go.md", "sh"}:                      "TestFirstStepsRun",
-	{"go.md", "text"}:                    "TestFirstStepsRun",
-	{"three-nodes.md", "sh"}:             "TestFirstStepsRun",
-	{"three-nodes.md", "text"}:           "TestFirstStepsRun",
-	{"keys.md", "sh"}:                    "TestCommandsOfTheUsersPagesRun",
-	{"links.md", "mermaid"}:              "TestCommandsOfTheLinksPageRun",
-	{"links.md", "sh"}:                   "TestCommandsOfTheLinksPageRun",
-	{"links.md", "yaml"}:                 "TestCommandsOfTheLinksPageRun",
-	{"new.md", "sh"}:                     "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
-	{"new.md", "text"}:                   "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
-	{"operations.md", "sh"}:              "TestCommandsOfTheOperationsGuideRun",
-	{"operations.md", "yaml"}:            "TestCommandsOfTheOperationsGuideRun",
-	{"output.md", "js"}:                  "TestTypeScriptWorkers",
-	{"output.md", "python"}:              "TestTypeScriptWorkers",
-	{"output.md", "sh"}:                  "TestTypeScriptWorkers",
-	{"output.md", "text"}:                "TestTypeScriptWorkers",
-	{"output.md", "yaml"}:                "TestTypeScriptWorkers",
-	{"push.md", "sh"}:                    "TestCommandsOfTheUsersPagesRun",
-	{"push.md", "yaml"}:                  "TestCommandsOfTheUsersPagesRun",
-	{"python.md", "python"}:              "TestSDK",
-	{"python.md", "sh"}:                  "TestSDK",
-	{"python.md", "text"}:                "TestSDK",
-	{"queues.md", "python"}:              "TestPythonWorkflowsOnVirtualTime",
-	{"queues.md", "ts"}:                  "TestTypeScriptWorkers",
-	{"queues.md", "sh"}:                  "TestCommandsOfTheUsersPagesRun",
-	{"python-workflows.md", "python"}:    "TestPythonWorkflowsPageRuns",
-	{"python-workflows.md", "sh"}:        "TestPythonWorkflowsPageRuns",
-	{"python-workflows.md", "text"}:      "TestPythonWorkflowsPageRuns",
-	{"recipes", "go"}:                    "TestPagesShowThePrograms",
-	{"recipes", "js"}:                    "TestPagesShowThePrograms",
-	{"recipes", "python"}:                "TestPagesShowThePrograms",
-	{"recipes", "sql"}:                   "TestPagesShowThePrograms",
-	{"recipes", "ts"}:                    "TestPagesShowThePrograms",
-	{"recipes", "sh"}:                    "TestRecipesSurviveAKilledWorker",
-	{"recipes", "text"}:                  "TestRecipesSurviveAKilledWorker",
-	{"reference.md", "sh"}:               "TestCommandsOfTheOperationsGuideRun",
-	{"schedules.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
-	{"sdk-uploads.md", "js"}:             "TestTypeScriptWorkers",
-	{"sdk-uploads.md", "python"}:         "TestTypeScriptWorkers",
-	{"sdk-uploads.md", "sh"}:             "TestTypeScriptWorkers",
-	{"sdk-uploads.md", "yaml"}:           "TestTypeScriptWorkers",
-	{"security.md", "sh"}:                "TestCommandsOfTheSecurityPageRun",
-	{"security.md", "yaml"}:              "TestCommandsOfTheSecurityPageRun",
-	{"teams.md", "python"}:               "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData",
-	{"teams.md", "sh"}:                   "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData",
-	{"teams.md", "yaml"}:                 "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData",
-	{"tour.md", "sh"}:                    "TestCommandsOfTheTourRun",
-	{"traces.md", "js"}:                  "TestTypeScriptWorkers",
-	{"traces.md", "python"}:              "TestPythonMakesSpans",
-	{"traces.md", "sh"}:                  "TestCommandsOfTheTracesPageRun",
-	{"tunnels.md", "sh"}:                 "TestCommandsOfTheTunnelsPageRun",
-	{"tunnels.md", "yaml"}:               "TestCommandsOfTheTunnelsPageRun",
-	{"types.md", "plain"}:                "TestCommandsOfTheUsersPagesRun",
-	{"types.md", "sh"}:                   "TestCommandsOfTheUsersPagesRun",
-	{"types.md", "yaml"}:                 "TestCommandsOfTheUsersPagesRun",
-	{"typescript.md", "sh"}:              "TestSDK",
-	{"typescript.md", "text"}:            "TestSDK",
-	{"typescript.md", "ts"}:              "TestSDK",
-	{"typescript-workflows.md", "js"}:    "TestTypeScriptWorkers",
-	{"typescript-workflows.md", "sh"}:    "TestTypeScriptWorkers",
-	{"typescript-workflows.md", "text"}:  "TestTypeScriptWorkers",
-	{"typescript-workflows.md", "ts"}:    "TestTypeScriptWorkers",
-	{"upgrades.md", "sh"}:                "TestCommandsOfTheOperationsGuideRun",
-	{"webhooks.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
-	{"webhooks.md", "yaml"}:              "TestCommandsOfTheUsersPagesRun",
-	{"worker-protocol.md", "plain"}:      "TestConversationOfTheGuideIsTrue",
-	{"workflows-operating.md", "sh"}:     "TestCommandsOfTheUsersPagesRun",
-	{"workflows-operating.md", "edri"}:   "TestCommandsThatRepairARunWork",
-	{"workflows.md", "sh"}:               "TestCommandsOfTheUsersPagesRun",
+	{"README.md", "sh"}:                              "TestWorkflowOfTheReadmeRuns",
+	{"README.md", "python"}:                          "TestWorkflowOfTheReadmeRuns",
+	{"operate/backup/archive.md", "sh"}:              "TestRehearsalsOfTheArchivePageRun",
+	{"operate/security/encryption.md", "sh"}:         "TestCommandsOfTheEncryptionPageRun",
+	{"operate/backup/archive.md", "json"}:            "TestTheManualsLifecycleRuleEndsTheWarningAboutVersions",
+	{"operate/backup/archive.md", "yaml"}:            "TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole",
+	{"guides/delivery/subscriptions.md", "sh"}:       "TestCommandsOfTheUsersPagesRun",
+	{"operate/deploy/compose.md", "sh"}:              "TestKubernetesChaptersRun",
+	{"operate/deploy/compose.md", "yaml"}:            "TestKubernetesChaptersRun",
+	{"guides/events/event-sourcing.md", "sh"}:        "TestCommandsOfTheUsersPagesRun",
+	{"guides/events/event-sourcing.md", "go"}:        "TestCodeOfTheEventSourcingPageIsTheExample",
+	{"guides/events/event-sourcing.md", "python"}:    "TestCodeOfTheEventSourcingPageIsTheExample",
+	{"guides/events/event-sourcing.md", "ts"}:        "TestCodeOfTheEventSourcingPageIsTheExample",
+	{"web/gateway.md", "html"}:                       "TestFragmentsOfTheGuideWork",
+	{"web/gateway.md", "js"}:                         "TestFragmentsOfTheGuideWork",
+	{"web/gateway.md", "json"}:                       "TestFragmentsOfTheGuideWork",
+	{"web/gateway.md", "nginx"}:                      "TestASiteWorksBehindNginx",
+	{"web/gateway.md", "sh"}:                         "TestCommandsOfTheUsersPagesRun",
+	{"web/gateway.md", "yaml"}:                       "TestFragmentsOfTheGuideWork",
+	{"web/sockets.md", "js"}:                         "TestFragmentsOfTheSocketsGuideWork",
+	{"web/sockets.md", "json"}:                       "TestFragmentsOfTheSocketsGuideWork",
+	{"web/sockets.md", "sh"}:                         "TestFragmentsOfTheSocketsGuideWork",
+	{"web/sockets.md", "yaml"}:                       "TestFragmentsOfTheSocketsGuideWork",
+	{"web/sockets.md", "nginx"}:                      "TestPhotoAndChatSurviveKills",
+	{"guides/events/history.md", "sh"}:               "TestCommandsOfTheHistoryPageRun",
+	{"guides/events/history.md", "text"}:             "TestCommandsOfTheHistoryPageRun",
+	{"reference/data/where.md", "sh"}:                "TestCommandsOfTheHistoryPageRun",
+	{"operate/data/export.md", "sh"}:                 "TestCommandsOfTheHistoryPageRun",
+	{"operate/data/export.md", "text"}:               "TestCommandsOfTheHistoryPageRun",
+	{"guides/events/read-models.md", "sh"}:           "TestCommandsOfTheHistoryPageRun",
+	{"guides/events/read-models.md", "text"}:         "TestCommandsOfTheHistoryPageRun",
+	{"guides/events/read-models.md", "sql"}:          "TestRecipesOfTheHistoryPageStayExact",
+	{"guides/events/read-models.md", "python"}:       "TestRecipesOfTheHistoryPageStayExact",
+	{"internals/host-protocol.md", "plain"}:          "TestTheConversationOfThePageTakesPlace",
+	{"guides/workflows/other-workers.md", "js"}:      "TestTypeScriptWorkers",
+	{"guides/workflows/other-workers.md", "python"}:  "TestTypeScriptWorkers",
+	{"guides/workflows/other-workers.md", "sh"}:      "TestTypeScriptWorkers",
+	{"guides/workflows/other-workers.md", "text"}:    "TestTypeScriptWorkers",
+	{"guides/workflows/run-events.md", "python"}:     "TestEachSDKHandlesRunEventsWithTheRoleOfThePage",
+	{"guides/workflows/run-events.md", "ts"}:         "TestEachSDKHandlesRunEventsWithTheRoleOfThePage",
+	{"guides/workflows/run-events.md", "yaml"}:       "TestEachSDKHandlesRunEventsWithTheRoleOfThePage",
+	{"guides/workflows/run-events.md", "sh"}:         "TestRunEventsNeedThePermissionsOfThePage",
+	{"operate/workflows/inspect.md", "nginx"}:        "TestAWorkerConnectsThroughNginx",
+	{"guides/protocols/http.md", "nginx"}:            "TestCommandLineAndGoClientBehindNginx",
+	{"guides/protocols/http.md", "sh"}:               "TestCommandsOfTheHTTPPageGetTheAnswersShown",
+	{"operate/data/import.md", "plain"}:              "TestCommandsOfTheUsersPagesRun",
+	{"operate/data/import.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
+	{"incidents", "sh"}:                              "TestCommandsOfTheOperationsGuideRun",
+	{"operate/production.md", "sh"}:                  "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
+	{"operate/production.md", "yaml"}:                "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
+	{"start/install.md", "sh"}:                       "TestFirstStepsRun",
+	{"go/quickstart.md", "go"}:                       "TestFirstStepsRun",
+	{"go/quickstart.md", "sh"}:                       "TestFirstStepsRun",
+	{"go/quickstart.md", "text"}:                     "TestFirstStepsRun",
+	{"start/three-nodes.md", "sh"}:                   "TestFirstStepsRun",
+	{"start/three-nodes.md", "text"}:                 "TestFirstStepsRun",
+	{"guides/keys.md", "sh"}:                         "TestCommandsOfTheUsersPagesRun",
+	{"operate/links/replicate.md", "mermaid"}:        "TestCommandsOfTheLinksPageRun",
+	{"operate/links/replicate.md", "sh"}:             "TestCommandsOfTheLinksPageRun",
+	{"operate/links/replicate.md", "yaml"}:           "TestCommandsOfTheLinksPageRun",
+	{"start/new.md", "sh"}:                           "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
+	{"start/new.md", "text"}:                         "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
+	{"operate/operations.md", "sh"}:                  "TestCommandsOfTheOperationsGuideRun",
+	{"operate/operations.md", "yaml"}:                "TestCommandsOfTheOperationsGuideRun",
+	{"guides/workflows/output.md", "js"}:             "TestTypeScriptWorkers",
+	{"guides/workflows/output.md", "python"}:         "TestTypeScriptWorkers",
+	{"guides/workflows/output.md", "sh"}:             "TestTypeScriptWorkers",
+	{"guides/workflows/output.md", "text"}:           "TestTypeScriptWorkers",
+	{"guides/workflows/output.md", "yaml"}:           "TestTypeScriptWorkers",
+	{"guides/delivery/push.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
+	{"guides/delivery/push.md", "yaml"}:              "TestCommandsOfTheUsersPagesRun",
+	{"python/events.md", "python"}:                   "TestSDK",
+	{"python/events.md", "sh"}:                       "TestSDK",
+	{"python/events.md", "text"}:                     "TestSDK",
+	{"guides/workflows/queues.md", "python"}:         "TestPythonWorkflowsOnVirtualTime",
+	{"guides/workflows/queues.md", "ts"}:             "TestTypeScriptWorkers",
+	{"guides/workflows/queues.md", "sh"}:             "TestCommandsOfTheUsersPagesRun",
+	{"python/quickstart.md", "python"}:               "TestPythonWorkflowsPageRuns",
+	{"python/quickstart.md", "sh"}:                   "TestPythonWorkflowsPageRuns",
+	{"python/quickstart.md", "text"}:                 "TestPythonWorkflowsPageRuns",
+	{"recipes", "go"}:                                "TestPagesShowThePrograms",
+	{"recipes", "js"}:                                "TestPagesShowThePrograms",
+	{"recipes", "python"}:                            "TestPagesShowThePrograms",
+	{"recipes", "sql"}:                               "TestPagesShowThePrograms",
+	{"recipes", "ts"}:                                "TestPagesShowThePrograms",
+	{"recipes", "sh"}:                                "TestRecipesSurviveAKilledWorker",
+	{"recipes", "text"}:                              "TestRecipesSurviveAKilledWorker",
+	{"reference/configuration.md", "sh"}:             "TestCommandsOfTheOperationsGuideRun",
+	{"guides/schedules.md", "sh"}:                    "TestCommandsOfTheUsersPagesRun",
+	{"web/sdk-uploads.md", "js"}:                     "TestTypeScriptWorkers",
+	{"web/sdk-uploads.md", "python"}:                 "TestTypeScriptWorkers",
+	{"web/sdk-uploads.md", "sh"}:                     "TestTypeScriptWorkers",
+	{"web/sdk-uploads.md", "yaml"}:                   "TestTypeScriptWorkers",
+	{"operate/security/tls.md", "sh"}:                "TestCommandsOfTheSecurityPageRun",
+	{"operate/security/tls.md", "yaml"}:              "TestCommandsOfTheSecurityPageRun",
+	{"operate/security/teams.md", "python"}:          "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData",
+	{"operate/security/teams.md", "sh"}:              "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData",
+	{"operate/security/teams.md", "yaml"}:            "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData",
+	{"start/tour.md", "sh"}:                          "TestCommandsOfTheTourRun",
+	{"operate/traces.md", "js"}:                      "TestTypeScriptWorkers",
+	{"operate/traces.md", "python"}:                  "TestPythonMakesSpans",
+	{"operate/traces.md", "sh"}:                      "TestCommandsOfTheTracesPageRun",
+	{"guides/delivery/tunnels.md", "sh"}:             "TestCommandsOfTheTunnelsPageRun",
+	{"guides/delivery/tunnels.md", "yaml"}:           "TestCommandsOfTheTunnelsPageRun",
+	{"guides/events/types.md", "plain"}:              "TestCommandsOfTheUsersPagesRun",
+	{"guides/events/types.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
+	{"guides/events/types.md", "yaml"}:               "TestCommandsOfTheUsersPagesRun",
+	{"typescript/events.md", "sh"}:                   "TestSDK",
+	{"typescript/events.md", "text"}:                 "TestSDK",
+	{"typescript/events.md", "ts"}:                   "TestSDK",
+	{"typescript/quickstart.md", "js"}:               "TestTypeScriptWorkers",
+	{"typescript/quickstart.md", "sh"}:               "TestTypeScriptWorkers",
+	{"typescript/quickstart.md", "text"}:             "TestTypeScriptWorkers",
+	{"typescript/quickstart.md", "ts"}:               "TestTypeScriptWorkers",
+	{"operate/upgrades.md", "sh"}:                    "TestCommandsOfTheOperationsGuideRun",
+	{"web/webhooks.md", "sh"}:                        "TestCommandsOfTheUsersPagesRun",
+	{"web/webhooks.md", "yaml"}:                      "TestCommandsOfTheUsersPagesRun",
+	{"guides/protocols/worker-protocol.md", "plain"}: "TestConversationOfTheGuideIsTrue",
+	{"operate/workflows/inspect.md", "sh"}:           "TestCommandsOfTheUsersPagesRun",
+	{"operate/workflows/inspect.md", "edri"}:         "TestCommandsThatRepairARunWork",
+	{"go/workflows.md", "sh"}:                        "TestCommandsOfTheUsersPagesRun",
 }
 
 // notRun has the reason why no test runs such blocks.
 var notRun = map[blocks]string{
-	{"reference", "sh"}:                 "the examples of --help; TestReferenceOfCommands checks their flags",
-	{"reference", "text"}:               "the tables of --help",
-	{"README.md", "make"}:               "they build, test and load for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
-	{"performance.md", "make"}:          "they download other systems and measure for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
-	{"concepts.md", "plain"}:            "a picture",
-	{"workflows-reference.md", "plain"}: "a filter that TestFilterOfTheGuideIsValid reads",
+	{"reference/commands.md", "sh"}:              "the examples of --help; TestReferenceOfCommands checks their flags",
+	{"reference/commands.md", "text"}:            "the tables of --help",
+	{"README.md", "make"}:                        "they build, test and load for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
+	{"performance.md", "make"}:                   "they download other systems and measure for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
+	{"start/concepts.md", "plain"}:               "a picture",
+	{"reference/workflows/overview.md", "plain"}: "a filter that TestFilterOfTheGuideIsValid reads",
 }
 
 var shellCommand = regexp.MustCompile(`(?m)^(?:\$ )?(edri|edri-server|curl|grpcurl|go|make|python3|node|npm|\./\S+) `)
@@ -162,6 +164,26 @@ func kindOf(b Block) string {
 	return "plain"
 }
 
+// rowsOfLaterPages returns the row of runBy that covers the blocks of a page which continues another.
+func rowsOfLaterPages(t *testing.T) map[blocks]blocks {
+	t.Helper()
+	const docs = "../../docs/"
+	rows := map[blocks]blocks{}
+	for row := range runBy {
+		if path.Ext(row.page) != ".md" {
+			continue
+		}
+		pages, _, err := series(docs + row.page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, page := range pages[1:] {
+			rows[blocks{strings.TrimPrefix(page, docs), row.kind}] = row
+		}
+	}
+	return rows
+}
+
 // A test runs each block from its page, or the block is a part of a Go test or of an example.
 func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 	slow.Test(t)
@@ -173,12 +195,15 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 	code := strings.Join(slices.Collect(maps.Values(sources)), "")
 	unused := maps.Clone(runBy)
 	maps.Copy(unused, notRun)
+	continued := rowsOfLaterPages(t)
 	for name, text := range readFiles(t, repository, ".md") {
 		page, ok := strings.CutPrefix(name, "docs/")
 		if !ok && name != "README.md" {
 			continue
 		}
-		page, _, _ = strings.Cut(page, "/") // a folder counts as one page
+		if folder := path.Dir(page); folder == "recipes" || folder == "incidents" {
+			page = folder // one test runs all of its pages
+		}
 		chapters, err := parse(text)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -186,6 +211,9 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 		for _, chapter := range chapters {
 			for _, b := range chapter.Blocks {
 				key := blocks{page, kindOf(b)}
+				if runBy[key] == "" && notRun[key] == "" {
+					key = cmp.Or(continued[key], key)
+				}
 				delete(unused, key)
 				switch {
 				case runBy[key] != "", notRun[key] != "":

@@ -9,4 +9,7 @@
 //	<!-- retry: PREFIX -->   repeats the next block's commands with this prefix until they succeed
 //
 // A command that ends in "# exits with 4" must have that exit code.
+//
+// A guide can have several pages. Each but the last then ends with the line "Next: [TITLE](PAGE)".
+// A test names the first page, and gets the chapters of all.
 package guide

@@ -45,7 +45,7 @@ func soakTests(t *testing.T) (names []string) {
 
 func TestEveryGuaranteeNamesATestOfMakeSoak(t *testing.T) {
 	t.Parallel()
-	chapters, err := Read("../../docs/guarantees.md")
+	chapters, err := Read("../../docs/start/guarantees.md")
 	if err != nil {
 		t.Fatal(err)
 	}

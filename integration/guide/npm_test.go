@@ -32,7 +32,7 @@ func TestNPMCIWorksOnAnotherPlatformAfterTheDocumentedInstall(t *testing.T) {
 		t.Skipf("needs npm (%v): micromamba install nodejs", err)
 	}
 	installs := regexp.MustCompile(`(?m)^npm install .*\.tgz`)
-	text, err := os.ReadFile("../../docs/install.md")
+	text, err := os.ReadFile("../../docs/start/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,19 +26,19 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		page, table, source, name string
 		syntax
 	}{
-		{"workflows.md", "option of a workflow", "workflows/define.go", "Options", goStruct},
-		{"workflows.md", "option of a step", "workflows/step.go", "StepOptions", goStruct},
-		{"python-workflows.md", "option of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
-		{"python-workflows.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
-		{"python-workflows.md", "option of a step", "sdk/python/edri/_internal/workflows/definitions.py", "with_", pythonMethod},
-		{"python-workflows.md", "option of `edri.App`", "sdk/python/edri/_app.py", "__init__", pythonMethod},
-		{"typescript-workflows.md", "option of a workflow", "sdk/typescript/src/client/runs.ts", "WorkflowOptions", tsInterface},
-		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepOptions", tsInterface},
-		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepDefinition", tsInterface},
-		{"sdk-calls.md", "option of `start`", "sdk/python/edri/_internal/client/runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
+		{"go/workflows.md", "option of a workflow", "workflows/define.go", "Options", goStruct},
+		{"go/workflows.md", "option of a step", "workflows/step.go", "StepOptions", goStruct},
+		{"python/quickstart.md", "option of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
+		{"python/quickstart.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
+		{"python/quickstart.md", "option of a step", "sdk/python/edri/_internal/workflows/definitions.py", "with_", pythonMethod},
+		{"python/quickstart.md", "option of `edri.App`", "sdk/python/edri/_app.py", "__init__", pythonMethod},
+		{"typescript/quickstart.md", "option of a workflow", "sdk/typescript/src/client/runs.ts", "WorkflowOptions", tsInterface},
+		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepOptions", tsInterface},
+		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepDefinition", tsInterface},
+		{"reference/sdk/calls.md", "option of `start`", "sdk/python/edri/_internal/client/runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
 		page := textOf(t, "docs/"+c.page)
-		table := matches(t, page+textOf(t, "docs/workflows-reference.md"), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]
+		table := matches(t, page+textOf(t, "docs/reference/workflows/overview.md"), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]
 		listed := matches(t, table, "`(\\w+)")
 		block := matches(t, textOf(t, c.source), strings.Replace(c.block, "NAME", c.name, 1))[0]
 		for _, option := range matches(t, block, c.option) {

@@ -2,7 +2,6 @@ package guide
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 )
@@ -40,12 +39,12 @@ var (
 // until returns a command that repeats another until it succeeds.
 func until(command string) string { return "until " + command + "; do sleep 0.2; done" }
 
-// Read returns the chapters of a file. Text before the first heading is a chapter without
-// a title.
+// Read returns the chapters of a page and of the pages that continue it. Text before the first
+// heading is a chapter without a title.
 func Read(path string) ([]Chapter, error) {
-	text, err := os.ReadFile(path)
+	text, err := Text(path)
 	if err != nil {
-		return nil, fmt.Errorf("read guide: %w", err)
+		return nil, err
 	}
 	chapters, err := parse(string(text))
 	if err != nil {

@@ -2,6 +2,7 @@ package guide
 
 import (
 	"path"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -28,10 +29,11 @@ func isManual(name string) bool {
 func TestEachPageOnTheWayToADeployedWorkflowLeadsToTheNext(t *testing.T) {
 	t.Parallel()
 	pages := readFiles(t, repository, ".md")
-	for _, language := range []string{"python-workflows.md", "typescript-workflows.md", "go.md"} {
+	for _, language := range []string{"python/quickstart.md", "typescript/quickstart.md", "go/quickstart.md"} {
 		before := "README.md"
-		for _, name := range []string{"install.md", language, "production.md"} {
-			if !strings.Contains(pages["docs/"+before], "]("+name+")") {
+		for _, name := range []string{"start/install.md", language, "operate/production.md"} {
+			link, err := filepath.Rel(path.Dir(before), name)
+			if err != nil || !strings.Contains(pages["docs/"+before], "]("+link+")") {
 				t.Errorf("%s does not lead to %s", before, name)
 			}
 			before = name
@@ -57,7 +59,7 @@ func TestReadersNeedNoCheckoutAndSeeNoScaffolding(t *testing.T) {
 					continue
 				}
 				for _, line := range b.Lines {
-					if needsCheckout.MatchString(line) && name != "docs/go.md" && name != "docs/recipes/large-results-go.md" {
+					if needsCheckout.MatchString(line) && name != "docs/go/quickstart.md" && name != "docs/recipes/large-results-go.md" {
 						t.Errorf("%s:%d: %q needs Go or a checkout", name, b.Line, line)
 					}
 					if scaffolding.MatchString(line) {

@@ -12,7 +12,7 @@ import (
 
 const SystemdUnit = "../packaging/files/edri.service"
 
-const ReadModelsPage = "../docs/read-models.md"
+const ReadModelsPage = "../docs/guides/events/read-models.md"
 
 // ChaptersOfPages returns the chapters of several pages, in order.
 func ChaptersOfPages(t *testing.T, pages ...string) (all []guide.Chapter) {
@@ -25,10 +25,10 @@ func ChaptersOfPages(t *testing.T, pages ...string) (all []guide.Chapter) {
 	return all
 }
 
-// StartNginxOfThePage starts nginx with the server block of docs/http.md in front of a node, and returns its URL.
+// StartNginxOfThePage starts nginx with the server block of docs/guides/protocols/http.md in front of a node, and returns its URL.
 func StartNginxOfThePage(t *testing.T, node *cluster.Node) string {
 	t.Helper()
-	chapters, err := guide.Read("../docs/http.md")
+	chapters, err := guide.Read("../docs/guides/protocols/http.md")
 	Must(t, err)
 	free, err := cluster.FreeAddresses(1)
 	Must(t, err)

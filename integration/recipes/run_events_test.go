@@ -36,7 +36,7 @@ func recordFailures(ctx context.Context, c *client.Client) error {
 	return m.Run(ctx, c)
 }
 
-// openEventsPage saves the files that docs/workflows-events.md shows, and returns the page's commands.
+// openEventsPage saves the files that docs/guides/workflows/run-events.md shows, and returns the page's commands.
 // Every caller has the roles of anonymous, so it takes these away, and gives later commands an administrator's token.
 func openEventsPage(t *testing.T) (r *Recipe, commands []string) {
 	slow.Test(t)
@@ -45,7 +45,7 @@ func openEventsPage(t *testing.T) (r *Recipe, commands []string) {
 	r = prepare(t, programs)
 	r.Export("EDRI_TOKEN=" + r.Run("edri tokens create operator"))
 	r.Run(`env -u EDRI_TOKEN edri roles bind token/operator admin && edri roles unbind anonymous admin`)
-	chapters, err := guide.Read(repository + "/docs/workflows-events.md")
+	chapters, err := guide.Read(repository + "/docs/guides/workflows/run-events.md")
 	must(t, err)
 	for _, chapter := range chapters {
 		for _, block := range chapter.Blocks {

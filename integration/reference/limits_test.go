@@ -24,7 +24,7 @@ var arithmetic = strings.NewReplacer(
 
 func TestLimitsMatchTheirConstants(t *testing.T) {
 	t.Parallel()
-	cells := limitCell.FindAllStringSubmatch(read(t, "docs/limits.md"), -1)
+	cells := limitCell.FindAllStringSubmatch(read(t, "docs/reference/limits.md"), -1)
 	if len(cells) < 100 {
 		t.Fatalf("only %d limits name their constants", len(cells))
 	}
@@ -37,7 +37,7 @@ func TestLimitsMatchTheirConstants(t *testing.T) {
 		value := packages[dir][name]
 		equal, err := types.Eval(token.NewFileSet(), nil, token.NoPos, arithmetic.Replace(limit+" == "+value))
 		if err != nil || !constant.BoolVal(equal.Value) {
-			t.Errorf("docs/limits.md says %s, but %s.%s is %q (error %v)", limit, dir, name, value, err)
+			t.Errorf("docs/reference/limits.md says %s, but %s.%s is %q (error %v)", limit, dir, name, value, err)
 		}
 	}
 }

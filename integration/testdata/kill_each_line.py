@@ -1,4 +1,4 @@
-"""Runs a recipe of docs/read-models.md many times, and kills each run one line later in its main loop.
+"""Runs a recipe of docs/guides/events/read-models.md many times, and kills each run one line later in its main loop.
 
 Usage: kill_each_line.py RECIPE LINES STATEMENT. The statement is repeated meanwhile, so that the recipe has work.
 """

@@ -1,4 +1,4 @@
-# Stands in for the machines of docs/production.md, and causes the incidents of docs/incidents.
+# Stands in for the machines of docs/operate/production.md, and causes the incidents of docs/incidents.
 # The node n1 has the file n1.yaml, the data directory n1, its secrets in secrets/n1, and its process id in $n1.
 # The test replaces all addresses in this file, as it does in the pages.
 

@@ -1,4 +1,4 @@
-# The checks between the commands of docs/teams.md. They use the functions of nodes.sh.
+# The checks between the commands of docs/operate/security/teams.md. They use the functions of nodes.sh.
 
 as() { edri "${@:2}" --tls "certs/$1"; }
 

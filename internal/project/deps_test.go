@@ -270,7 +270,7 @@ var testLayers = map[string]string{
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
-var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "internal/node/machinetest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/harness", "integration/nginx", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
+var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "internal/node/machinetest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/guide", "integration/harness", "integration/nginx", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
 
 // external says which folders may import a third-party module, the standard
 // library aside. Other modules are open to every folder.

@@ -1,5 +1,5 @@
 // Package push is a member of a subscription that posts each event to a URL, and commits the answer
-// with the acknowledgement. Every node runs one for each subscription with such a target; docs/push.md
+// with the acknowledgement. Every node runs one for each subscription with such a target; docs/guides/delivery/push.md
 // describes it for users.
 //
 // A member takes many deliveries at a time while the receiver is up. When the receiver is down, the

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// apiLinks has, for a source file that docs/api.md links to, the generated page that the site links to instead.
+// apiLinks has, for a source file that docs/reference/sdk/api.md links to, the generated page that the site links to instead.
 var apiLinks = map[string]string{
 	"sdk/python/edri/__init__.py": "../api/python/index.html",
 	"sdk/typescript/src/index.ts": "../api/typescript/index.html",

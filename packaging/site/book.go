@@ -96,7 +96,7 @@ func (b *book) addPage(title, name string) string {
 	b.files[name] = forReaders(b.read(name), func(l link) string {
 		target := path.Join(path.Dir(name), l.file)
 		switch info, err := fs.Stat(b.checkout, target); {
-		case name == "docs/api.md" && b.apiLinks[target] != "":
+		case name == "docs/reference/sdk/api.md" && b.apiLinks[target] != "":
 			l.file = b.apiLinks[target]
 		case err == nil && info.IsDir():
 			return l.text // a site has no lists of files

@@ -11,7 +11,7 @@ import (
 
 func TestTheGuideListsAllKeywords(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../docs/types-reference.md")
+	guide, err := os.ReadFile("../../docs/reference/schemas.md")
 	if err != nil {
 		t.Fatal(err)
 	}

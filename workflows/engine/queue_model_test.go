@@ -22,7 +22,7 @@ import (
 )
 
 // queueModel does random things to runs and steps in one queue. After each it judges the claims by what
-// docs/queues.md promises, with its own copy of the limits.
+// docs/guides/workflows/queues.md promises, with its own copy of the limits.
 type queueModel struct {
 	*plant
 	t   *rapid.T

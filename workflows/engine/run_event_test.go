@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// runEvents checks the promise of docs/workflows-events.md: each run begins with one event and ends with one event, and
+// runEvents checks the promise of docs/guides/workflows/run-events.md: each run begins with one event and ends with one event, and
 // its last event gives its status.
 func (c *census) runEvents() {
 	c.Helper()

@@ -3,11 +3,11 @@ package cloudevents
 import (
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"testing"
 
 	"github.com/edri-io/edri/api/internal/backend"
+	"github.com/edri-io/edri/integration/guide"
 )
 
 func TestRoutesAreTimedWithoutAllocation(t *testing.T) {
@@ -24,7 +24,7 @@ func TestRoutesAreTimedWithoutAllocation(t *testing.T) {
 
 func TestThePageHasEveryParameterOfReads(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/http.md")
+	page, err := guide.Text("../../../docs/guides/protocols/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}

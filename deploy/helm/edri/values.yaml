@@ -1,4 +1,4 @@
-# docs/deploy.md is the guide.
+# docs/operate/deploy/compose.md is the guide.
 
 # The number of nodes: 1, 3 or 5. To change it later, follow the guide.
 nodes: 3
@@ -25,7 +25,7 @@ storage:
   size: 20Gi
   className: "" # default: the cluster's default class
 
-# The continuous backup. docs/archive.md explains it.
+# The continuous backup. docs/operate/backup/archive.md explains it.
 archive:
   # s3://BUCKET/PREFIX?endpoint=URL, or the folder of a ReadWriteMany claim in "volumes" and "volumeMounts".
   url: ""

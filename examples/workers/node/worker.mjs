@@ -2,7 +2,7 @@
 //
 //     edri worker run --subscription billing -- node worker.mjs
 //
-// docs/worker-protocol.md describes the messages. Handlers may wait for other systems, so
+// docs/guides/protocols/worker-protocol.md describes the messages. Handlers may wait for other systems, so
 // the worker takes several events at a time.
 import { createInterface } from "node:readline";
 

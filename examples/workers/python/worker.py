@@ -3,7 +3,7 @@
 
     edri worker run --subscription billing -- python3 worker.py
 
-docs/worker-protocol.md describes the messages.
+docs/guides/protocols/worker-protocol.md describes the messages.
 """
 import json
 import os

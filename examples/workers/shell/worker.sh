@@ -4,7 +4,7 @@
 #
 #     edri worker run --subscription billing -- sh worker.sh
 #
-# docs/worker-protocol.md describes the messages.
+# docs/guides/protocols/worker-protocol.md describes the messages.
 set -eu
 
 # Keep standard output for the protocol, as descriptor 3. The output of echo and of all other

@@ -17,13 +17,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/integration/nginx"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The site of 'edri gateway new' works behind nginx with its defaults, and under a path with the
-// directives of docs/gateway.md.
+// directives of docs/web/gateway.md.
 func TestASiteWorksBehindNginx(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -64,7 +65,7 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 	})
 }
 
-// The site of 'edri gateway new --login' works under a path with the directives of docs/gateway.md.
+// The site of 'edri gateway new --login' works under a path with the directives of docs/web/gateway.md.
 func TestALoginWorksBehindNginx(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -96,12 +97,12 @@ func TestALoginWorksBehindNginx(t *testing.T) {
 	visit(http.MethodPost, login, ann, "account", ">ann<")
 }
 
-// underPath starts nginx with the directives of docs/gateway.md, and returns the site's URL there.
+// underPath starts nginx with the directives of docs/web/gateway.md, and returns the site's URL there.
 func underPath(t *testing.T, url string) string {
 	t.Helper()
-	guide, err := os.ReadFile("../docs/gateway.md")
+	manual, err := guide.Text("../docs/web/gateway.md")
 	harness.Must(t, err)
-	directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(guide)
+	directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(manual)
 	if directives == nil {
 		t.Fatal("the guide has no directives for nginx")
 	}

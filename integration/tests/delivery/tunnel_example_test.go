@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-// The code of docs/tunnels.md.
+// The code of docs/guides/delivery/tunnels.md.
 
 var Chat = schema.Tunnel[string, string]("chat.session")
 

@@ -28,7 +28,7 @@ func TestCommandsOfTheTunnelsPageRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	needsPython(t)
-	chapters, err := guide.Read("../docs/tunnels.md")
+	chapters, err := guide.Read("../docs/guides/delivery/tunnels.md")
 	harness.Must(t, err)
 	s := harness.NewShell(t)
 	s.Setenv("EDRI_URL", harness.Start(t, 1).URLs()[0])

@@ -24,7 +24,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// workerEnv makes the test binary a process worker (docs/worker-protocol.md) that does the
+// workerEnv makes the test binary a process worker (docs/guides/protocols/worker-protocol.md) that does the
 // task of each event: the value is the folder into which each process writes a file with
 // its id as the name. sleeperEnv makes it one that does nothing at all.
 const (

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	linksPage      = "../docs/links.md"
+	linksPage      = "../docs/operate/links/replicate.md"
 	acrossMachines = "Across machines"
 )
 

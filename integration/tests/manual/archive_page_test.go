@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-const archivePage = "../docs/archive.md"
+const archivePage = "../docs/operate/backup/archive.md"
 
 // The chapters build on each other, so one cluster gets them all.
 func TestRehearsalsOfTheArchivePageRun(t *testing.T) {
@@ -29,7 +29,7 @@ func TestRehearsalsOfTheArchivePageRun(t *testing.T) {
 func TestCommandsOfTheEncryptionPageRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read("../docs/encryption.md")
+	chapters, err := guide.Read("../docs/operate/security/encryption.md")
 	harness.Must(t, err)
 	runArchiveChapters(t, chapters)
 }

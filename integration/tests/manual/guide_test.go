@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	operationsGuide = "../docs/operations.md"
-	productionPage  = "../docs/production.md"
-	referencePage   = "../docs/reference.md"
-	upgradesPage    = "../docs/upgrades.md"
+	operationsGuide = "../docs/operate/operations.md"
+	productionPage  = "../docs/operate/production.md"
+	referencePage   = "../docs/reference/configuration.md"
+	upgradesPage    = "../docs/operate/upgrades.md"
 )
 
 // operatorsPages returns the pages whose commands need the three nodes of the page on production.
@@ -155,13 +155,25 @@ func scrapesOf(t *testing.T, config string) (commands []string) {
 func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "push", "queues", "schedules", "types", "webhooks", "workflows"} {
+	for _, page := range []string{
+		"guides/delivery/subscriptions",
+		"guides/events/event-sourcing",
+		"web/gateway",
+		"operate/data/import",
+		"guides/keys",
+		"guides/delivery/push",
+		"guides/workflows/queues",
+		"guides/schedules",
+		"guides/events/types",
+		"web/webhooks",
+		"go/workflows",
+	} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			chapters, err := guide.Read("../docs/" + page + ".md")
 			harness.Must(t, err)
-			if page == "workflows" {
-				operating, err := guide.Read("../docs/workflows-operating.md")
+			if page == "go/workflows" {
+				operating, err := guide.Read("../docs/operate/workflows/inspect.md")
 				harness.Must(t, err)
 				chapters = append(chapters, operating...)
 			}

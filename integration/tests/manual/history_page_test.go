@@ -15,7 +15,7 @@ import (
 func TestCommandsOfTheHistoryPageRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters := harness.ChaptersOfPages(t, "../docs/history.md", "../docs/history-reference.md", harness.ReadModelsPage)
+	chapters := harness.ChaptersOfPages(t, "../docs/guides/events/history.md", "../docs/reference/data/where.md", harness.ReadModelsPage)
 	s := harness.NewShell(t)
 	s.Setenv("EDRI_URL", harness.Start(t, 1).URLs()[0])
 	pandas := slices.IndexFunc(chapters, func(c guide.Chapter) bool { return c.Title == "Load events into pandas or a BI tool" })
@@ -31,7 +31,7 @@ func TestCommandsOfTheHistoryPageRun(t *testing.T) {
 		s.Env = append(s.Env, outside.S3(t).Env()...)
 		s.Setenv("DUCKDB", outside.Program(t, "duckdb"))
 		duckDB := `duckdb() { "$DUCKDB" '` + strings.Join(outside.DuckDBFlags(), "' '") + `' "$@"; }`
-		s.Run(t, slices.Insert(checkedCommands(t, harness.ChaptersOfPages(t, "../docs/export.md")), 0, duckDB))
+		s.Run(t, slices.Insert(checkedCommands(t, harness.ChaptersOfPages(t, "../docs/operate/data/export.md")), 0, duckDB))
 	})
 }
 

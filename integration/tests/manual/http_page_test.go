@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-const httpPage = "../docs/http.md"
+const httpPage = "../docs/guides/protocols/http.md"
 
 // httpExample is a command, and the answer that the page shows below it behind "# ".
 type httpExample struct{ command, answer string }

@@ -14,13 +14,13 @@ import (
 )
 
 // Each page runs in one shell, on other ports and without the network. make dist-check runs the
-// other chapters of docs/install.md.
+// other chapters of docs/start/install.md.
 func TestFirstStepsRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	root, err := filepath.Abs("..")
 	harness.Must(t, err)
-	for page, title := range map[string]string{"install.md": "Start a node", "go.md": "", "three-nodes.md": ""} {
+	for page, title := range map[string]string{"start/install.md": "Start a node", "go/quickstart.md": "", "start/three-nodes.md": ""} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			commands, outputs := readFirstSteps(t, harness.ChapterOf(t, "../docs/"+page, title))
@@ -75,7 +75,7 @@ func TestTheFirstWorkflowIsDeployed(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	typed := func(lines ...string) guide.Block { return guide.Block{Language: "sh", Lines: lines} }
-	program := harness.ChapterOf(t, "../docs/python-workflows.md", "Write a workflow").Blocks[0]
+	program := harness.ChapterOf(t, "../docs/python/quickstart.md", "Write a workflow").Blocks[0]
 	blocks := []guide.Block{typed("export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH='"+harness.PythonSDK(t)+"'", saves(program))}
 	for _, b := range slices.Concat(harness.ChapterOf(t, productionPage, "Create tokens").Blocks, harness.ChapterOf(t, productionPage, "Deploy a worker").Blocks) {
 		blocks = append(blocks, b, typed("settle"))

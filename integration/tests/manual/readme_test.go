@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-const tourPage = "../docs/tour.md"
+const tourPage = "../docs/start/tour.md"
 
 // The tour runs as a person would type it, in a folder with the binaries
 // and the examples, except that the node listens on another port.
@@ -138,7 +138,7 @@ func TestTheExampleOfTheTourIsShort(t *testing.T) {
 // The page shows parts of the three examples and of their tests. Only the indentation may differ.
 func TestCodeOfTheEventSourcingPageIsTheExample(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read("../docs/event-sourcing.md")
+	chapters, err := guide.Read("../docs/guides/events/event-sourcing.md")
 	harness.Must(t, err)
 	indentation := regexp.MustCompile(`(?m)^[ \t]+`)
 	for language, patterns := range map[string][]string{

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-const securityPage = "../docs/security.md"
+const securityPage = "../docs/operate/security/tls.md"
 
 // Each chapter of the page runs on three new nodes with certificates.
 func TestCommandsOfTheSecurityPageRun(t *testing.T) {

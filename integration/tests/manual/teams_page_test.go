@@ -13,7 +13,7 @@ import (
 func TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read("../docs/teams.md")
+	chapters, err := guide.Read("../docs/operate/security/teams.md")
 	harness.Must(t, err)
 	checks, err := filepath.Abs("testdata/teams.sh")
 	harness.Must(t, err)

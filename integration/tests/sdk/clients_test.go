@@ -24,7 +24,7 @@ func TestSDK(t *testing.T) {
 		t.Parallel()
 		harness.SkipUnless(t, "Python 3.9 or later", "python3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
 		s, dir := checkOutSDK(t, "python")
-		typeSDKPage(t, s, "python", "billing.py")
+		typeSDKPage(t, s, "python/events", "billing.py")
 		runSDKTests(t, dir, "python3", "-m", "unittest", "discover", "-v", "-s", "tests")
 	})
 	t.Run("typescript", func(t *testing.T) {
@@ -34,7 +34,7 @@ func TestSDK(t *testing.T) {
 		harness.SkipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
 		s.Setenv("npm_config_offline", "true") // npm's cache has the compiler now
 		harness.TypeScriptSDK(dir).Run(t, "npm", "run", "build")
-		typeSDKPage(t, s, "typescript", "billing.ts")
+		typeSDKPage(t, s, "typescript/events", "billing.ts")
 		runSDKTests(t, dir, "node", "--test-reporter=spec", "dist/test/all.js")
 	})
 }
@@ -69,7 +69,7 @@ func checkOutSDK(t *testing.T, language string) (*harness.Shell, string) {
 	return s, to
 }
 
-// installSDK has the commands that stand for the packages of docs/install.md, which make dist-check installs.
+// installSDK has the commands that stand for the packages of docs/start/install.md, which make dist-check installs.
 var installSDK = map[string][]string{
 	"python": {`export PYTHONPATH="$PWD/sdk/python"`},
 	"typescript": {
@@ -82,7 +82,7 @@ var installSDK = map[string][]string{
 // first line. A block of text is the output of the command before it.
 func typeSDKPage(t *testing.T, s *harness.Shell, page, example string, afterwards ...string) {
 	t.Helper()
-	language, _, _ := strings.Cut(page, "-")
+	language, _, _ := strings.Cut(page, "/")
 	chapters, err := guide.Read("../docs/" + page + ".md")
 	harness.Must(t, err)
 	var exampleCode []byte

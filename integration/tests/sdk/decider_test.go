@@ -23,7 +23,7 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-// These types have the JSON and the names of the examples of docs/event-sourcing.md.
+// These types have the JSON and the names of the examples of docs/guides/events/event-sourcing.md.
 type (
 	bankAccount struct {
 		Balance int `json:"balance"`

@@ -77,7 +77,7 @@ func TestEachQueryOfTheManualWorksOnEventsFromEveryWriter(t *testing.T) {
 
 // queriesOfTheManual returns the commands that ask about the sample. The other queries ask about edri's own events.
 func queriesOfTheManual(t *testing.T) (queries []string) {
-	for _, chapter := range harness.ChaptersOfPages(t, "../docs/history.md", harness.ReadModelsPage) {
+	for _, chapter := range harness.ChaptersOfPages(t, "../docs/guides/events/history.md", harness.ReadModelsPage) {
 		if slices.ContainsFunc(chapter.Blocks, func(b guide.Block) bool { return strings.Contains(strings.Join(b.Lines, "\n"), "./bin/orders") }) {
 			continue
 		}

@@ -29,7 +29,7 @@ var newProjects = map[string]struct{ files, passed string }{
 func TestThreeCommandsLeadToPassingTestsAndAFinishedRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	readme, page := harness.ChapterOf(t, "../README.md", "Start a project").Commands(), harness.ChapterOf(t, "../docs/new.md", "")
+	readme, page := harness.ChapterOf(t, "../README.md", "Start a project").Commands(), harness.ChapterOf(t, "../docs/start/new.md", "")
 	if len(readme) != 3 || len(page.Commands()) != 3 {
 		t.Fatalf("the README has %d commands and the page has %d, want 3", len(readme), len(page.Commands()))
 	}

@@ -99,7 +99,7 @@ func TestPythonWorkflowsPageRuns(t *testing.T) {
 	harness.PythonSDK(t)
 	s, _ := checkOutSDK(t, "python")
 	pipeline := harness.PipelineCommands("cp sdk/python/examples/documents.py .", "python3 documents.py", `{"by": "desk 1"}`)
-	typeSDKPage(t, s, "python-workflows", "", pipeline...)
+	typeSDKPage(t, s, "python/quickstart", "", pipeline...)
 }
 
 // startPythonWorker runs tests/flow/worker.py, with further variables.

@@ -58,7 +58,7 @@ func TestANodeWorksAndStopsWhileItsCollectorIsSilent(t *testing.T) {
 	}
 }
 
-const tracesGuide = "../docs/traces.md"
+const tracesGuide = "../docs/operate/traces.md"
 
 func TestCommandsOfTheTracesPageRun(t *testing.T) {
 	slow.Test(t)

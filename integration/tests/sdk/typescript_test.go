@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/integration/nginx"
 	"github.com/edri-io/edri/internal/base/slow"
@@ -33,7 +34,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"conformance":  conforms,
 		"virtual time": runsOnVirtualTime,
 		"guide": func(t *testing.T, _ harness.TypeScriptSDK) {
-			typeSDKPage(t, s, "typescript-workflows", "", pipeline...)
+			typeSDKPage(t, s, "typescript/quickstart", "", pipeline...)
 		},
 		"options":     runsTestFile("test/options.mjs"),
 		"defaults":    runsTestFile("test/defaults.mjs"),
@@ -55,9 +56,9 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"runtimes":    worksInOtherRuntimes,
 		"nginx":       worksBehindNginx,
 		"gateway":     guardsSite,
-		"uploads":     runsPage("sdk-uploads"),
-		"output":      runsPage("output"),
-		"elsewhere":   runsPage("workflows-elsewhere"),
+		"uploads":     runsPage("web/sdk-uploads"),
+		"output":      runsPage("guides/workflows/output"),
+		"elsewhere":   runsPage("guides/workflows/other-workers"),
 		"version":     showsVersion,
 		"tunnels":     playsDrawnConversations,
 		"deciders":    sharesAggregates,
@@ -88,15 +89,15 @@ func compileTypeScriptSDK(t *testing.T) (*harness.Shell, harness.TypeScriptSDK) 
 	return s, sdk
 }
 
-// The tests also have the block of docs/queues.md.
+// The tests also have the block of docs/guides/workflows/queues.md.
 func runsOnVirtualTime(t *testing.T, sdk harness.TypeScriptSDK) {
-	page, err := os.ReadFile("../docs/queues.md")
+	page, err := guide.Text("../docs/guides/workflows/queues.md")
 	harness.Must(t, err)
 	tests, err := os.ReadFile(filepath.Join(string(sdk), "test/flows.ts"))
 	harness.Must(t, err)
 	_, block, found := strings.Cut(string(page), "```ts\n")
 	if block, _, _ = strings.Cut(block, "```"); !found || !strings.Contains(string(tests), block) {
-		t.Errorf("test/flows.ts lacks the block of docs/queues.md:\n%s", block)
+		t.Errorf("test/flows.ts lacks the block of docs/guides/workflows/queues.md:\n%s", block)
 	}
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/flows.js")
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/cancels.js")

@@ -18,7 +18,7 @@ import (
 func TestCommandsThatRepairARunWork(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read("../docs/workflows-operating.md")
+	chapters, err := guide.Read("../docs/operate/workflows/inspect.md")
 	harness.Must(t, err)
 	repair, err := guide.Find(chapters, "Repair runs")
 	harness.Must(t, err)

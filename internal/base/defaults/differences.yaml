@@ -64,7 +64,7 @@
 - subject: Deleted subscriptions
   version: "0.7"
   before: If you delete one subscription, its whole Python or TypeScript worker ends. A node runs the Go manager of that subscription again.
-  after: Only [that handler ends](../delivery-reference.md#deleted-subscriptions). A worker with no other work still ends with `not_found`. In Go, the error wraps `managers.ErrDeleted`. After a restore, a worker creates its missing subscriptions without a restart.
+  after: Only [that handler ends](delivery/events.md#deleted-subscriptions). A worker with no other work still ends with `not_found`. In Go, the error wraps `managers.ErrDeleted`. After a restore, a worker creates its missing subscriptions without a restart.
   check: If you delete a subscription to make a handler start over, restart its worker afterwards.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_a_deleted_subscription_ends_only_its_handler
@@ -74,7 +74,7 @@
 - subject: Hung handlers
   version: "0.7"
   before: "`consume` and Go's managers wait for ever for a handler that ignores its timeout. In a Python App, such a handler keeps its thread's place."
-  after: They fail with `deadline_exceeded` once [every handler is overdue](../delivery-reference.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler. A Python App replaces the handler's thread.
+  after: They fail with `deadline_exceeded` once [every handler is overdue](delivery/events.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler. A Python App replaces the handler's thread.
   check: Choose a timeout above your handler's longest time. In an App, a hung call may overlap with later calls, even with `concurrency=1`. In Python, handlers run on daemon threads, so pass `daemon=False` to a thread that a handler starts and that must outlive the program's main thread.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_consume_raises_if_all_handlers_hang
@@ -84,7 +84,7 @@
 - subject: Watches
   version: "0.7"
   before: A Python or TypeScript watch begins at its first iteration. A Go watch begins late if it gets no answer within 5 seconds.
-  after: A watch [reports every later write](../sdk-calls.md#watch) of the same client, or fails.
+  after: A watch [reports every later write](sdk/calls.md#watch) of the same client, or fails.
   check: The blocking Python client and Go wait for the cluster when you create a watch without a start. Create the watch after any writes that it should not report.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_a_watch_sees_the_writes_before_its_first_iteration
@@ -103,7 +103,7 @@
 - subject: Lost events
   version: "0.7"
   before: If retention deletes events that a subscription has not handled, that raises an alarm only if the subscription has the default `max_hold_age` and `max_hold_bytes`.
-  after: Such a [loss](../delivery-reference.md#losses) raises an alarm with any limits, and so fails `edri cluster status --check`.
+  after: Such a [loss](delivery/events.md#losses) raises an alarm with any limits, and so fails `edri cluster status --check`.
   check: If a subscription may lose events, set its `on_loss` to `allow`.
   tests:
     - sdk/python/tests/flow/test_losses.py test_a_declared_subscription_asks_for_an_alarm
@@ -114,7 +114,7 @@
   version: "0.7"
   before: The code's limits apply only when the queue is created. If an operator sets a concurrency limit or rate limit before the first use, edri ignores all limits in the code.
   after: The code's limits apply whenever a worker starts. A limit that an operator has set wins, and leaves the other limits alone.
-  check: Limits from before feature level 7 count as an operator's. Run `edri queues reset` to [hand them to the code](../queues.md#operate-a-queue).
+  check: Limits from before feature level 7 count as an operator's. Run `edri queues reset` to [hand them to the code](../guides/workflows/queues.md#operate-a-queue).
   tests:
     - sdk/python/tests/flow/test_defaults_worker.py test_the_limits_of_queues_apply_when_a_worker_starts
     - sdk/typescript/test/defaults.mjs row("queues"
@@ -123,7 +123,7 @@
 - subject: Deploys
   version: "0.7"
   before: New code can change, skip or drop an unfinished call or an open wait for an event. edri pauses the run only for two suspicious changes.
-  after: Each such change pauses the run, until you [say whether it is the same work](../workflows-deploys.md). One answer covers all runs of the workflow.
+  after: Each such change pauses the run, until you [say whether it is the same work](../operate/workflows/change-code.md). One answer covers all runs of the workflow.
   check: Run `edri workflow check` before each deploy, and give the answers that it asks for.
   tests:
     - workflows/deploy_test.go TestOnlyTheDefaultsOf07PauseForAnyChangedCall
@@ -159,7 +159,7 @@
 - subject: Open work of a run that succeeds
   version: "0.7"
   before: A run that returns or continues as new drops its open steps and requests, and terminates its children.
-  after: The run [waits for that work](../workflows-endings.md#a-run-that-succeeds), for at most its grace period. It cancels the children that have lost a race.
+  after: The run [waits for that work](workflows/endings.md#a-run-that-succeeds), for at most its grace period. It cancels the children that have lost a race.
   check: Cancel background work that should end with the run, or give such a child a close policy.
   tests:
     - sdk/conformance/scenarios/settling.yaml settle-open-step
@@ -177,7 +177,7 @@
 - subject: Timeouts of runs
   version: "0.7"
   before: A run's timeout stops it without its compensations, and starts again after continue-as-new.
-  after: The timeout [cancels the run](../workflows-endings.md#a-run-that-exceeds-its-timeout), and stops it only after the grace period. Continue-as-new does not extend the time.
+  after: The timeout [cancels the run](workflows/endings.md#a-run-that-exceeds-its-timeout), and stops it only after the grace period. Continue-as-new does not extend the time.
   check: Choose a grace period in which your compensations can finish. Remove the timeout from a workflow that continues as new for ever.
   tests:
     - sdk/conformance/scenarios/settling.yaml settle-timeout-compensates
@@ -186,7 +186,7 @@
 - subject: Terminated runs
   version: "0.7"
   before: A terminated run does not report its open steps and requests.
-  after: They are listed as the [unfinished work](../workflows-operating.md#unfinished-work) `call_open`.
+  after: They are listed as the [unfinished work](../operate/workflows/inspect.md#unfinished-work) `call_open`.
   check: If your workflow is safe to stop at any time, add `edri.canceled` to its option `expected_errors`.
   tests:
     - workflows/settle_test.go TestATerminationListsTheOpenCalls
@@ -267,7 +267,7 @@
 - subject: Delayed events
   version: "0.7"
   before: A delayed event that reuses an id is refused or dropped. Canceling an event that has come fails the commit with `not_found`.
-  after: Each due time makes [another event](../schedules.md#delayed-events), so an event with your own id is appended as `ID@TIME`. Canceling an event that has come is no error.
+  after: Each due time makes [another event](../guides/schedules.md#delayed-events), so an event with your own id is appended as `ID@TIME`. Canceling an event that has come is no error.
   check: Look for code that reads a delayed event's id, or that relies on `not_found`. In a call that you may repeat, give a time instead of a delay. Finish such repeats before you switch, because an event that has come under its plain id is no duplicate of `ID@TIME`.
   tests:
     - sdk/python/tests/flow/test_work_rules.py test_delayed_events
@@ -297,7 +297,7 @@
 - subject: Commits in kept tunnels
   version: "0.7"
   before: A commit covers every message that the handler has received. In Go, a `Receive` loop also saves its progress after each message.
-  after: Only a commit saves progress. If several messages are open, a commit must [name the last one that it covers](../tunnels-retries.md#read-ahead), or the attempt fails.
+  after: Only a commit saves progress. If several messages are open, a commit must [name the last one that it covers](../guides/delivery/tunnels-retries.md#read-ahead), or the attempt fails.
   check: Name a message in each commit that can follow several, also if the handler has ignored some of them. In Go, call `Commit` after each message.
   tests:
     - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInGo
@@ -307,7 +307,7 @@
 - subject: Retries of kept tunnels
   version: "0.7"
   before: A retry's first replies are dropped as repeats, even if they differ from those that the caller has.
-  after: The replies are compared. If they differ, the caller is told that [the answer starts again](../tunnels-retries.md#when-the-answer-starts-again), or gets an error. The handler's declaration decides. A site's declaration adds the server-sent event `restart`.
+  after: The replies are compared. If they differ, the caller is told that [the answer starts again](../guides/delivery/tunnels-retries.md#when-the-answer-starts-again), or gets an error. The handler's declaration decides. A site's declaration adds the server-sent event `restart`.
   check: If your handler's replies can vary, let its callers accept restarts. Pass a reply that follows its commit to that commit instead.
   tests:
     - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInGo
@@ -318,7 +318,7 @@
 - subject: Closing a kept tunnel
   version: "0.7"
   before: Closing the tunnel cancels its handler, and discards the messages that it has not committed.
-  after: Closing ends the input, and [the handler finishes](../tunnels.md#leave-or-abort-a-tunnel). The declaration of the caller, or of the gateway's site, decides.
+  after: Closing ends the input, and [the handler finishes](../guides/delivery/tunnels.md#leave-or-abort-a-tunnel). The declaration of the caller, or of the gateway's site, decides.
   check: Abort the tunnel if its input is incomplete, or if its handler would never finish by itself.
   tests:
     - integration/tests/sdk/tunnel_drawn_test.go TestDrawnConversationsInGo

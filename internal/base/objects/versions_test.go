@@ -2,7 +2,6 @@ package objects_test
 
 import (
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 
@@ -10,13 +9,14 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/outside"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func manualsLifecycleRule(t *testing.T) *lifecycle.Configuration {
-	page, err := os.ReadFile("../../../docs/archive.md")
+	page, err := guide.Text("../../../docs/operate/backup/archive.md")
 	if err != nil {
 		t.Fatal(err)
 	}

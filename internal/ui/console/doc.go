@@ -1,4 +1,4 @@
-// Package console is the web page for operators and developers. docs/console.md is the user's manual.
+// Package console is the web page for operators and developers. docs/operate/console.md is the user's manual.
 //
 // The console calls the public API through package client, with the rights of its user. It renders
 // every page on the server. One script moves between pages, keeps them current and opens dialogs.

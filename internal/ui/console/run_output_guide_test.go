@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// The following code is in docs/output.md.
+// The following code is in docs/guides/workflows/output.md.
 
 var answerStep = workflows.NewStep("answer", func(ctx context.Context, question string) (string, error) {
 	tokens := []string{"You ", "asked: ", question}

@@ -1,5 +1,5 @@
 // Package foreign is the seam between the host of a worker in another language and the packages that
-// work for it. It has the messages of docs/host-protocol.md that both sides read.
+// work for it. It has the messages of docs/internals/host-protocol.md that both sides read.
 //
 //	SDK ── socket ── host ──┬── Worker, Copy, Run ── workflows: replay, retries, timeouts
 //	                        └── Socket, Members ──── managers: the worker protocol

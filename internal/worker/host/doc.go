@@ -1,4 +1,4 @@
-// Package host serves workers in other languages: docs/host-protocol.md. For each connection it runs an
+// Package host serves workers in other languages: docs/internals/host-protocol.md. For each connection it runs an
 // ordinary workflows.Runner and one manager for each subscription. The SDK only runs their code.
 //
 //	          ┌── read: lines to copies, attempts and members

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/nginx"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/worker/host"
@@ -328,7 +328,7 @@ func TestAWorkerConnectsThroughNginx(t *testing.T) {
 	slow.Test(t)
 	nginx.Find(t)
 	n := newNode(t)
-	page, err := os.ReadFile("../../../docs/workflows-operating.md")
+	page, err := guide.Text("../../../docs/operate/workflows/inspect.md")
 	n.must(err)
 	block := regexp.MustCompile("(?s)```nginx\nserver \\{\n +listen [^\n]*\n(.*?)\\}\n```").FindSubmatch(page)
 	direct := n.url

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,12 +11,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestTheConversationOfThePageTakesPlace(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/host-protocol.md")
+	page, err := guide.Text("../../../docs/internals/host-protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}

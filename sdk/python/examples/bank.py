@@ -1,4 +1,4 @@
-"""Keeps bank accounts as events. docs/event-sourcing.md explains it."""
+"""Keeps bank accounts as events. docs/guides/events/event-sourcing.md explains it."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ import edri.testing
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 EXEMPT = (CHECKOUT / ".ci/lint/exempt.txt").read_text().splitlines()
-SECTIONS = re.split(r"(?m)^#+ ", (CHECKOUT / "docs/sdk-calls.md").read_text())
+SECTIONS = re.split(r"(?m)^#+ ", (CHECKOUT / "docs/reference/sdk/calls.md").read_text())
 
 
 def is_ours(value):

@@ -1,4 +1,4 @@
-"""Makes traced calls for TestPythonMakesSpans, whose worker is the program of docs/traces.md."""
+"""Makes traced calls for TestPythonMakesSpans, whose worker is the program of docs/operate/traces.md."""
 
 import asyncio
 import time

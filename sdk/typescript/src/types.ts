@@ -53,7 +53,7 @@ export interface Query {
   source?: string;
   /** The attribute correlationid. */
   correlation?: string;
-  /** A condition on data and attributes, such as `data.total > 100`. See docs/history.md. */
+  /** A condition on data and attributes, such as `data.total > 100`. See docs/guides/events/history.md. */
   where?: string;
   /** The lowest position to read. A reverse read begins at the newest event, and ends at this position. */
   start?: number;
@@ -147,7 +147,7 @@ export interface Later {
   at: Date;
 }
 
-/** docs/workflows-operating.md has the meaning of these options. */
+/** docs/operate/workflows/inspect.md has the meaning of these options. */
 export interface StartOptions {
   /** By default a new one. */
   id?: string;
@@ -191,7 +191,7 @@ export interface RunState extends Run {
   memo?: unknown;
 }
 
-/** The limits of a bucket. docs/keys.md has their defaults. */
+/** The limits of a bucket. docs/guides/keys.md has their defaults. */
 export interface BucketOptions {
   history?: number;
   ttlMs?: number;
@@ -215,7 +215,7 @@ export type Change<T = unknown> =
   | ({ kind: "put" } & Entry<T>)
   | { kind: "deleted" | "expired" | "bucket_deleted"; key: string; value?: undefined; revision: number };
 
-/** When a schedule fires, and what it does. Give one of cron, everyMs and at. See docs/schedules.md. */
+/** When a schedule fires, and what it does. Give one of cron, everyMs and at. See docs/guides/schedules.md. */
 export interface Schedule {
   cron?: string;
   everyMs?: number;
@@ -248,7 +248,7 @@ export interface Reply {
 /** A handler may also answer its request. The default type is the request's, plus ".response". */
 export type Effect = Op | { op: "respond"; data?: unknown; type?: string; http?: Reply };
 
-/** The settings of a subscription. docs/delivery.md has their meaning and defaults. */
+/** The settings of a subscription. docs/guides/delivery/subscriptions.md has their meaning and defaults. */
 export interface SubscribeOptions {
   types?: readonly Named[];
   /** Also selects all types with this beginning. */
@@ -284,7 +284,7 @@ export interface SubscribeOptions {
 
 export type { Filter };
 
-/** Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md. */
+/** Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/guides/delivery/push.md. */
 export interface Target {
   push?: string;
   secret?: string;

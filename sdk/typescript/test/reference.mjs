@@ -9,7 +9,7 @@ import ts from "typescript";
 
 const checkout = process.argv[2];
 const exempt = readFileSync(join(checkout, ".ci/lint/exempt.txt"), "utf8").split("\n");
-const sections = readFileSync(join(checkout, "docs/sdk-calls.md"), "utf8").split(/^#+ /m);
+const sections = readFileSync(join(checkout, "docs/reference/sdk/calls.md"), "utf8").split(/^#+ /m);
 const entries = ["index.ts", "testing.ts"].map((name) => join(checkout, "sdk/typescript/src", name));
 const program = ts.createProgram(entries, { module: ts.ModuleKind.NodeNext, lib: ["lib.es5.d.ts"], types: [] });
 const checker = program.getTypeChecker();

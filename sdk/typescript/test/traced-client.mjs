@@ -1,4 +1,4 @@
-// Makes traced calls for TestTypeScriptWorkers, whose worker is the program of docs/traces.md.
+// Makes traced calls for TestTypeScriptWorkers, whose worker is the program of docs/operate/traces.md.
 
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";

@@ -1,4 +1,4 @@
-// Files of requests. The test plays the gateway; docs/sdk-uploads.md is tested with a real one.
+// Files of requests. The test plays the gateway; docs/web/sdk-uploads.md is tested with a real one.
 import { deepEqual, match } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";

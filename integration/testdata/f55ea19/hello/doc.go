@@ -1,4 +1,4 @@
-// Hello is a worker of one small workflow: a whole program, with its test, as docs/workflows.md
+// Hello is a worker of one small workflow: a whole program, with its test, as docs/go/workflows.md
 // shows it.
 //
 //	hello       # for the nodes of EDRI_URL, or that of this machine

@@ -4,7 +4,7 @@ warnings:
     in: [go, python, typescript]
     error: "0.7"
     meaning: A part of a value would not arrive, such as a private field.
-    remedy: Send the data in a type that JSON can hold. See [Values](../values.md).
+    remedy: Send the data in a type that JSON can hold. See [Values](sdk/values.md).
 
   - code: changed-value
     in: [go, python, typescript]

@@ -1,4 +1,4 @@
-"""The block of docs/queues.md is a part of this file."""
+"""The block of docs/guides/workflows/queues.md is a part of this file."""
 
 from datetime import timedelta
 

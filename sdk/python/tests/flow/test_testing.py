@@ -123,7 +123,7 @@ class Testing(unittest.TestCase):
             self.assertEqual([cluster.result(run) for run in runs], ["charged b"] * 2)
 
     def test_the_block_of_the_queues_page_is_that_code(self):
-        block = (SDK.parents[1] / "docs" / "queues.md").read_text().split("```python\n")[1].partition("```")[0]
+        block = (SDK.parents[1] / "docs" / "guides/workflows/queues.md").read_text().split("```python\n")[1].partition("```")[0]
         self.assertIn(block, Path(queued.__file__).read_text())
 
     def test_runs_and_steps_talk_to_other_runs(self):

@@ -1,4 +1,4 @@
-// Queues, which limit runs and steps in the whole cluster. docs/queues.md has the meaning of the limits.
+// Queues, which limit runs and steps in the whole cluster. docs/guides/workflows/queues.md has the meaning of the limits.
 
 import { type Duration, milliseconds } from "../values/duration.js";
 import { collecting, remember } from "../defaults/mistakes.js";

@@ -1,4 +1,4 @@
-// Calls handlers for the deliveries of the host's socket. docs/worker-protocol.md has the messages.
+// Calls handlers for the deliveries of the host's socket. docs/guides/protocols/worker-protocol.md has the messages.
 
 import { Answering } from "./replies.js";
 import { HandlerTunnel } from "../tunnels/handler-end.js";

@@ -97,7 +97,7 @@ func FuzzParseFilter(f *testing.F) {
 
 func TestFilterOfTheGuideIsValid(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../../../docs/workflows-reference.md")
+	guide, err := os.ReadFile("../../../../docs/reference/workflows/overview.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func runCommand(a *app.App) *cobra.Command {
 		Long: `Run a program as a worker until interrupted, and restart it whenever it exits. The
 subscription must exist. The program reads events as lines of JSON from standard input
 and writes its results to standard output. Its standard error is logged. See
-docs/worker-protocol.md.`,
+docs/guides/protocols/worker-protocol.md.`,
 		Example: `  edri subscriptions create billing --type order.placed
   edri worker run --subscription billing -- python3 billing.py
   edri worker run --subscription billing --instances 4 --env REGION=north -- ./billing`,

@@ -140,7 +140,7 @@ class EventCalls(Base):
     ) -> AsyncGenerator[Recorded, None]:
         """Yields the matching events from position start on, including all that were acknowledged before.
 
-        where is a condition on data and attributes, such as 'data.total > 100'. See docs/history.md.
+        where is a condition on data and attributes, such as 'data.total > 100'. See docs/guides/events/history.md.
 
         stream: Selects the events of this stream.
         stream_prefix: Selects the events of all streams whose names start with this prefix.

@@ -25,7 +25,7 @@ _MAX_SILENCE_SECONDS = 1
 @checked
 class OutputCalls(Base):
     def output(self, run: Run | str, *, after: str | None = None) -> AsyncGenerator[OutputPart, None]:
-        """Yields the output that a run's steps write, from its beginning and until the run ends. See docs/output.md.
+        """Yields the output that a run's steps write, from its beginning and until the run ends. See docs/guides/workflows/output.md.
 
         It ends without an error even if the run has failed. Call wait for the run's result.
 

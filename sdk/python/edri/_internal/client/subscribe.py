@@ -28,7 +28,7 @@ _DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanosecon
 @checked
 @dataclass(frozen=True)
 class Target:
-    """Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md.
+    """Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/guides/delivery/push.md.
 
     push: The URL to which the nodes post each event.
     secret: The file in each node's secrets directory that holds the key for signing pushes.
