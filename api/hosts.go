@@ -15,7 +15,11 @@ import (
 // own, which they have point to the loopback interface (DNS rebinding): to the browser the
 // node is then a part of their site. A browser's request over loopback needs a host that no
 // page can take: an address, localhost, or one of names; "*" stands for any. Programs are not
-// asked for it (docs/adr/0032).
+// asked for it, because containers and proxies call a node by names that it does not know.
+//
+// A proxy on the node's machine needs its host in names if it passes on the browser's host. A node in a container
+// cannot see that its port is published on loopback, so it does not make this check. http.CrossOriginProtection would
+// add nothing: writes already need a CORS preflight, which the node never allows.
 func GuardHosts(names []string, next http.Handler) http.Handler {
 	refuse := apierror.Refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -11,13 +11,23 @@ import (
 
 // A copy of a data directory has the server id of its original. Two processes with one id would take turns as that
 // member, and each would lack the other's votes and entries. The process that answers at the member's committed address
-// stays, and the other one stops (ADR 133). There are three checks:
+// stays, and the other one stops. There are three checks:
 //
 //	refuseClone    a node asks at its committed address before it starts Raft
 //	holderOf       a node asks at a caller's committed address before it accepts a new address of that caller
 //	yieldAddress   a node asks at its committed address before it commits a new address
 //
 // Only an answer is proof. A node that has moved finds nobody at its old address, another node, or itself.
+//
+// A running process is told to stop only by a node that is in touch with a leader. Otherwise two members with different
+// states could stop both processes. The stopped process deletes nothing, and exits with code 15, which systemd does not
+// restart.
+//
+// A copy that starts while its original is down or cut off looks like a move, and the original stops when it returns.
+// If that copy is older, the member has forgotten entries. A copy of a cluster of one runs as a second cluster.
+//
+// The id is not bound to a machine, and no person confirms a new address, because containers and volumes move by
+// themselves. The newest process does not win, because it has the older data.
 
 // probeFor is how long a node waits for an answer at a committed address. It is below introduceFor, since a caller may
 // be waiting meanwhile.

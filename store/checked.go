@@ -19,6 +19,11 @@ import (
 //	32 characters, a space for each 0 and a tab for each 1, the highest bit first⏎
 //
 // Versions that knew no checksum ended such a file behind the first line.
+//
+// Those versions must still read the files after a rollback. A JSON field would not fit a file that is a list or a map.
+// A separate file of checksums would be out of date as soon as an older binary writes one of the files. A file without
+// the second line still opens, and the node compares its content with the state. CURRENT has no checksum, because older
+// binaries accept no extra bytes there. The node compares it with the existing generations.
 const whiteSpace = " \t\r\n"
 
 // WriteChecked replaces the small file at path with a line of text and its checksum, as

@@ -26,6 +26,11 @@
 // Greetings, Pull and Push each have their own connection. Any byte shows that the other side is alive (package
 // silence). A source starts with small batches, and adapts their size to the network's throughput (batch_size.go).
 //
+// The pings of HTTP/2 would not do: on a slow network their answers wait behind a batch, and Go closes the connection.
+// A link is down if all its connections are silent for 13 s. A single connection has a minute, because TCP may need
+// that long to repair losses. Behind a load balancer, a link therefore needs up to a minute to leave a vanished node.
+// An event is never split, so a network that always breaks before one event has passed raises an alarm.
+//
 // # Requests
 //
 // Every node of the dialling side is a member of the link's subscriptions (requests.go, member.go). One subscription in

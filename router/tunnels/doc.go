@@ -16,6 +16,10 @@
 // If a tunnel finds no worker with a free slot, the leader suspends idle kept tunnels (lead_slots.go). A suspended
 // tunnel has the state "waiting", but the router offers it to a new handler only after the leader resumes it.
 //
+// Without suspension, closed browser tabs would hold all slots for 7 days. A timeout would also end tunnels while slots
+// are free, and ending their input would make half a conversation look whole. The leader cannot see whether a silent
+// handler works, so a suspended tunnel also gets the next slot that nobody needs.
+//
 // Each end attaches with a random ticket. Only the newest ticket of a side may write and join, so a handler or a
 // caller that was replaced gets stale_token. The commits of an attachment have rising batch numbers, so a repeated
 // commit has no second effect.

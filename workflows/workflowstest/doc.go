@@ -19,8 +19,9 @@
 // The leader's loops have no goroutines here. Each call to the cluster does the work that is due, and a timer of
 // package time does later work. So a month in which nothing happens costs nothing.
 //
-// Unlike a node, Cluster creates a bucket as soon as a step uses it. It stops doing so once the
-// test calls [Cluster.CreateBucket]. It also remembers the result of a run that retention has deleted.
+// Unlike a node, Cluster creates a bucket as soon as a step uses it, because tests for the first release had no call to
+// create one. It stops doing so once the test calls [Cluster.CreateBucket]. It also remembers the result of a run that
+// retention has deleted.
 //
 // A step that reads events can read them from the Cluster: see [Cluster.Read].
 //

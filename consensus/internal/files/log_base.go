@@ -31,6 +31,13 @@ import (
 // Up to that index, Raft compares each received entry with the stored entry, and rejects the request if none is stored.
 // So BaseLog returns placeholders for the removed entries too, with a term that no real entry has. Raft sees a
 // conflict, deletes the already empty range, and appends.
+//
+// This wrapper avoids a patched raft. A placeholder has a type that Raft does not apply, so a mistake here stops a node
+// and cannot make it diverge. Truncation keeps at least 64 entries below the state, which is more than can be
+// uncommitted.
+//
+// A crash during the install can leave both the snapshot and the old log. At the next start, the node compares the log
+// with the snapshot's last entry, and empties the log if they differ.
 type BaseLog struct {
 	raft.LogStore
 	Base atomic.Pointer[datadir.Origin] // last entry of the installed snapshot; nil if there is none

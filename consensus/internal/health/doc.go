@@ -22,4 +22,10 @@
 //
 // A fault that needs an operator raises an alarm (shared.Alarms). An alarm is logged once, and the status shows it
 // for as long as the fault lasts.
+//
+// While too few nodes have their disk reserve, writes get no_space. That code differs from quota_exceeded, because
+// programs must react differently. A quota is the user's limit, and fails the attempt. A full disk is temporary, so
+// members and workers retry the commit of finished work without counting a failure, and keep its lease and its slot.
+// With one code for both, events would become dead letters within seconds. Settlements without effects, naks, purges
+// and changes to retention still work. Deleting a key fails, because it appends an event.
 package health

@@ -4,5 +4,5 @@
 // execution of a step's function is a try with a random name, and the reader collects items by try. It shows
 // the newest try, until the event that is committed with the step's result names the winner.
 //
-// docs/internals/host-protocol.md has the same rules for the SDKs. A Reader is not safe for concurrent use.
+// docs/internals/host-output.md has the same rules for the SDKs. A Reader is not safe for concurrent use.
 package runoutput

@@ -16,6 +16,13 @@ import (
 // A subscription's new filter takes effect at once, so it may drop events that the old filter selected. The state
 // machine cannot read these events, so it only stores the old filter. The leader counts the dropped events
 // (router/lead_filters.go). The state machine then reports each count once, by appending an event.
+//
+// The last program to start decides the filter, because an old worker that restarts during a deploy sends the same
+// bytes as the first worker of a rollback. Refusing that start would block the rollback. Delivering by both filters
+// would give an event to two handlers if a deploy moves it between them. Restoring the old filter when the program
+// leaves would let a lost connection, or a consumer without the permission, change the definition.
+//
+// The skipped events therefore need a person. While an earlier member runs, the leader reads the events twice.
 
 // MaxOldFilters is how many replaced filters a subscription keeps. At the limit, each filter change deletes the oldest.
 const MaxOldFilters = 16

@@ -1,4 +1,4 @@
-// Large inputs of steps stay in the worker, and the host gets their digests. docs/internals/host-protocol.md has the rules.
+// Large inputs of steps stay in the worker, and the host gets their digests. docs/internals/host-steps.md has the rules.
 
 import { digestOf, sizeOf } from "../values/input-digest.js";
 import { toJSON } from "../values/exact-json.js";

@@ -1,4 +1,4 @@
-// Waits for a batch of signals. Histories depend on the order of its timers, which docs/internals/host-protocol.md describes.
+// Waits for a batch of signals. Histories depend on the order of its timers.
 
 import type { BatchOptions, Checking } from "./context.js";
 import { badSignals, type Copy } from "./copy.js";

@@ -22,6 +22,10 @@ import (
 // A caller that has lost its answer sends the update again, perhaps to a later run. So a run that continues as new
 // leaves a row 'U' for each update that it has answered. These rows stay until the run is deleted. The retry or reset
 // of an ended run begins a new chain, whose runs find these rows through their row 'I'.
+//
+// An update whose handler still waits at the run's end fails with edri.unhandled, which the code can avoid with
+// DrainUpdates. If the next run executed the handler again, its steps would count twice. If the end waited for the
+// handler, the handler's changes would be lost, because the function has already computed the next input.
 
 // defers reports whether a worker has rejected an update because the code accepts no more updates. The text of that
 // error is part of the workers' protocol.
