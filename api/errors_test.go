@@ -20,7 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-// Each code is provoked in each protocol. The table of docs/guides/protocols/http.md must have the statuses that arrive.
+// Each code is provoked in each protocol. The table of docs/guides/protocols/http-errors.md must have the statuses that arrive.
 func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

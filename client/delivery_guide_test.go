@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-// The code of docs/guides/delivery/subscriptions.md stands here, so that it is compiled.
+// The code of docs/guides/delivery/requests.md stands here, so that it is compiled.
 
 type Order struct{ Items []string }
 

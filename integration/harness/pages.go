@@ -25,7 +25,7 @@ func ChaptersOfPages(t *testing.T, pages ...string) (all []guide.Chapter) {
 	return all
 }
 
-// StartNginxOfThePage starts nginx with the server block of docs/guides/protocols/http.md in front of a node, and returns its URL.
+// StartNginxOfThePage starts nginx with the server block of docs/guides/protocols/http-proxy.md in front of a node, and returns its URL.
 func StartNginxOfThePage(t *testing.T, node *cluster.Node) string {
 	t.Helper()
 	chapters, err := guide.Read("../docs/guides/protocols/http.md")

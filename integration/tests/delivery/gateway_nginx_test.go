@@ -24,7 +24,7 @@ import (
 )
 
 // The site of 'edri gateway new' works behind nginx with its defaults, and under a path with the
-// directives of docs/web/gateway.md.
+// directives of docs/web/deploy.md.
 func TestASiteWorksBehindNginx(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -65,7 +65,7 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 	})
 }
 
-// The site of 'edri gateway new --login' works under a path with the directives of docs/web/gateway.md.
+// The site of 'edri gateway new --login' works under a path with the directives of docs/web/deploy.md.
 func TestALoginWorksBehindNginx(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -97,10 +97,10 @@ func TestALoginWorksBehindNginx(t *testing.T) {
 	visit(http.MethodPost, login, ann, "account", ">ann<")
 }
 
-// underPath starts nginx with the directives of docs/web/gateway.md, and returns the site's URL there.
+// underPath starts nginx with the directives of docs/web/deploy.md, and returns the site's URL there.
 func underPath(t *testing.T, url string) string {
 	t.Helper()
-	manual, err := guide.Text("../docs/web/gateway.md")
+	manual, err := guide.Text("../docs/web/deploy.md")
 	harness.Must(t, err)
 	directives := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(manual)
 	if directives == nil {

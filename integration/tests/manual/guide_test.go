@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	operationsGuide = "../docs/operate/operations.md"
+	operationsGuide = "../docs/operate/nodes/start-stop.md"
 	productionPage  = "../docs/operate/production.md"
 	referencePage   = "../docs/reference/configuration.md"
 	upgradesPage    = "../docs/operate/upgrades.md"
@@ -32,15 +32,13 @@ func operatorsPages(t *testing.T) []string {
 	return append(incidents, operationsGuide, referencePage, upgradesPage)
 }
 
-// Each chapter gets three new nodes, so it cannot depend on another.
+// Each chapter gets three new nodes, so it cannot depend on another, unless it is one of the continuations.
 func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	turns := make(chan struct{}, 3) // a few clusters at a time
 	for _, page := range operatorsPages(t) {
-		chapters, err := guide.Read(page)
-		harness.Must(t, err)
-		for _, chapter := range chapters {
+		for _, chapter := range joinedChapters(t, page) {
 			if len(chapter.Commands()) == 0 {
 				continue
 			}
@@ -192,7 +190,7 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 			if len(commands) < before+5 {
 				t.Fatalf("found only %d commands", len(commands)-before)
 			}
-			if _, err := exec.LookPath("python3"); err != nil && page == "push" {
+			if _, err := exec.LookPath("python3"); err != nil && page == "guides/delivery/push" {
 				t.Skipf("the receiver needs Python (%v): apt-get install python3", err)
 			} else if err != nil {
 				t.Logf("left out: some commands need Python (%v): apt-get install python3", err)
@@ -207,7 +205,7 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 			s.Setenv("EDRI_RAFT_LISTEN", free.Replace(raft))
 			s.Setenv("EDRI_URL", "http://"+free.Replace(api))
 			s.Run(t, commands)
-			if page == "import" || page == "types" {
+			if page == "operate/data/import" || page == "guides/events/types" {
 				checkOutputs(t, s, chapters)
 			}
 		})

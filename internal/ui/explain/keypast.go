@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// The events of a bucket's stream. docs/guides/keys.md describes them.
+// The events of a bucket's stream. docs/guides/keys-watch.md describes them.
 const (
 	keySource     = "/edri/kv"
 	keyPut        = "edri.kv.put"

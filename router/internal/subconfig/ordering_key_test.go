@@ -18,7 +18,7 @@ func TestKeysOfEvents(t *testing.T) {
 			t.Errorf("%s is %q, want %q", text, got, want)
 		}
 	}
-	// docs/reference/delivery/events.md says which keys are the same.
+	// docs/reference/delivery/subscriptions.md says which keys are the same.
 	key := func(value string) string {
 		return string(pointer.At([]byte(`{"k":`+value+`}`), ParseOrderKey("/k").pointer))
 	}

@@ -248,7 +248,7 @@ export interface Reply {
 /** A handler may also answer its request. The default type is the request's, plus ".response". */
 export type Effect = Op | { op: "respond"; data?: unknown; type?: string; http?: Reply };
 
-/** The settings of a subscription. docs/guides/delivery/subscriptions.md has their meaning and defaults. */
+/** The settings of a subscription. docs/guides/delivery/subscription-settings.md has their meaning and defaults. */
 export interface SubscribeOptions {
   types?: readonly Named[];
   /** Also selects all types with this beginning. */

@@ -1,4 +1,4 @@
-"""The handler's end of a tunnel. The host keeps the tunnel; docs/guides/protocols/worker-protocol.md has the messages."""
+"""The handler's end of a tunnel. The host keeps the tunnel; docs/guides/protocols/worker-tunnels.md has the messages."""
 
 from __future__ import annotations
 
