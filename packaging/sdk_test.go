@@ -7,16 +7,16 @@ import (
 	"testing"
 )
 
-// project returns a folder outside the checkout. It has dist, and the files of a page that begin
-// with a comment that names them.
-func project(t *testing.T, pageName string, languages ...string) string {
+// project returns a folder outside the checkout. It has dist, and the shop with its test from the
+// pages of an SDK. Each of these files begins with a comment that names it.
+func project(t *testing.T, sdk string, languages ...string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.Symlink(inCheckout("dist"), filepath.Join(dir, "dist")); err != nil {
 		t.Fatal(err)
 	}
 	for _, language := range languages {
-		for _, block := range blocks(page(pageName), "", language) {
+		for _, block := range blocks(page(sdk+"/quickstart.md")+page(sdk+"/testing.md"), "", language) {
 			first, _, _ := strings.Cut(block, "\n")
 			if name := strings.TrimLeft(first, "/# "); strings.HasPrefix(name, "shop") || strings.HasPrefix(name, "test_shop") {
 				if err := os.WriteFile(filepath.Join(dir, name), []byte(block), 0o644); err != nil {
@@ -48,7 +48,7 @@ const withoutEdri = `
 `
 
 func TestTheWheelsInstallOfflineAndRunTheExamples(t *testing.T) {
-	run(t, project(t, "python/quickstart.md", "python"), withoutEdri+installBlocks("Python packages")[0]+`
+	run(t, project(t, "python", "python"), withoutEdri+installBlocks("Python packages")[0]+`
 		pip check
 		python -c 'import edri, pathlib; assert (pathlib.Path(edri.__file__).parent / "py.typed").exists()'
 		env -i .venv/bin/python -m unittest test_shop 2>&1 | tee /dev/stderr | grep 'Ran [1-9]'
@@ -60,7 +60,7 @@ func TestTheWheelsInstallOfflineAndRunTheExamples(t *testing.T) {
 }
 
 func TestTheNPMPackagesInstallOfflineAndRunTheExamples(t *testing.T) {
-	dir, compiler := project(t, "typescript/quickstart.md", "ts", "js"), t.TempDir()
+	dir, compiler := project(t, "typescript", "ts", "js"), t.TempDir()
 	run(t, compiler, "cp "+inCheckout("sdk/typescript/package.json")+" .; npm install --include=dev --prefer-offline --no-audit")
 	run(t, dir, withoutEdri+`
 		export npm_config_cache=$PWD/empty-cache

@@ -18,7 +18,7 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-// More of the code of docs/go/workflows.md, and its results.
+// More of the code of docs/go/, and its results.
 
 func bookRoom(_ context.Context, room string) (string, error) {
 	if room == "suite" {

@@ -10,10 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/workflows"
 )
 
-// The code of docs/go/workflows.md stands here and in the files that the test below reads, so that
+// The workflow code of docs/go/ stands here and in the files that the test below reads, so that
 // it is compiled. guide_run_test.go, example_test.go, and the tests beside the others run it.
 
 var (
@@ -138,7 +139,10 @@ var Checked = workflows.Define("checked", 1, func(ctx workflows.Context, o Order
 
 func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 	t.Parallel()
-	guide := read(t, "../docs/go/workflows.md")
+	pages, err := guide.Text("../docs/go/workflows.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	var code string
 	for _, file := range []string{
 		"guide_test.go", "guide_run_test.go", "example_test.go", "send_test.go", "../client/workflows_guide_test.go",
@@ -147,7 +151,7 @@ func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 	} {
 		code += read(t, file)
 	}
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(guide, -1)
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(pages), -1)
 	if len(blocks) < 9 {
 		t.Fatalf("the guide has %d pieces of code", len(blocks))
 	}

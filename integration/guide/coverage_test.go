@@ -68,6 +68,9 @@ var runBy = map[blocks]string{
 	{"operate/production.md", "sh"}:                  "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
 	{"operate/production.md", "yaml"}:                "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
 	{"start/install.md", "sh"}:                       "TestFirstStepsRun",
+	{"go/events.md", "go"}:                           "TestFirstStepsRun",
+	{"go/events.md", "sh"}:                           "TestFirstStepsRun",
+	{"go/events.md", "text"}:                         "TestFirstStepsRun",
 	{"go/quickstart.md", "go"}:                       "TestFirstStepsRun",
 	{"go/quickstart.md", "sh"}:                       "TestFirstStepsRun",
 	{"go/quickstart.md", "text"}:                     "TestFirstStepsRun",
@@ -79,8 +82,8 @@ var runBy = map[blocks]string{
 	{"operate/links/replicate.md", "yaml"}:           "TestCommandsOfTheLinksPageRun",
 	{"start/new.md", "sh"}:                           "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
 	{"start/new.md", "text"}:                         "TestThreeCommandsLeadToPassingTestsAndAFinishedRun",
-	{"operate/operations.md", "sh"}:                  "TestCommandsOfTheOperationsGuideRun",
-	{"operate/operations.md", "yaml"}:                "TestCommandsOfTheOperationsGuideRun",
+	{"operate/nodes/start-stop.md", "sh"}:            "TestCommandsOfTheOperationsGuideRun",
+	{"operate/nodes/start-stop.md", "yaml"}:          "TestCommandsOfTheOperationsGuideRun",
 	{"guides/workflows/output.md", "js"}:             "TestTypeScriptWorkers",
 	{"guides/workflows/output.md", "python"}:         "TestTypeScriptWorkers",
 	{"guides/workflows/output.md", "sh"}:             "TestTypeScriptWorkers",
@@ -142,12 +145,12 @@ var runBy = map[blocks]string{
 
 // notRun has the reason why no test runs such blocks.
 var notRun = map[blocks]string{
-	{"reference/commands.md", "sh"}:              "the examples of --help; TestReferenceOfCommands checks their flags",
-	{"reference/commands.md", "text"}:            "the tables of --help",
-	{"README.md", "make"}:                        "they build, test and load for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
-	{"performance.md", "make"}:                   "they download other systems and measure for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
-	{"start/concepts.md", "plain"}:               "a picture",
-	{"reference/workflows/overview.md", "plain"}: "a filter that TestFilterOfTheGuideIsValid reads",
+	{"reference/commands.md", "sh"}:             "the examples of --help; TestReferenceOfCommands checks their flags",
+	{"reference/commands.md", "text"}:           "the tables of --help",
+	{"README.md", "make"}:                       "they build, test and load for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
+	{"performance.md", "make"}:                  "they download other systems and measure for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
+	{"start/concepts.md", "plain"}:              "a picture",
+	{"reference/workflows/filters.md", "plain"}: "a filter that TestFilterOfTheGuideIsValid reads",
 }
 
 var shellCommand = regexp.MustCompile(`(?m)^(?:\$ )?(edri|edri-server|curl|grpcurl|go|make|python3|node|npm|\./\S+) `)

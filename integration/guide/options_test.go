@@ -28,6 +28,7 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 	}{
 		{"go/workflows.md", "option of a workflow", "workflows/define.go", "Options", goStruct},
 		{"go/workflows.md", "option of a step", "workflows/step.go", "StepOptions", goStruct},
+		{"go/worker.md", "option of `workflows.Config`", "workflows/runner.go", "Config", goStruct},
 		{"python/quickstart.md", "option of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
 		{"python/quickstart.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
 		{"python/quickstart.md", "option of a step", "sdk/python/edri/_internal/workflows/definitions.py", "with_", pythonMethod},
@@ -37,7 +38,11 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepDefinition", tsInterface},
 		{"reference/sdk/calls.md", "option of `start`", "sdk/python/edri/_internal/client/runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
-		page := textOf(t, "docs/"+c.page)
+		text, err := Text("../../docs/" + c.page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page := string(text)
 		table := matches(t, page+textOf(t, "docs/reference/workflows/overview.md"), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]
 		listed := matches(t, table, "`(\\w+)")
 		block := matches(t, textOf(t, c.source), strings.Replace(c.block, "NAME", c.name, 1))[0]

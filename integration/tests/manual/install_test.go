@@ -23,7 +23,13 @@ func TestFirstStepsRun(t *testing.T) {
 	for page, title := range map[string]string{"start/install.md": "Start a node", "go/quickstart.md": "", "start/three-nodes.md": ""} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			commands, outputs := readFirstSteps(t, harness.ChapterOf(t, "../docs/"+page, title))
+			chapter := harness.ChapterOf(t, "../docs/"+page, title)
+			if page == "go/quickstart.md" { // the pages about events use its module and its node
+				for _, later := range harness.ChaptersOfPages(t, "../docs/go/events.md") {
+					chapter.Blocks = append(chapter.Blocks, later.Blocks...)
+				}
+			}
+			commands, outputs := readFirstSteps(t, chapter)
 			const api, raft = "127.0.0.1:7420", "127.0.0.1:7421"
 			free := harness.FreeAddressesFor(t, append(commands, api, raft)...)
 			for i, command := range commands {

@@ -1,4 +1,4 @@
-"""What the code of a workflow calls. docs/python/quickstart.md is the manual.
+"""What the code of a workflow calls. docs/python/workflows.md is the manual.
 
 Functions that wait return a Future. Await it, or call its get() in a workflow that is not async.
 All durations are in seconds.

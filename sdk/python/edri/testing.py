@@ -1,4 +1,4 @@
-"""Tests workflows on virtual time, where a month passes at once. docs/python/quickstart.md is the manual."""
+"""Tests workflows on virtual time, where a month passes at once. docs/python/testing.md is the manual."""
 
 from __future__ import annotations
 

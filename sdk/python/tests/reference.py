@@ -11,7 +11,8 @@ import edri.testing
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 EXEMPT = (CHECKOUT / ".ci/lint/exempt.txt").read_text().splitlines()
-SECTIONS = re.split(r"(?m)^#+ ", (CHECKOUT / "docs/reference/sdk/calls.md").read_text())
+PAGES = (CHECKOUT / "docs/reference/sdk").glob("calls*.md")
+SECTIONS = [section for page in PAGES for section in re.split(r"(?m)^#+ ", page.read_text())]
 
 
 def is_ours(value):

@@ -2,14 +2,16 @@
 // Usage: node test/reference.mjs CHECKOUT
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import process from "node:process";
 import ts from "typescript";
 
 const checkout = process.argv[2];
 const exempt = readFileSync(join(checkout, ".ci/lint/exempt.txt"), "utf8").split("\n");
-const sections = readFileSync(join(checkout, "docs/reference/sdk/calls.md"), "utf8").split(/^#+ /m);
+const folder = join(checkout, "docs/reference/sdk");
+const pages = readdirSync(folder).filter((name) => name.startsWith("calls"));
+const sections = pages.flatMap((name) => readFileSync(join(folder, name), "utf8").split(/^#+ /m));
 const entries = ["index.ts", "testing.ts"].map((name) => join(checkout, "sdk/typescript/src", name));
 const program = ts.createProgram(entries, { module: ts.ModuleKind.NodeNext, lib: ["lib.es5.d.ts"], types: [] });
 const checker = program.getTypeChecker();
