@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,6 +95,8 @@ func (s *shell) chapter(t *testing.T, title string) []string {
 	t.Helper()
 	chapters, err := guide.Read(repository + "/docs/operate/deploy/compose.md")
 	must(t, err)
+	// The title of a page can contain the title of one of its chapters.
+	chapters = slices.DeleteFunc(chapters, func(c guide.Chapter) bool { return len(c.Commands()) == 0 })
 	chapter, err := guide.Find(chapters, title)
 	must(t, err)
 	for name, text := range chapter.Files() {

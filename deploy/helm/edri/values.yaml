@@ -1,4 +1,4 @@
-# docs/operate/deploy/compose.md is the guide.
+# docs/operate/deploy/kubernetes.md is the guide.
 
 # The number of nodes: 1, 3 or 5. To change it later, follow the guide.
 nodes: 3

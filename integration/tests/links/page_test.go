@@ -19,7 +19,7 @@ import (
 
 const (
 	linksPage      = "../docs/operate/links/replicate.md"
-	acrossMachines = "Across machines"
+	acrossMachines = "Link clusters across machines"
 )
 
 var (

@@ -45,7 +45,9 @@ func TestEveryMetricIsExplained(t *testing.T) {
 		}
 	}
 	possible := raftMetrics(t)
-	for _, table := range harness.ChapterOf(t, referencePage, "Metrics").Tables {
+	chapter, err := guide.Find(joinedChapters(t, referencePage), "Metrics")
+	harness.Must(t, err)
+	for _, table := range chapter.Tables {
 		for _, row := range table.Rows {
 			for pattern := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
 				switch {
@@ -150,8 +152,7 @@ func raftMetrics(t *testing.T) map[string]bool {
 // The tables of exit codes have the constants of both programs, and nothing else.
 func TestGuideHasEveryExitCode(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(referencePage)
-	harness.Must(t, err)
+	chapters := joinedChapters(t, referencePage)
 	chapter, err := guide.Find(chapters, "Exit codes")
 	harness.Must(t, err)
 	sources := [][]string{
@@ -253,7 +254,7 @@ var (
 
 func TestLinksWithinTheGuideLead(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(operationsGuide)
+	text, err := guide.Text(operationsGuide)
 	harness.Must(t, err)
 	anchors := map[string]bool{}
 	for _, heading := range guideHeading.FindAllStringSubmatch(string(text), -1) {

@@ -18,8 +18,7 @@ const securityPage = "../docs/operate/security/tls.md"
 func TestCommandsOfTheSecurityPageRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read(securityPage)
-	harness.Must(t, err)
+	chapters := joinedChapters(t, securityPage)
 	ran := 0
 	for _, chapter := range chapters {
 		if len(chapter.Commands()) == 0 || chapter.Title == threeSecureNodes {
@@ -69,8 +68,7 @@ func TestCommandsForRealMachinesAreValid(t *testing.T) {
 // The settings name a real issuer, so a node only reads them.
 func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(securityPage)
-	harness.Must(t, err)
+	chapters := joinedChapters(t, securityPage)
 	chapter, err := guide.Find(chapters, "OpenID")
 	harness.Must(t, err)
 	s := harness.NewShell(t)
@@ -84,8 +82,7 @@ func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
 func TestSecurityPageHasEveryRoleAndObject(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read(securityPage)
-	harness.Must(t, err)
+	chapters := joinedChapters(t, securityPage)
 	roles, err := guide.Find(chapters, "Roles")
 	harness.Must(t, err)
 	told := map[string][]string{}

@@ -18,14 +18,14 @@ import (
 func TestCommandsThatRepairARunWork(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read("../docs/operate/workflows/inspect.md")
-	harness.Must(t, err)
-	repair, err := guide.Find(chapters, "Repair runs")
+	chapters, err := guide.Read("../docs/operate/workflows/failures.md")
 	harness.Must(t, err)
 	var commands []string
-	for _, b := range repair.Blocks {
-		if b.Language == "" && strings.HasPrefix(b.Lines[0], "edri ") {
-			commands = append(commands, b.Lines...)
+	for _, chapter := range chapters {
+		for _, b := range chapter.Blocks {
+			if b.Language == "" && strings.HasPrefix(b.Lines[0], "edri ") {
+				commands = append(commands, b.Lines...)
+			}
 		}
 	}
 	outcomes := []string{"paid", "paid", "paid", "paid", "wired", "receipt 4711", "receipt 4711", "the card was stolen"}

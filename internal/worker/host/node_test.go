@@ -328,7 +328,7 @@ func TestAWorkerConnectsThroughNginx(t *testing.T) {
 	slow.Test(t)
 	nginx.Find(t)
 	n := newNode(t)
-	page, err := guide.Text("../../../docs/operate/workflows/inspect.md")
+	page, err := guide.Text("../../../docs/operate/workflows/hosts.md")
 	n.must(err)
 	block := regexp.MustCompile("(?s)```nginx\nserver \\{\n +listen [^\n]*\n(.*?)\\}\n```").FindSubmatch(page)
 	direct := n.url
