@@ -220,7 +220,7 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 }
 
 func lowPortSettings() string {
-	_, line, _ := strings.Cut(page("operate/operations.md"), "For a port below 1024, add `")
+	_, line, _ := strings.Cut(page("operate/nodes/start-stop.md"), "For a port below 1024, add `")
 	line, _, _ = strings.Cut(line, "`.\n")
 	return strings.ReplaceAll(line, "` and `", " ")
 }
