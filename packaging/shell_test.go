@@ -52,7 +52,7 @@ func page(name string) string { return string(must(os.ReadFile(inCheckout("docs/
 
 // installBlocks returns the shell blocks of a chapter of the page about installing.
 func installBlocks(heading string) []string {
-	return blocks(hostWords.Replace(page("start/install.md")), heading, "sh")
+	return blocks(hostWords.Replace(page("start/install.md")+page("start/install-server.md")), heading, "sh")
 }
 
 // tour returns the tour's commands for a node that runs already.

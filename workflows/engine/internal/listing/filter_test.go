@@ -97,11 +97,11 @@ func FuzzParseFilter(f *testing.F) {
 
 func TestFilterOfTheGuideIsValid(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../../../docs/reference/workflows/overview.md")
+	guide, err := os.ReadFile("../../../../docs/reference/workflows/filters.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, filter, _ := strings.Cut(string(guide), "## Filters\n\n```\n")
+	_, filter, _ := strings.Cut(string(guide), "\n```\n")
 	filter, _, _ = strings.Cut(filter, "```")
 	if got, err := ParseFilter(filter, testDeclared, time.Time{}); got == nil || err != nil {
 		t.Errorf("%q: got %v, %v; want a condition", filter, got, err)

@@ -1,0 +1,33 @@
+package guide
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var (
+	// aboutThePast matches the words for earlier releases, earlier defaults and feature levels.
+	aboutThePast = regexp.MustCompile(`(?i)feature\s+levels?|\b(below|from|before)\s+level\s+\d|\b0\.[1-6]\.0\b|defaults\s+(of\s+)?0\.[1-6]\b|` +
+		`(before|since)\s+0\.\d+\.\d|(earlier|older|previous)\s+(edri\s+)?(releases|defaults)|without\s+the\s+(defaults|declaration)`)
+	// mayDescribeThePast matches the pages for upgrades and compatibility, the generated reference, the pages for edri's
+	// developers, the benchmarks, which compare releases, and the index, which names all of these.
+	mayDescribeThePast = regexp.MustCompile(`^docs/(operate/upgrades|reference/compatibility/|internals/|performance\.md|README\.md|` +
+		`reference/(alarms|commands|defaults|errors|metrics|settings|site-file|warnings)\.md)`)
+	// allowedLine matches a line that sends the reader to such a page, and the table row for an alarm about an upgrade.
+	allowedLine = regexp.MustCompile(`(?m)^.*(\]\([^)]*(upgrades/|compatibility/|defaults\.md)|\| Upgrade that cluster).*$`)
+)
+
+func TestTheGuidesDescribeOnlyTheNewestRelease(t *testing.T) {
+	t.Parallel()
+	for name, text := range readFiles(t, repository, ".md") {
+		if !isManual(name) || mayDescribeThePast.MatchString(name) {
+			continue
+		}
+		text = allowedLine.ReplaceAllString(text, "")
+		for _, at := range aboutThePast.FindAllStringIndex(text, -1) {
+			line := 1 + strings.Count(text[:at[0]], "\n")
+			t.Errorf("%s:%d: %q belongs on a page for upgrades or compatibility", name, line, text[at[0]:at[1]])
+		}
+	}
+}
