@@ -12,10 +12,11 @@ import (
 )
 
 // apiLinks has, for a source file that docs/reference/sdk/api.md links to, the generated page that the site links to instead.
+// The pages are in the site's folder api.
 var apiLinks = map[string]string{
-	"sdk/python/edri/__init__.py": "../api/python/index.html",
-	"sdk/typescript/src/index.ts": "../api/typescript/index.html",
-	"doc.go":                      "../api/go/index.html",
+	"sdk/python/edri/__init__.py": "python/index.html",
+	"sdk/typescript/src/index.ts": "typescript/index.html",
+	"doc.go":                      "go/index.html",
 }
 
 // writeAPIReference writes the pages of all three languages. The Makefile installs Sphinx and TypeDoc in the directory tools.

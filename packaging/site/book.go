@@ -13,8 +13,11 @@ import (
 	"strings"
 )
 
-//go:embed book.toml manual.css search.js synonyms.js
-var settings embed.FS
+//go:embed book.toml
+var settings string
+
+//go:embed manual.css search.js synonyms.js
+var assets embed.FS
 
 // buildSite replaces the folder out.
 func buildSite(mdbook, out string) error {
@@ -23,7 +26,11 @@ func buildSite(mdbook, out string) error {
 	if b.err != nil {
 		return b.err
 	}
-	out, err := filepath.Abs(out)
+	moved, err := readRedirects(movedPages, b.files)
+	if err != nil {
+		return err
+	}
+	out, err = filepath.Abs(out)
 	if err != nil {
 		return err
 	}
@@ -32,7 +39,8 @@ func buildSite(mdbook, out string) error {
 		return err
 	}
 	defer os.RemoveAll(work)
-	if err := errors.Join(os.CopyFS(work, settings), b.files.write(filepath.Join(work, "src"))); err != nil {
+	config := files{"book.toml": settings + moved.settings()}
+	if err := errors.Join(os.CopyFS(work, assets), config.write(work), b.files.write(filepath.Join(work, "src"))); err != nil {
 		return err
 	}
 	if printed, err := exec.Command(mdbook, "build", "--dest-dir", out, work).CombinedOutput(); err != nil {
@@ -45,14 +53,19 @@ func buildSite(mdbook, out string) error {
 	if err := manual.write(out); err != nil {
 		return err
 	}
+	return checkLinks(out, moved)
+}
+
+// checkLinks fails if a link or a redirect of the site in the folder out leads nowhere.
+func checkLinks(out string, moved redirects) error {
 	site, err := readFolder(out)
 	if err != nil {
 		return err
 	}
 	for _, page := range apiLinks {
-		site[path.Join("docs", page)] = "" // writeAPIReference adds and checks this page
+		site[path.Join("api", page)] = "" // writeAPIReference adds and checks this page
 	}
-	if broken := brokenLinks(site); len(broken) > 0 {
+	if broken := append(brokenLinks(site), moved.broken(site)...); len(broken) > 0 {
 		return fmt.Errorf("these links lead nowhere:\n%s", strings.Join(broken, "\n"))
 	}
 	return nil
@@ -68,7 +81,7 @@ type book struct {
 
 var indexEntry = regexp.MustCompile(`^- \[(.+)\]\((.+)\)$`)
 
-// addPages adds the pages of the index, and the decisions below its last entry.
+// addPages adds the pages of the index, and the decisions below their own index.
 func (b *book) addPages() {
 	summary := []string{b.addPage("edri", "README.md"), b.addPage("All pages", "docs/README.md")}
 	indent := ""
@@ -82,13 +95,21 @@ func (b *book) addPages() {
 			indent = "  "
 		case entry != nil:
 			summary = append(summary, indent+"- "+b.addPage(entry[1], path.Join("docs", entry[2])))
+			if entry[2] == "adr/README.md" {
+				summary = append(summary, b.addDecisions(indent+"  ")...)
+			}
 		}
 	}
+	b.files["SUMMARY.md"] = strings.Join(summary, "\n") + "\n"
+}
+
+// addDecisions adds the pages of docs/adr, and returns their lines of the navigation.
+func (b *book) addDecisions(indent string) (lines []string) {
 	decisions, _ := fs.Glob(b.checkout, "docs/adr/[0-9]*.md") // the pattern is valid
 	for _, name := range decisions {
-		summary = append(summary, "  - "+b.addPage(titleOf(b.read(name)), name))
+		lines = append(lines, indent+"- "+b.addPage(titleOf(b.read(name)), name))
 	}
-	b.files["SUMMARY.md"] = strings.Join(summary, "\n") + "\n"
+	return lines
 }
 
 // addPage adds a page with its pictures and the source files that it links to. It returns a link to the page.
@@ -97,7 +118,7 @@ func (b *book) addPage(title, name string) string {
 		target := path.Join(path.Dir(name), l.file)
 		switch info, err := fs.Stat(b.checkout, target); {
 		case name == "docs/reference/sdk/api.md" && b.apiLinks[target] != "":
-			l.file = b.apiLinks[target]
+			l.file = pathToRoot(name) + "api/" + b.apiLinks[target]
 		case err == nil && info.IsDir():
 			return l.text // a site has no lists of files
 		case path.Ext(target) == ".md":

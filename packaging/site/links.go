@@ -21,15 +21,21 @@ func brokenLinks(site files) (broken []string) {
 				continue
 			}
 			file, anchor, _ := strings.Cut(address, "#")
-			target, exists := page, true
+			target := name
 			if file != "" {
-				target, exists = site[path.Join(path.Dir(name), file)]
+				target = path.Join(path.Dir(name), file)
 			}
-			if !exists || anchor != "" && !strings.Contains(target, ` id="`+anchor+`"`) {
+			if !site.has(target, anchor) {
 				broken = append(broken, name+": "+address)
 			}
 		}
 	}
 	slices.Sort(broken)
 	return broken
+}
+
+// has reports whether a file exists and, unless the anchor is empty, has that anchor.
+func (f files) has(name, anchor string) bool {
+	page, exists := f[name]
+	return exists && (anchor == "" || strings.Contains(page, ` id="`+anchor+`"`))
 }

@@ -18,8 +18,8 @@
   const BM25 = { k1: 1.5, b: 0.5 };
 
   // Pages for edri's developers, and lists that name everything, rank behind the guides.
-  const INNER_PAGES = /^(ARCHITECTURE|PACKAGES|CONTRIBUTING|sdk\/conformance|docs\/(README|host-protocol|internal-terms))/;
-  const LIST_PAGES = /^(GLOSSARY|docs\/reference\/)/;
+  const INNER_PAGES = /^(ARCHITECTURE|PACKAGES|CONTRIBUTING|sdk\/conformance|docs\/(README|internals))/;
+  const LIST_PAGES = /^(GLOSSARY|docs\/reference\/(alarms|commands|defaults|errors|metrics|settings|site-file|warnings)\.)/;
   const FILLERS = new Set(
     `actually against anything best certain doing far give happen happens make many mean much need now particular possible
     really someone something specific support supported sure tell use using want way whether`.split(/\s+/),
