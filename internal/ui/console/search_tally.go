@@ -174,7 +174,9 @@ func (t *tally) valuesOf(e *event.Recorded) []string {
 		switch raw[0] {
 		case '"':
 			return explain.FilterText(string(filter.Unquote(raw)))
-		case '{', '[', 't', 'f', 'n':
+		case '{', '[':
+			return filter.CanonicalJSON(raw)
+		case 't', 'f', 'n':
 			return string(raw)
 		}
 		return filter.CanonicalNumber(raw)

@@ -76,3 +76,17 @@ func TestTheTableOfSearchesIsBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestEqualArraysAreOneGroup(t *testing.T) {
+	t.Parallel()
+	counts, err := newTally(false, "data.tags")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, tags := range []string{`["ä b",-1.5,true]`, `[ "\u00e4 b", -1.50, true ]`, `["äb",-1.5,true]`} {
+		counts.add(&event.Recorded{Position: event.Position(i + 1), Event: event.Event{Data: []byte(`{"tags":` + tags + `}`)}})
+	}
+	if hits := counts.group(`["ä b",-1.5,true]`).hits; hits != 2 || len(counts.groups) != 2 {
+		t.Errorf("got %d hits and %d groups, want 2 of each", hits, len(counts.groups))
+	}
+}
