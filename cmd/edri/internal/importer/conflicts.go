@@ -68,6 +68,9 @@ func (sd *sender) recheck(ctx context.Context, b *batch) error {
 	if err == nil && sd.twins {
 		err = sd.skipped.acceptTwins(ctx, b.lines, results)
 	}
+	if err == nil {
+		err = sd.acceptSpellings(ctx, b.lines, results)
+	}
 	if err != nil {
 		return err
 	}

@@ -121,3 +121,25 @@ func TestAStoredLineIsNoConflictIfItsIDIsUsedAgainLater(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestAnotherSpellingOfANumberIsNoConflict(t *testing.T) {
+	t.Parallel()
+	s, o := newSite(t), table.Options{Type: "sale", IDColumn: "id"}
+	must(s.run(t.Context(), s.file("a", "id,total,note\n1,6.50,a\n2,7.00,v1.10\n3,0.10000000000000000001,c\n", o)))
+	saved := s.file("b", "id,total,note\n1,6.5,a\n2,7,v1.1\n3,0.1,c\n5,1,e\n", o)
+	if got := must(s.run(t.Context(), saved)); got.Duplicates != 1 || got.Bad != 2 {
+		t.Errorf("the other spelling gives %+v", got)
+	}
+	if got := must(s.run(t.Context(), saved)); got.Skipped != 2 || got.Bad != 2 {
+		t.Errorf("its repeat gives %+v", got)
+	}
+	strict := s.file("c", "id,total,note\n1,6.500,a\n4,1,d\n", o)
+	strict.Strict = true
+	if got, err := s.run(t.Context(), strict); err != nil || got.Duplicates != 1 || got.Stored != 1 {
+		t.Errorf("a strict import gives %+v and %v", got, err)
+	}
+	o.Type, o.Source = "refund", "/import/sale"
+	if got := must(s.run(t.Context(), s.file("d", "id,total,note\n1,6.5,a\n", o))); got.Bad != 1 {
+		t.Errorf("another type gives %+v", got)
+	}
+}

@@ -197,7 +197,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 		bad.add(r)
 	}
 	sd := &sender{
-		open: o.open, in: u, strict: im.cfg.Strict, report: report, meter: &im.meter,
+		open: o.open, openRead: o.client.OpenRead, in: u, strict: im.cfg.Strict, report: report, meter: &im.meter,
 		times:   addedTimes{off: im.cfg.KeepTimes, reporter: im.cfg.newReporter()},
 		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
 	}

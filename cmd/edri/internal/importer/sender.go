@@ -38,6 +38,8 @@ type sender struct {
 	meter   *meter
 	times   addedTimes
 	twins   bool // see history.acceptTwins
+	// openRead reads the stored events for acceptSpellings. If it is nil, they are not compared.
+	openRead func(context.Context, client.Query) *client.Reader
 
 	total Summary
 
@@ -269,6 +271,9 @@ func (sd *sender) account(ctx context.Context, s *sent, results []client.OpResul
 		if err := sd.history.acceptTwins(ctx, s.batch.lines, all); err != nil {
 			return err
 		}
+	}
+	if err := sd.acceptSpellings(ctx, s.batch.lines, all); err != nil {
+		return err
 	}
 	for i, r := range all {
 		switch {
