@@ -77,7 +77,7 @@ func stampsOf(dir string) string {
 			return nil
 		}
 		if info, err := os.Stat(dir + "/" + name); err == nil && !d.IsDir() {
-			fmt.Fprintln(&stamps, name, info.Size(), info.ModTime().UnixNano())
+			fmt.Fprintln(&stamps, name, info.Size(), info.ModTime().UnixNano(), changeTime(info))
 		}
 		return nil
 	})

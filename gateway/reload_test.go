@@ -60,6 +60,15 @@ func TestChangesOfASiteAreServedOnceTheyAreGood(t *testing.T) {
 	write(t, page, "second")
 	await("/b", "second")
 
+	// A reproducible build gives each version of a file the same modification time.
+	for _, text := range []string{"price 1", "price 2"} {
+		write(t, page, text)
+		if err := os.Chtimes(page, time.Time{}, time.Unix(1, 0)); err != nil {
+			t.Fatal(err)
+		}
+		await("/", text)
+	}
+
 	// A deploy replaces the folder with an identical copy.
 	large := strings.Repeat("x", 3<<20)
 	write(t, filepath.Join(dir, "static/large"), large)
