@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
@@ -34,6 +35,9 @@ type watch struct {
 	// subscription had not yet scanned the journal far enough.
 	open event.Position
 	over chan struct{} // closed when the caller should check the subscription's progress again
+	// The event at the position checked was in the journal under these deletions. This saves markDeleted a read.
+	checked   event.Position
+	deletions log.Deletions
 }
 
 // AwaitHandled waits until a subscription has handled all events up to a position. If ctx ends first, Done is false
@@ -98,16 +102,46 @@ func (w *watch) handledBy(q *queue, live event.Position) bool {
 	if q.position(live) < w.to {
 		return false
 	}
-	if it := q.open[w.open]; it != nil && q.heldBy(it) == 0 {
+	if it := q.open[w.open]; it != nil && q.isAwaited(it) {
 		return false
 	}
 	for p, it := range q.open {
-		if p <= w.to && q.heldBy(it) == 0 {
+		if p <= w.to && q.isAwaited(it) {
 			w.open = p
 			return false
 		}
 	}
 	return true
+}
+
+// isAwaited reports whether an unfinished event keeps callers waiting. A member that has a deleted event may still
+// handle it.
+func (q *queue) isAwaited(it *item) bool {
+	return q.heldBy(it) == 0 && (!it.deleted || it.state == stateLeased)
+}
+
+// markDeleted marks the deleted events for which a caller waits, if the subscription is paused or has no members.
+// Other subscriptions skip such events when they try to deliver them. It stops at the first event that still exists.
+func (d *dispatcher) markDeleted(q *queue, w *watch) {
+	if !q.Paused && len(q.members) > 0 || len(q.open) == 0 {
+		return
+	}
+	v := d.node.View()
+	defer v.Close()
+	journal := v.Journal()
+	if it := q.open[w.checked]; it != nil && q.isAwaited(it) && w.deletions == journal.Deletions() {
+		return
+	}
+	for p, it := range q.open {
+		if p > w.to || it.deleted || !q.isAwaited(it) {
+			continue
+		}
+		if _, err := journal.Get(p); event.CodeOf(err) != event.CodeCompacted { // A delivery reports other errors.
+			w.checked, w.deletions = p, journal.Deletions()
+			return
+		}
+		it.deleted = true
+	}
 }
 
 // heldUpTo returns the newest events up to a position that wait behind dead letters, newest first.
@@ -134,6 +168,9 @@ func (d *dispatcher) wakeWatches() {
 	}
 	d.watches = slices.DeleteFunc(d.watches, func(w *watch) bool {
 		q := d.queues[w.name]
+		if q != nil {
+			d.markDeleted(q, w)
+		}
 		over := q == nil || w.handledBy(q, d.live)
 		if over {
 			close(w.over)

@@ -132,3 +132,25 @@ func TestAWaitForAPositionEndsWithWhatItWaitsFor(t *testing.T) {
 	s.resign()
 	w.ends("false[]not_leader")
 }
+
+func TestAWaitEndsWhenAPendingEventOfAnIdleSubscriptionIsPurged(t *testing.T) {
+	t.Parallel()
+	for _, paused := range []bool{false, true} {
+		h := newRecordingHall(t)
+		h.publishTypes("order", "order", "order")
+		h.advance(h.subscribe("s", of("order")), 0, 3, 1, 2, 3)
+		h.Must(pauseOf("s", paused, ""))
+		k := lead(h)
+		k.settle()
+		forPurged := &watch{name: "s", to: 2, over: make(chan struct{})}
+		forKept := &watch{name: "s", to: 3, over: make(chan struct{})}
+		k.d.watches = []*watch{forPurged, forKept}
+		k.d.wakeWatches()
+		h.Apply(h.planPurge(2).Commit(0))
+		k.settle()
+		k.d.wakeWatches()
+		if len(k.d.watches) != 1 || k.d.watches[0] != forKept {
+			t.Errorf("paused: %v: %d waits go on, want only the wait for the remaining event", paused, len(k.d.watches))
+		}
+	}
+}

@@ -27,6 +27,7 @@ type item struct {
 	settling         bool  // true while the member's result, such as an ack, is being committed
 	crashed          bool  // the member was lost during the last attempt
 	lateCheckDelayed bool  // true if the request has waited for its next check; see delayLateCheck
+	deleted          bool  // true if markDeleted has found the event missing from the journal
 	lease            lease
 	// This is the cluster time at which this leader delivered the event for the current attempt, or 0 if it has not.
 	delivered int64
