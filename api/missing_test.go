@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/reading"
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -65,5 +66,52 @@ func TestAReadIsWarnedOfEventsThatARevocationHides(t *testing.T) {
 				t.Errorf("%s, batch %d: got the warning %q and %v", name, i, warning, err)
 			}
 		}
+	}
+}
+
+func TestAReverseReadIsWarnedWhenItReachesPurgedEvents(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(100)
+	for _, step := range []struct {
+		before   event.Revision
+		limit    uint64
+		warnings int
+	}{{0, 0, 0}, {61, 0, 1}, {0, 1, 0}, {0, 40, 0}, {0, 41, 1}, {101, 1, 1}} {
+		if step.before != 0 {
+			if err := f.client.PurgeStream(testContext(t), "s", step.before); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r := f.client.OpenRead(testContext(t), client.Query{Stream: "s", Reverse: true, Limit: step.limit})
+		warnings := 0
+		r.OnWarning(func(string) { warnings++ })
+		for r.Next() {
+		}
+		if r.Err() != nil || warnings != step.warnings {
+			t.Errorf("%+v: got %d warnings and %v", step, warnings, r.Err())
+		}
+	}
+	for _, media := range []string{"application/cloudevents-batch+json", "application/x-ndjson"} {
+		response, _ := f.do("GET", "/v1/events?stream=s&reverse=true", map[string]string{"Accept": media}, "")
+		if response.Header.Get("Edri-Warning")+response.Trailer.Get("Edri-Warning") == "" {
+			t.Errorf("%s: got %s without a warning", media, response.Status)
+		}
+	}
+}
+
+// SQL refuses a result with a warning, so a query for the newest events must not get one.
+func TestAReverseReadThatStopsEarlyIsNotWarned(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(3)
+	if err := f.client.PurgeStream(testContext(t), "s", 3); err != nil {
+		t.Fatal(err)
+	}
+	r := f.client.OpenRead(testContext(t), client.Query{Stream: "s", Reverse: true})
+	defer r.Close()
+	r.OnWarning(func(warning string) { t.Errorf("got the warning %q", warning) })
+	if !r.Next() {
+		t.Errorf("got no event and %v", r.Err())
 	}
 }

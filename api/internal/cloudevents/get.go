@@ -150,6 +150,9 @@ func (s *Routes) writeBatch(ctx context.Context, w http.ResponseWriter, scan *re
 			break // the cursor goes on
 		}
 	}
+	if err := scan.WarnAtEnd(); err != nil {
+		return err
+	}
 	if err := auth.CallerOf(ctx).StillNeeds(); err != nil {
 		return err
 	}

@@ -150,6 +150,9 @@ func (t *textRead) catchUp(ctx context.Context) error {
 			return len(text) - before, err
 		})
 		*buffer = text
+		if err == nil {
+			err = t.scan.WarnAtEnd()
+		}
 		searching := t.scan.Search != nil && !caughtUp || t.scan.HasWhereWarnings()
 		if err == nil && (events > 0 || searching || t.scan.Over() || time.Since(t.sent) >= t.routes.Progress) {
 			t.routes.Metrics.EventsRead.Add(float64(events))

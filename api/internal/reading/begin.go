@@ -65,6 +65,7 @@ func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, requ
 	}
 	if err == nil && quiet {
 		begun.Warning = ""
+		begun.warnsAtEnd = false
 	}
 	return begun, err
 }

@@ -1,11 +1,13 @@
 package reading
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -13,7 +15,7 @@ import (
 	"github.com/edri-io/edri/router"
 )
 
-// readWarning says which events a forward read without a cursor or a first position lacks; empty: none.
+// readWarning says which events a read without a cursor or a first position lacks; empty: none.
 func readWarning(v *core.View, q log.Query) (string, error) {
 	journal := v.Journal()
 	deleted := journal.Begin(q) - 1
@@ -31,6 +33,23 @@ func readWarning(v *core.View, q log.Query) (string, error) {
 		return warnSince(journal, q.Since, deleted)
 	}
 	return fmt.Sprintf("events are missing: retention or a purge has deleted the stream's events before revision %d", first), nil
+}
+
+// WarnAtEnd warns a reverse read that has run out of events if its stream's first events are deleted. Send the warning
+// after the events, because a reader that stops earlier lacks nothing.
+func (s *Scan) WarnAtEnd() error {
+	if !s.warnsAtEnd || !s.Over() || s.left == 0 {
+		return nil
+	}
+	s.warnsAtEnd = false
+	v := s.node.View()
+	defer v.Close()
+	warning, err := readWarning(v, s.Query)
+	if err != nil {
+		return apierror.TryAgainIfCompacted(err)
+	}
+	s.Warning = cmp.Or(s.Warning, warning)
+	return nil
 }
 
 // warnOfGaps warns a read that continues at a cursor or a position if a purge or a rule may have deleted some of

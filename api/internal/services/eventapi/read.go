@@ -113,7 +113,7 @@ func copyEvents(ctx context.Context, s *backend.Service, scan *reading.Scan, sen
 			}
 		}
 		if scan.Over() {
-			return nil
+			return sendLastWarning(scan, send)
 		}
 		if err := ctx.Err(); err != nil {
 			return s.WhyEnded(err)
@@ -124,4 +124,12 @@ func copyEvents(ctx context.Context, s *backend.Service, scan *reading.Scan, sen
 			}
 		}
 	}
+}
+
+// sendLastWarning uses a response of its own, because clients report a response's warning before its events.
+func sendLastWarning(scan *reading.Scan, send func(response []byte) error) error {
+	if err := scan.WarnAtEnd(); err != nil || scan.Warning == "" {
+		return err
+	}
+	return send(scan.AppendProgress(nil))
 }

@@ -101,7 +101,7 @@ func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
 	if !p.Reverse {
 		return nil
 	}
-	// A node tells only forward reads of earlier deletions.
+	// A node tells a read with a last position of earlier deletions only if it goes forward.
 	p.Reverse = false
 	p.Limit = 1
 	return s.readPart(p, func(event.Recorded) bool { return true })
