@@ -100,7 +100,7 @@ func TestAReverseReadIsWarnedWhenItReachesPurgedEvents(t *testing.T) {
 	}
 }
 
-// SQL refuses a result with a warning, so a query for the newest events must not get one.
+// A caller that wants only the newest events lacks nothing.
 func TestAReverseReadThatStopsEarlyIsNotWarned(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
