@@ -145,11 +145,11 @@ func (m *machine) callCode() {
 func (m *machine) giveLate(l late) bool {
 	isNew := l.kind == KindUpdate && l.record >= 0
 	switch {
-	case m.halt != nil:
-		return !isNew
 	case l.kind == KindPermitGranted && l.record >= 0 && m.isStale(l.input):
 		m.out[l.record].Reject = &Error{Type: ErrorTimeout, Message: "the permit is too old"}
 		return true
+	case m.halt != nil:
+		return !isNew
 	case isNew && (m.end != nil || m.drainsUpdates):
 		// The cluster recognizes this exact message, and defers the update. If the run continues as new, the next
 		// run gets it.

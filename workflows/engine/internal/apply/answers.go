@@ -71,7 +71,10 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 	}
 	err = x.setPaused(r, workflows.KindPaused, true, reason, details)
 	r.Set(rows.FlagBlocked, true)
-	return err
+	if err != nil || !r.Marked(rows.MarkRules7) {
+		return err
+	}
+	return x.freePermits(r, reason)
 }
 
 // changedCalls returns the calls about which the details of a pause ask.

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -53,6 +54,21 @@ func (x *execution) setPausedAs(actor string, r *rows.Run, kind string, paused b
 		}
 	}
 	return x.recordAs(actor, r, kind, rows.Now(x.tx), history.NoteData(reason, details), nil)
+}
+
+// stopsSteps has the reasons for a pause after which the worker gives up the run, and interrupts its steps. After any
+// other pause, the steps may finish.
+var stopsSteps = []string{"divergence", "undecodable history", "invalid signal", "panic", "stuck"}
+
+// freePermits is called when a worker pauses a run. The pause may last for days, so other runs get the permits that
+// this run's steps cannot use. An interrupted step asks its queue again, as it does after the loss of a worker.
+// That costs the step an attempt, so runs with older replay rules keep their permits.
+func (x *execution) freePermits(r *rows.Run, reason []byte) error {
+	holds, err := x.permits.WithdrawGrants(r)
+	if err != nil || !holds || !slices.Contains(stopsSteps, string(reason)) {
+		return err
+	}
+	return cmp.Or(deliverLoss(x.tx, r), x.permits.LosePermits(r))
 }
 
 // retry executes retry_run. It refuses a run that a person has paused, because that run has no failure to retry.

@@ -17,7 +17,7 @@ import (
 
 // A step with a queue needs the queue's permit for each attempt. The worker asks for the permit in a commit, and
 // receives it as an input of the run. The permit is released when the attempt has a result, the worker gives the permit
-// up, the worker is lost, or the run ends.
+// up, the worker is lost, or the run ends. If a failure or changed code pauses the run, unused permits are withdrawn.
 
 // grantTime is how long a step's permit to start stays valid in a queue with a rate limit. Permits pile up while no
 // worker is connected, and must not all be used at once. A worker rejects an older permit, and the step waits again.
@@ -51,13 +51,17 @@ func (p *Permits) AskPermit(r *rows.Run, c runop.AskPermit, data []byte) error {
 }
 
 func (p *Permits) deliverGrant(r *rows.Run, c *queuerows.Claim, expires bool) {
+	rows.Deliver(p.tx, r, workflows.KindPermitGranted, grantData(c, expires))
+	c.Entry = r.Last
+}
+
+func grantData(c *queuerows.Claim, expires bool) []byte {
 	var data jsonwrite.Object
 	data.Number("seq", c.Seq).Text("queue", c.Queue)
 	if expires {
 		data.Number("valid_ms", uint64(grantTime/time.Millisecond))
 	}
-	rows.Deliver(p.tx, r, workflows.KindPermitGranted, data.Done())
-	c.Entry = r.Last
+	return data.Done()
 }
 
 // RejectGrant puts a step back into its queue, because its permit to start has reached the worker too late. The permit
@@ -67,10 +71,40 @@ func (p *Permits) RejectGrant(r *rows.Run, e *rows.Entry) error {
 	if c == nil || err != nil || c.State != queuerows.ClaimHolds || c.Entry != r.Read {
 		return err
 	}
+	return p.takeBack(r, c)
+}
+
+// takeBack frees a permit that its step has not used. The step waits again, unless its total timeout is over.
+func (p *Permits) takeBack(r *rows.Run, c *queuerows.Claim) error {
 	if c.IsOverdue() {
 		return p.refuseOverdue(r, c)
 	}
 	return p.waitAgain(c)
+}
+
+// WithdrawGrants takes back the permits that a paused run has not read. It reports whether a step still holds a permit.
+//
+// The run's worker must know of the pause, or it might use its copy of a permit.
+func (p *Permits) WithdrawGrants(r *rows.Run) (holds bool, _ error) {
+	claims, err := p.stepClaims(r)
+	for _, c := range claims {
+		switch {
+		case err != nil, c.State != queuerows.ClaimHolds:
+		case c.Entry <= r.Read:
+			holds = true
+		default:
+			p.expireGrant(r, c)
+			err = p.takeBack(r, c)
+		}
+	}
+	return holds, err
+}
+
+// expireGrant replaces a pending permit by one that has expired long ago, which every worker rejects. The input cannot
+// be deleted, because a run's inputs have consecutive numbers.
+func (p *Permits) expireGrant(r *rows.Run, c *queuerows.Claim) {
+	e := rows.Entry{Kind: []byte(workflows.KindPermitGranted), Data: grantData(c, true)}
+	p.tx.Put(rows.PairKey(rows.KindEntry, r.Number, c.Entry), e.Append(nil))
 }
 
 // DropPermit removes a step from its queue, if the step is in one.
