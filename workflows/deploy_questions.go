@@ -35,9 +35,19 @@ func (d *Divergence) details() any {
 	}{d, d.question.calls}
 }
 
-// ask adds a question to d, and the commands that answer it.
+// dropsWork reports whether the code no longer makes a call that may have taken effect.
+func dropsWork(c changes.Call) bool {
+	return c.Becomes == "" && !c.Moved && c.Kind != changes.Timer && c.Kind != changes.Event
+}
+
+// ask adds a question to d, and the commands that answer it. If no answer would be safe, it adds only a remedy.
 func (m *machine) ask(d *Divergence, calls []changes.Call) {
-	d.Input, d.question = InputAstray, &question{calls}
+	d.Input = InputAstray
+	if m.answers.continues && slices.ContainsFunc(calls, dropsWork) {
+		d.Remedy = "put the change in a version block and resume the run, because after continue-as-new the next run could repeat the call with another idempotency key"
+		return
+	}
+	d.question = &question{calls}
 	var same, other []string
 	mayBeSame := true
 	for _, c := range calls {
@@ -57,9 +67,6 @@ func (m *machine) ask(d *Divergence, calls []changes.Call) {
 		return shell.Edri("workflow answer", m.def.name).Flag(flag, slices.Compact(names)...)
 	}
 	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
-	if m.end != nil && m.end.Status == Continued || d.Asked == KindContinued {
-		d.Remedy = "if the next run would repeat the call, deploy the earlier code and use a version block, because the call would get another idempotency key\n" + d.Remedy
-	}
 	if mayBeSame {
 		d.Remedy = fmt.Sprintf("if it is the same work, run: %s\n%s", answer("same-work", same), d.Remedy)
 	}

@@ -184,7 +184,7 @@ var changedCalls = map[string]struct {
 	"a step before it":              {"pay:a pay:b", "pay:a check:x pay:b", other("pay"), "a b x"},
 	"a timer before it":             {"pay:a pay:b", "pay:a sleep pay:b", other("pay"), "a b"},
 	"a dropped last step":           {"pay:a pay:b", "pay:a", other("pay"), "a b"},
-	"continue-as-new":               {"pay:a pay:b", "pay:a continue", other("pay"), "a b"},
+	"continue-as-new for a timer":   {"pay:a sleep", "pay:a continue", other("timer"), "a"},
 	"a dropped parallel step":       {"pay:a mail:x& pay:b", "pay:a pay:b", other("mail"), "a b x"},
 	"a dropped parallel item":       {"take:a pay:x& pay:b", "take:a pay:b", other("pay"), "a b x"},
 	"a shifted fan-out":             {"take:a pay:b& pay:c& pay:d", "take:a pay:c& pay:d", other("pay"), "a b c d"},
@@ -265,6 +265,24 @@ func TestAChangedCallGoesOnAfterARollback(t *testing.T) {
 		completed[int](w, "r")
 		bank.has(t, "a b")
 	}, bank.script("pay:a pay:b")...)
+}
+
+func TestNoAnswerLetsARunContinueAsNewInsteadOfAnUnfinishedCall(t *testing.T) {
+	for _, call := range []string{"pay:b", "flaky.pay:b", "request.ship:b", "child.kid:b"} {
+		t.Run(call, func(t *testing.T) {
+			var bank keyedBank
+			inDeclaredWorld(t, func(w *world) {
+				w.start("shop", "r", false)
+				time.Sleep(90 * time.Second)
+				w.answer(other("pay"), other("ship"), other("kid"))
+				w.redeploy(bank.script("pay:a continue"))
+				w.isPaused(true)
+				if _, details := w.blockedBy("r"); !strings.Contains(details, "version block") || strings.Contains(details, "--other-work") {
+					t.Errorf("the details are %s", details)
+				}
+			}, bank.script("pay:a "+call)...)
+		})
+	}
 }
 
 func TestOnlyTheDefaultsOf07PauseForAnyChangedCall(t *testing.T) {

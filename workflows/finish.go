@@ -111,6 +111,7 @@ func (o *op) compensates() bool { return o.m.undoing && o.seq > o.m.beforeUndo }
 
 // finish ends the run.
 func (m *machine) finish(result json.RawMessage, err error, next *continued) {
+	m.answers.continues = next != nil
 	if m.holdEnd(func() { m.finish(result, err, next) }) {
 		return
 	}

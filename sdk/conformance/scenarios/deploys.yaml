@@ -35,7 +35,7 @@
   modes: [plain]
   do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}]
   status: paused
-  pause: edri workflow answer edited --other-work flaky
+  pause: put the change in a version block
   history: [step.failed flaky, paused, resumed, paused]
 
 - name: dropped-step-is-other-work
