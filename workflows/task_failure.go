@@ -113,6 +113,16 @@ func isPermanentRefusal(err *event.Error) bool {
 	return err.Code == event.CodeInvalid && !slices.ContainsFunc(temporaryRefusals, begins)
 }
 
+// hasNoRunToStop reports whether the cluster has refused to cancel or terminate one of the runs, because that run is
+// missing or has ended. Only the message names the run.
+func hasNoRunToStop(runs []managers.RunChange, err *event.Error) bool {
+	return slices.ContainsFunc(runs, func(c managers.RunChange) bool {
+		missing := err.Code == event.CodeNotFound && err.Message == "there is no run "+c.ID
+		ended := err.Code == event.CodeRunEnded && strings.HasPrefix(err.Message, "run "+c.ID+"/")
+		return (c.Cancel || c.Terminate) && (missing || ended)
+	})
+}
+
 // failsAfter returns the number of attempts after which the workflow's code gets an error of this type. It
 // returns 0 if the code never gets the error.
 func (r *Retry) failsAfter(errorType string) int {

@@ -33,6 +33,38 @@ func TestAStepFollowsRejectAndRetryAfter(t *testing.T) {
 	}, workflows.Define("flow", 1, step.Do))
 }
 
+func TestAStepThatStopsAMissingOrEndedRunIsNotRetried(t *testing.T) {
+	for name, c := range map[string]struct {
+		change  managers.RunChange
+		retried bool
+	}{
+		"cancel missing":    {managers.RunChange{ID: "missing", Cancel: true}, false},
+		"cancel ended":      {managers.RunChange{ID: "ended", Cancel: true}, false},
+		"terminate missing": {managers.RunChange{ID: "missing", Terminate: true}, false},
+		"signal missing":    {managers.RunChange{ID: "missing", Signal: "go"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var attempts atomic.Int32
+			step := workflows.NewStep("stop", func(ctx context.Context, stops bool) (any, error) {
+				if stops {
+					attempts.Add(1)
+					workflows.Effects(ctx).Runs = []managers.RunChange{c.change}
+				}
+				return nil, nil
+			}, workflows.StepOptions{})
+			inWorld(t, func(w *world) {
+				w.start("flow", "ended", false)
+				w.wait("ended")
+				w.start("flow", "r", true)
+				time.Sleep(time.Minute)
+				if n, pause := attempts.Load(), w.pauseReason("r"); (n > 1) != c.retried || (pause == "") != c.retried {
+					w.Errorf("got %d attempts and the pause %q", n, pause)
+				}
+			}, workflows.Define("flow", 1, step.Do))
+		})
+	}
+}
+
 // silentLine loses a worker's messages while cut is set, without ending its session.
 type silentLine struct {
 	*workflowstest.Cluster
