@@ -48,3 +48,9 @@ func (x *execution) spawn(r *rows.Run, seq uint64, o runop.Start) (*rows.Run, er
 	x.tx.Delete(key)
 	return other, nil
 }
+
+// needsLastingRun reports whether a start must not use a run that is being canceled. A client gets a warning instead,
+// which workflow code cannot get. A start with pass_signal loses nothing, because its signal starts the next run.
+func needsLastingRun(o *runop.Start, spawner *rows.Run) bool {
+	return spawner != nil && spawner.Marked(rows.MarkRules7) && o.Kept == nil
+}

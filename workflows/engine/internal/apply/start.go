@@ -188,6 +188,8 @@ func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.R
 	case o.Conflict == runop.ConflictUse && o.SameWorkflow && string(other.Type) != string(o.Type):
 		return false, event.Errorf(event.CodeExists,
 			"run %s is under way, and belongs to another workflow than %s. All workflows share their run ids: give each workflow its own prefix", other.Name(), o.Type)
+	case o.Conflict == runop.ConflictUse && (other.Is(rows.FlagCanceling) || other.Marked(rows.MarkOverdue)) && needsLastingRun(o, from.sender):
+		return false, event.Errorf(event.CodeExists, "run %s is being canceled: spawn again when it has ended, or use another id", other.Name())
 	case o.Conflict == runop.ConflictUse && from.parent == nil:
 		if o.Signal != nil {
 			err = sendSignal(x.tx, other, o.Signal, o.KeptFor(other))
