@@ -25,7 +25,9 @@ func (p *planner) startOver(r *rows.Run, refusal error) error {
 	}
 	const why = "run %s can only start over, so %s" // explain.StartsOver looks for these words
 	risk := p.risk(workflows.RiskRepeat, r, why, r.ID, work.repeated)
-	risk.Why = fmt.Sprintf(why, r.ID, work.steps) // The released suite of package workflowstest compares the refusal.
+	if !r.Marked(rows.MarkRules7) { // The released suite of package workflowstest compares the refusal.
+		risk.Why = fmt.Sprintf(why, r.ID, work.steps)
+	}
 	if err := p.ask.Accept.Check([]workflows.Risk{risk}); err != nil {
 		return event.Errorf(event.CodeCheckFailed, "%s. In a retry, %s", event.AsError(refusal).Message, event.AsError(err).Message)
 	}
