@@ -64,7 +64,7 @@
 - subject: Deleted subscriptions
   version: "0.7"
   before: If you delete one subscription, its whole Python or TypeScript worker ends. A node runs the Go manager of that subscription again.
-  after: Only [that handler ends](delivery/events.md#deleted-subscriptions). A worker with no other work still ends with `not_found`. In Go, the error wraps `managers.ErrDeleted`. After a restore, a worker creates its missing subscriptions without a restart.
+  after: Only [that handler ends](delivery/subscriptions.md#deleted-subscriptions). A worker with no other work still ends with `not_found`. In Go, the error wraps `managers.ErrDeleted`. After a restore, a worker creates its missing subscriptions without a restart.
   check: If you delete a subscription to make a handler start over, restart its worker afterwards.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_a_deleted_subscription_ends_only_its_handler
@@ -74,7 +74,7 @@
 - subject: Hung handlers
   version: "0.7"
   before: "`consume` and Go's managers wait for ever for a handler that ignores its timeout. In a Python App, such a handler keeps its thread's place."
-  after: They fail with `deadline_exceeded` once [every handler is overdue](delivery/events.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler. A Python App replaces the handler's thread.
+  after: They fail with `deadline_exceeded` once [every handler is overdue](delivery/attempts.md#hung-handlers) by a further timeout. When they stop, they do not wait for such a handler. A Python App replaces the handler's thread.
   check: Choose a timeout above your handler's longest time. In an App, a hung call may overlap with later calls, even with `concurrency=1`. In Python, handlers run on daemon threads, so pass `daemon=False` to a thread that a handler starts and that must outlive the program's main thread.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_consume_raises_if_all_handlers_hang
@@ -84,7 +84,7 @@
 - subject: Watches
   version: "0.7"
   before: A Python or TypeScript watch begins at its first iteration. A Go watch begins late if it gets no answer within 5 seconds.
-  after: A watch [reports every later write](sdk/calls.md#watch) of the same client, or fails.
+  after: A watch [reports every later write](sdk/calls-keys.md#watch) of the same client, or fails.
   check: The blocking Python client and Go wait for the cluster when you create a watch without a start. Create the watch after any writes that it should not report.
   tests:
     - sdk/python/tests/flow/test_consumers.py test_a_watch_sees_the_writes_before_its_first_iteration
@@ -103,7 +103,7 @@
 - subject: Lost events
   version: "0.7"
   before: If retention deletes events that a subscription has not handled, that raises an alarm only if the subscription has the default `max_hold_age` and `max_hold_bytes`.
-  after: Such a [loss](delivery/events.md#losses) raises an alarm with any limits, and so fails `edri cluster status --check`.
+  after: Such a [loss](delivery/losses.md#losses) raises an alarm with any limits, and so fails `edri cluster status --check`.
   check: If a subscription may lose events, set its `on_loss` to `allow`.
   tests:
     - sdk/python/tests/flow/test_losses.py test_a_declared_subscription_asks_for_an_alarm
@@ -114,7 +114,7 @@
   version: "0.7"
   before: The code's limits apply only when the queue is created. If an operator sets a concurrency limit or rate limit before the first use, edri ignores all limits in the code.
   after: The code's limits apply whenever a worker starts. A limit that an operator has set wins, and leaves the other limits alone.
-  check: Limits from before feature level 7 count as an operator's. Run `edri queues reset` to [hand them to the code](../guides/workflows/queues.md#operate-a-queue).
+  check: Limits from before feature level 7 count as an operator's. Run `edri queues reset` to [hand them to the code](../guides/workflows/queues-operate.md#operate-a-queue).
   tests:
     - sdk/python/tests/flow/test_defaults_worker.py test_the_limits_of_queues_apply_when_a_worker_starts
     - sdk/typescript/test/defaults.mjs row("queues"
@@ -128,6 +128,15 @@
   tests:
     - workflows/deploy_test.go TestOnlyTheDefaultsOf07PauseForAnyChangedCall
     - sdk/conformance/scenarios/deploys.yaml removed-wait-is-other-work
+
+- subject: Permits of paused runs
+  version: "0.7"
+  before: If a failure or a deploy pauses a run, its steps keep their queue permits, and other runs wait for them.
+  after: Other runs get these permits. If the pause interrupts a step that has a permit, the run's running steps each lose an attempt, as after a lost worker.
+  check: If you limit the attempts of such steps, allow for an interrupted attempt.
+  tests:
+    - workflows/permit_pause_test.go TestARunThatADeployPausesFreesItsPermitsOnlyWithTheDeclaration
+    - workflows/permit_pause_test.go TestAStepThatAPanicInterruptsLosesItsAttemptOnlyWithTheDeclaration
 
 - subject: Signals in a replay
   version: "0.7"
@@ -186,7 +195,7 @@
 - subject: Terminated runs
   version: "0.7"
   before: A terminated run does not report its open steps and requests.
-  after: They are listed as the [unfinished work](../operate/workflows/inspect.md#unfinished-work) `call_open`.
+  after: They are listed as the [unfinished work](../operate/workflows/unfinished-work.md) `call_open`.
   check: If your workflow is safe to stop at any time, add `edri.canceled` to its option `expected_errors`.
   tests:
     - workflows/settle_test.go TestATerminationListsTheOpenCalls
@@ -255,6 +264,14 @@
     - client/defaults_test.go TestDefaultsOfStarts
     - workflows/defaults_test.go TestConflictUseJoinsAnotherWorkflowOnlyWithoutTheDeclaration
 
+- subject: Spawns
+  version: "0.7"
+  before: A spawn with the conflict policy `use` returns a run that is being canceled, and starts nothing.
+  after: Such a spawn fails with `edri.exists`, unless it has `pass_signal`.
+  check: Handle that error if you cancel spawned runs and use their ids again.
+  tests:
+    - workflows/send_canceled_test.go TestASpawnUsesARunThatIsBeingCanceledOnlyWithoutTheDeclaration
+
 - subject: Errors of steps
   version: "0.7"
   before: A step that raises a handler's `Reject` or `Retry` is retried by its policy, as after any other error.
@@ -267,7 +284,7 @@
 - subject: Delayed events
   version: "0.7"
   before: A delayed event that reuses an id is refused or dropped. Canceling an event that has come fails the commit with `not_found`.
-  after: Each due time makes [another event](../guides/schedules.md#delayed-events), so an event with your own id is appended as `ID@TIME`. Canceling an event that has come is no error.
+  after: Each due time makes [another event](../guides/delayed-events.md), so an event with your own id is appended as `ID@TIME`. Canceling an event that has come is no error.
   check: Look for code that reads a delayed event's id, or that relies on `not_found`. In a call that you may repeat, give a time instead of a delay. Finish such repeats before you switch, because an event that has come under its plain id is no duplicate of `ID@TIME`.
   tests:
     - sdk/python/tests/flow/test_work_rules.py test_delayed_events
