@@ -67,7 +67,7 @@ warnings:
 
   - code: unset-fields
     in: [python]
-    meaning: The unset fields of a Pydantic model [arrive as set](sdk/values.md#unset-fields), so a partial update may overwrite data.
+    meaning: The unset fields of a Pydantic model [arrive as set](sdk/values-python.md#unset-fields), so a partial update may overwrite data.
     remedy: Send `model_dump(mode="json", exclude_unset=True)` as a `dict`.
 
   - code: unchecked-constraint

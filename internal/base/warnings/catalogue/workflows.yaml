@@ -7,7 +7,7 @@ warnings:
 
   - code: repair-risk
     in: [go, python, typescript, cli]
-    meaning: A retry or reset takes a [risk](../operate/workflows/inspect.md#risks-of-a-repair) that the call has not accepted.
+    meaning: A retry or reset takes a [risk](../operate/workflows/risks.md) that the call has not accepted.
     remedy: Preview the repair, and accept the risks that you want to take.
 
   - code: query-of-old-run
