@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/integration/guide"
 )
 
 const root = "../.."
@@ -19,7 +21,7 @@ const root = "../.."
 // README and the docs. It removes single quotes.
 func shown(t *testing.T, prefix string, least int) (commands [][]string) {
 	t.Helper()
-	pages, err := filepath.Glob(root + "/docs/*.md")
+	pages, err := guide.Pages(root + "/docs")
 	if err != nil {
 		t.Fatal(err)
 	}

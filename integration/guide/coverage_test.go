@@ -68,6 +68,7 @@ var runBy = map[blocks]string{
 	{"operate/production.md", "sh"}:                  "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
 	{"operate/production.md", "yaml"}:                "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
 	{"start/install.md", "sh"}:                       "TestFirstStepsRun",
+	{"start/install-server.md", "sh"}:                "TestPackagesRunTheTourUpgradeAndLeaveTheData",
 	{"go/events.md", "go"}:                           "TestFirstStepsRun",
 	{"go/events.md", "sh"}:                           "TestFirstStepsRun",
 	{"go/events.md", "text"}:                         "TestFirstStepsRun",

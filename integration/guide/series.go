@@ -2,6 +2,7 @@ package guide
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -9,6 +10,24 @@ import (
 )
 
 var nextPage = regexp.MustCompile(`\nNext: \[[^]]+\]\(([^)]+\.md)\)\n$`)
+
+// Pages returns the paths of all pages in the folder docs and its subfolders. It leaves out the decisions, which also
+// describe what was not built.
+func Pages(docs string) (pages []string, err error) {
+	err = filepath.WalkDir(docs, func(path string, _ fs.DirEntry, err error) error {
+		if filepath.Base(path) == "adr" {
+			return fs.SkipDir
+		}
+		if filepath.Ext(path) == ".md" {
+			pages = append(pages, path)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list pages: %w", err)
+	}
+	return pages, nil
+}
 
 // Text returns a page together with the pages that continue it. Their titles become headings of the second level.
 func Text(page string) ([]byte, error) {

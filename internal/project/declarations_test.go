@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"github.com/edri-io/edri/integration/guide"
 )
 
 // undeclared matches a client, worker or site without any option, and the variable that the declaration replaces.
@@ -12,7 +14,11 @@ var undeclared = regexp.MustCompile(`edri\.(App|Client|AsyncClient)\(\)|new Clie
 
 func TestTheManualAndTheExamplesDeclareTheirDefaults(t *testing.T) {
 	t.Parallel()
-	for _, pattern := range []string{"README.md", "docs/*.md", "examples/*/*.*", "sdk/*/README.md", "sdk/*/examples/*.*"} {
+	pages, err := guide.Pages("docs")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, pattern := range append(pages, "README.md", "examples/*/*.*", "sdk/*/README.md", "sdk/*/examples/*.*") {
 		files, _ := filepath.Glob(pattern)
 		if len(files) == 0 {
 			t.Errorf("no file matches %s", pattern)

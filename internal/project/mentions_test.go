@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,11 +69,14 @@ func prose(file string) (string, error) {
 	return "", nil
 }
 
-// isOurs leaves out the reader's own main.go, hosts such as pkg.go.dev, and patterns without a
+// readersFiles are the programs that the pages of docs/go tell their reader to save.
+var readersFiles = []string{"main.go", "billing/main.go", "tour/main.go"}
+
+// isOurs leaves out the reader's own files, hosts such as pkg.go.dev, and patterns without a
 // folder, which stand for files in any package.
 func isOurs(name string) bool {
 	anywhere := strings.Contains(name, "*") && !strings.Contains(name, "/")
-	return name != "main.go" && strings.HasSuffix(name, ".go") && !anywhere
+	return !slices.Contains(readersFiles, name) && strings.HasSuffix(name, ".go") && !anywhere
 }
 
 func exists(pattern string) bool {

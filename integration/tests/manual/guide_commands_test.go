@@ -73,9 +73,12 @@ func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	var found [][]string
-	pages, err := filepath.Glob("../docs/*.md")
+	pages, err := guide.Pages("../docs")
 	harness.Must(t, err)
-	for _, page := range append(pages, operatorsPages(t)...) {
+	for _, page := range pages {
+		if filepath.Base(page) == "commands.md" {
+			continue // the page is generated from the help
+		}
 		text, err := os.ReadFile(page)
 		harness.Must(t, err)
 		found = append(found, inlineCommand.FindAllStringSubmatch(string(text), -1)...)
