@@ -1,4 +1,4 @@
-// Package deploy tests the compose file, the Helm chart and their guide, docs/operate/deploy/compose.md, without a
+// Package deploy tests the compose file, the Helm chart and their pages in docs/operate/deploy, without a
 // container engine. Run it with make deploy-check; in make test-all it skips. It needs Linux, root, iproute2,
 // OpenSSL and micromamba, and takes about five minutes after make dist.
 //

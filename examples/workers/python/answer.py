@@ -4,7 +4,7 @@
 
 Kill it in the middle of an answer. If the tunnel is kept, the next process gets the question
 again and repeats its answer, and the caller still gets each word once.
-docs/guides/protocols/worker-protocol.md describes the messages.
+docs/guides/protocols/worker-tunnels.md describes the messages.
 """
 
 import base64

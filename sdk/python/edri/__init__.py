@@ -1,4 +1,4 @@
-"""The Python client of edri. docs/python/events.md is its manual.
+"""The Python client of edri. docs/python/ is its manual.
 
 Begin with Client, AsyncClient or App. All durations are in seconds.
 """

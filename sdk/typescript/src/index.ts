@@ -1,4 +1,4 @@
-// The TypeScript client of edri, for Node. docs/typescript/events.md is its manual. Begin with Client.
+// The TypeScript client of edri, for Node. docs/typescript/ is its manual. Begin with Client.
 
 export { Client } from "./client.js";
 export type { OpenedTunnel, Tunnel, TunnelOptions } from "./tunnels/caller-end.js";

@@ -147,7 +147,7 @@ export interface Later {
   at: Date;
 }
 
-/** docs/operate/workflows/inspect.md has the meaning of these options. */
+/** docs/reference/sdk/calls-runs.md has the meaning of these options. */
 export interface StartOptions {
   /** By default a new one. */
   id?: string;

@@ -1,4 +1,4 @@
-// One execution of a run's code. docs/internals/host-protocol.md describes turns, looks and commands.
+// One execution of a run's code. docs/internals/host-turns.md describes turns and looks.
 //
 // The code gets one input at a time, and runs until all of it waits. So the history decides each race.
 // Histories depend on the order in which play and #rest wake the code: never change that order.

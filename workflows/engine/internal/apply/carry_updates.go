@@ -17,7 +17,8 @@ import (
 // An update may reach the workflow's code just after the code has decided to continue as new. The worker cannot skip
 // the update, because it must consume a run's inputs in order. So the worker rejects the update as unhandled, and the
 // state machine defers it: the update counts as read, but its row stays. When the run ends, the update is treated as if
-// it had never been read.
+// it had never been read. The state machine recognizes the rejection by its type and message instead of a new field, so
+// that older workers need no change, and no worker needs to know the cluster's feature level.
 //
 // A caller that has lost its answer sends the update again, perhaps to a later run. So a run that continues as new
 // leaves a row 'U' for each update that it has answered. These rows stay until the run is deleted. The retry or reset

@@ -1,4 +1,4 @@
-"""The connection to a host, and the next one when it is lost. docs/internals/host-protocol.md has the messages."""
+"""The connection to a host, and the next one when it is lost. docs/internals/host-connection.md has the messages."""
 
 from __future__ import annotations
 
