@@ -29,7 +29,7 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 		{"strftime('%Y', date(time)) = 2026", "strftime", "returns text"},
 		{"data->>'due' > 2026-04-01", "2026", "single quotes"},
 		{"cast(time as date) = '2026-03-01'", "date", "no type date"},
-		{"'[1]'->>'$[*]' = 1", "'$", "json_each"},
+		{"'[1]'->>'$[*]' = 1", "'$", "json_each(data->>'items')"},
 		{"id || e.data->>'n' = '07'", "e.data", "parentheses"},
 	} {
 		f.wantMistake(count+c[0], c[1], c[2])
@@ -38,6 +38,7 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 		"cast(data->>'price' as numeric) < 100", "1 * data->>'price' < 100", "data->>'n' in (7, 8) and data->>'ok' = true",
 		"data->>'due' < '2026-03-02'", "datetime(data->>'due') < '2026-03-01 12:00'", "data->>'n' = '7' or data->>'n' = 7",
 		"data->>'due' < datetime('2026-03-01 12:00')",
+		"not exists (select 1 from json_each(data->>'none'))",
 		"strftime('%s', time) - strftime('%s', data->>'due') = 3600", "strftime('%Y', time) = '2026'",
 		"data->'n' = '7' order by data->'a'->>'b' desc", "id || (data->>'n') = '07'", "data->>'none' = 'x' or data->>'n' > -1",
 	} {

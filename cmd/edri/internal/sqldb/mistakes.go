@@ -120,7 +120,7 @@ func (s *statement) hint(kind, name string) string {
 	case name == "syntax error":
 		return "check this word and the word before it; texts and paths need single quotes"
 	case kind == "bad JSON path":
-		return "write '$.items[0].sku'; for all elements, join json_each(data, '$.items')"
+		return "write '$.items[0].sku'; for all elements, join json_each(data->>'items')"
 	case kind == "malformed JSON":
 		return "select the rows with JSON first, as in: where json_valid(value)"
 	case strings.HasSuffix(kind, "may not be modified"):
