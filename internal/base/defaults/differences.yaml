@@ -110,6 +110,14 @@
     - sdk/typescript/test/defaults.mjs row("lost events"
     - client/losses_test.go TestDefaultsOfLostEvents
 
+- subject: Waits for a subscription
+  version: "0.7"
+  before: Python's `wait_handled` lists a lost event only if you pass that event's position.
+  after: It also lists earlier lost events, including purged events, until you dismiss their loss.
+  check: If your code treats any listed position as a failure, look for your own event's position instead.
+  tests:
+    - sdk/python/tests/flow/test_losses.py test_only_a_declared_wait_lists_earlier_losses
+
 - subject: Queues
   version: "0.7"
   before: The code's limits apply only when the queue is created. If an operator sets a concurrency limit or rate limit before the first use, edri ignores all limits in the code.

@@ -25,3 +25,12 @@ class Losses(Case):
         finish(self.old._transport.call("Cluster/PurgeStream", {"stream": self.name, "before": 2}))
         for client in self.old, self.new:
             self.assertEqual(client.wait_handled(self.name, position), [position])
+
+    def test_only_a_declared_wait_lists_earlier_losses(self) -> None:
+        self.new.subscribe(self.name, stream=self.name)
+        lost = self.new.append(self.name, edri.Event("placed")).position
+        finish(self.old._transport.call("Cluster/PurgeStream", {"stream": self.name, "before": 2}))
+        later = self.new.append(self.name + "/other", edri.Event("placed")).position
+        for position in 0, later:
+            self.assertEqual(self.old.wait_handled(self.name, position), [])
+            self.assertEqual(self.new.wait_handled(self.name, position), [lost])

@@ -137,9 +137,11 @@ class DefiningCalls(Base):
         """Waits until a subscription has handled its events up to a position, by default all so far.
 
         Returns the positions of lost events, of dead letters, and of events that these hold back; at most 100 of each.
+        Without the defaults of 0.7, a lost event is listed only if you pass its position.
 
         timeout: How long the client waits before it raises `TimeoutError`. The default is 30 seconds.
         """
+        given_position = position
         tries = Tries(in_seconds(timeout))
         while True:
             wait = max(0.001, min(_WAIT_SECONDS, tries.left()))
@@ -150,7 +152,10 @@ class DefiningCalls(Base):
                 raise Error("epoch_changed", "the cluster was restored, so the position may belong to another event")
             position = int(answer.get("position", 0))
             if answer.get("handled"):
-                return sorted({int(each) for kind in ("dead", "held", "lost") for each in answer.get(kind, [])})
+                lost = {int(each) for each in answer.get("lost", [])}
+                if not self._declaration.has("0.7"):  # such a program may take any listed position for a dead letter
+                    lost &= {given_position}
+                return sorted(lost | {int(each) for kind in ("dead", "held") for each in answer.get(kind, [])})
             if tries.left() <= 0:
                 raise TimeoutError(
                     f"subscription {subscription} has not handled position {position} within {timeout} s"
