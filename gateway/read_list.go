@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -96,16 +97,22 @@ func (x *exchange) eventsOf(stream string, paged bool, decode decoder) list[Happ
 
 // scanEvents reads events. The query asks for one more than it returns, to learn whether there are more.
 func (x *exchange) scanEvents(q client.Query, paged bool, decode decoder) (items []Happened, more bool, err error) {
+	r := x.client.OpenRead(x.context(), q)
+	defer r.Close()
+	if x.reporter.Silences(warnings.DeletedEvents) { // The client does not know the site's file.
+		r.OnWarning(func(string) {})
+	}
 	size := 0
-	for e, err := range x.client.Read(x.context(), q) {
-		if err != nil {
-			return nil, false, err
-		}
+	for r.Next() {
+		e := r.Event()
 		if uint64(len(items)) == q.Limit-1 || paged && size >= maxPagedBytes {
 			return items, true, nil
 		}
 		items = append(items, Happened{e, decode(e.DataContentType, e.Event.Data)})
 		size += len(e.Event.Data)
+	}
+	if err := r.Err(); err != nil {
+		return nil, false, err
 	}
 	return items, false, nil
 }
