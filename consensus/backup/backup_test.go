@@ -299,3 +299,11 @@ func TestAFailedReadIsNoDamage(t *testing.T) {
 		}
 	}
 }
+
+func TestOpeningADirectoryPointsToTheArchiveFlag(t *testing.T) {
+	t.Parallel()
+	_, err := Open(t.TempDir())
+	if !errors.Is(err, ErrNotBackup) || !strings.Contains(err.Error(), "--archive") {
+		t.Errorf("got %v, want ErrNotBackup with a hint about --archive", err)
+	}
+}

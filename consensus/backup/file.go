@@ -38,6 +38,9 @@ func OpenWithKeys(path string, keys *encryption.Keys) (*File, error) {
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() {
 		err = ErrNotBackup
+		if info.IsDir() {
+			err = fmt.Errorf("%w: it is a directory; to restore from an archive, use 'edri restore --archive'", err)
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open backup %s: %w", path, err), file.Close())
