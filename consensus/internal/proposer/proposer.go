@@ -64,7 +64,7 @@ type Applier interface {
 // the queue is full, further commits are refused with the error code "overloaded".
 type Proposer struct {
 	raft        Applier
-	raftStopped <-chan struct{}         // closed when Raft has shut down
+	raftStopped chan struct{}           // closed when Raft has shut down
 	header      func() core.EntryHeader // returns the next entry's header; called on the proposer's goroutine
 	distances   *shared.Distances
 
@@ -84,7 +84,7 @@ type Proposer struct {
 }
 
 // New starts a Proposer, which refuses commits until SetTerm is called. Close stops it.
-func New(r Applier, raftStopped <-chan struct{}, distances *shared.Distances, header func() core.EntryHeader) *Proposer {
+func New(r Applier, raftStopped chan struct{}, distances *shared.Distances, header func() core.EntryHeader) *Proposer {
 	p := &Proposer{raft: r, raftStopped: raftStopped, distances: distances, header: header}
 	p.wake = sync.NewCond(&p.mu)
 	p.running.Add(1)

@@ -89,21 +89,3 @@ func (o *Role) InTouch() error {
 
 // SetWaiting records why Raft has not started yet. The node gives this reason when it reports that it is not ready.
 func (o *Role) SetWaiting(why string) { o.Waiting.Store(&why) }
-
-// Await waits until a Raft future completes or Raft shuts down. Raft never completes the future of an entry that is
-// committed but not applied at shutdown. In that case one goroutine leaks, and it holds only the future.
-func Await(future raft.Future, raftStopped <-chan struct{}) error {
-	result := make(chan error, 1)
-	go func() { result <- future.Error() }()
-	select {
-	case err := <-result:
-		return err
-	case <-raftStopped:
-	}
-	select {
-	case err := <-result:
-		return err
-	default:
-		return raft.ErrRaftShutdown
-	}
-}
