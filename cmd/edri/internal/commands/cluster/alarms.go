@@ -95,9 +95,11 @@ func writeAlarms(a *app.App, nodes []explain.Node, dead []client.SubscriptionInf
 
 // checkNodes fails unless all nodes are ready and say that they have no alarm.
 func checkNodes(nodes []explain.Node) error {
-	var found []string
+	var found, unasked []string
 	for _, n := range nodes {
 		switch {
+		case isUpButUnasked(n, nodes):
+			unasked = append(unasked, n.URL)
 		case n.Err != nil:
 			found = append(found, n.URL+" does not answer")
 		case !n.Status.Ready:
@@ -109,8 +111,12 @@ func checkNodes(nodes []explain.Node) error {
 	if alarms := explain.Alarms(nodes); len(alarms) > 0 {
 		found = append(found, "it has "+event.FormatCount(len(alarms), "alarm"))
 	}
-	if len(found) == 0 {
-		return nil
+	if len(found) > 0 {
+		return fmt.Errorf("%w: %s", app.ErrUnhealthy, strings.Join(found, "; "))
 	}
-	return fmt.Errorf("%w: %s", app.ErrUnhealthy, strings.Join(found, "; "))
+	if len(unasked) > 0 { // Each node has its own alarms, so the check must not pass.
+		return event.Errorf(event.CodeDenied, "all nodes are running, but --check cannot see the alarms of %s through a socket; %s",
+			strings.Join(unasked, ", "), adviceOnSocket)
+	}
+	return nil
 }

@@ -187,6 +187,10 @@ func writeStatus(a *app.App, answers []explain.Node, dead []client.SubscriptionI
 	fmt.Fprintln(table, "NODE\tURL\tROLE\tTERM\tAPPLIED\tDURABLE\tFIRST\tLAST POSITION\tCLOCK\tFREE\tLEVEL\tREADY")
 	for _, n := range answers {
 		s := n.Status
+		if isUpButUnasked(n, answers) {
+			fmt.Fprintf(table, "-\t%s\t-\t-\t-\t-\t-\t-\t-\t-\t-\trunning, but not asked: %s\n", n.URL, adviceOnSocket)
+			continue
+		}
 		if n.Err != nil {
 			fmt.Fprintf(table, "-\t%s\t-\t-\t-\t-\t-\t-\t-\t-\t-\tno answer: %s\n", n.URL, explain.Printable(n.Err.Error()))
 			continue
