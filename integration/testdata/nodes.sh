@@ -120,7 +120,13 @@ lose_work() {
   done
   orders -payments 127.0.0.1:7470 2>>orders.log &
   orders -pay http://127.0.0.1:7470 2>>orders.log &
-  work_on kept && last=$(edri sql -o csv 'select :last' | tail -1 | tr -dc 0-9) && work_on lost && archived
+  work_on kept && last=$(edri sql -o csv 'select :last' | tail -1 | tr -dc 0-9) && work_on lost && ship signaled && archived
+}
+
+# ship completes an order with a signal. The history records the count of signals beside the hashes of steps.
+ship() {
+  orders -place "$1" && edri workflow signal "$1" shipped --input '{"carrier":"post","parcel":"X"}' &&
+    await "edri workflow ls --status completed | grep $1"
 }
 
 work_on() {
@@ -132,5 +138,6 @@ work_on() {
 
 lists_lost_work() {
   grep -E 'run/lost,[0-9a-f]{32},charge,' steps.csv && grep ,refund, steps.csv && grep run/lost cancels.csv &&
+    grep 'run/signaled,.*,complete,' steps.csv && ! grep -vE '^stamp,|,run/[^,]+,[0-9a-f]{32},' steps.csv &&
     grep placed-lost deliveries.csv && grep hook-lost webhooks.csv && ! grep kept ./*.csv
 }
