@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -26,6 +27,9 @@ const (
 	healthWithin = 2 * statusTimeout
 )
 
+// errQuorumInDoubt keeps a result from being remembered. Its nodes may still name a leader that they have since lost.
+var errQuorumInDoubt = errors.New("neither the leader nor a majority of the nodes has answered")
+
 func init() { addPage(page{Template: "overview", Load: loadOverview}) }
 
 // health is what needs a person.
@@ -41,13 +45,27 @@ type health struct {
 func (v *visit) health() health {
 	if v.knownHealth == nil {
 		h, _ := remember(v, "health", 5*time.Second, func() (health, error) {
+			began := time.Now()
 			h := v.readHealth()
 			h.Concerns = concernsOf(&h)
+			if time.Since(began) >= healthWithin && !majorityAnswers(h.Nodes) {
+				return h, errQuorumInDoubt
+			}
 			return h, nil
 		})
 		v.knownHealth = &h
 	}
 	return *v.knownHealth
+}
+
+func majorityAnswers(nodes []explain.Node) bool {
+	answered := 0
+	for _, n := range nodes {
+		if n.Err == nil {
+			answered++
+		}
+	}
+	return 2*answered > len(nodes)
 }
 
 // MissingPermissions returns the alarms about permissions that block a workflow, subscription or schedule.

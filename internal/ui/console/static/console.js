@@ -225,7 +225,7 @@ function arrive() {
 /** @type {() => Promise<void>} */
 const update = () => load(location.href, "update");
 
-/** Plans the next update. A slow page is asked for less often.
+/** Plans the next update. A slow page is asked for less often, unless it reports the cluster's health: an outage makes that page slow.
  * @type {(took: number) => void} */
 function schedule(took) {
   clearTimeout(timer);
@@ -235,7 +235,8 @@ function schedule(took) {
     return;
   }
   if (paused || document.hidden || (app.matches(".bare") && !failing)) return; // nodes would log each poll of the login as a refusal
-  timer = setTimeout(update, failing ? lostEvery : app.hasAttribute("data-still") ? stillEvery : Math.max(liveEvery, Math.min(4 * took, stillEvery)));
+  const liveAfter = one("h1.health") ? liveEvery : Math.max(liveEvery, Math.min(4 * took, stillEvery));
+  timer = setTimeout(update, failing ? lostEvery : app.hasAttribute("data-still") ? stillEvery : liveAfter);
 }
 
 /** Updates the page, and lets its lists move.
