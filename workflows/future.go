@@ -204,7 +204,9 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 		m.co.leaveIfAbandoned()
 		if err != nil {
 			m.unfinished.passOn(o, err)
-			o.resolve(nil, m.coroutineError(err))
+			failure := m.coroutineError(err)
+			m.noteBranchFailure(o, failure)
+			o.resolve(nil, failure)
 			return
 		}
 		m.noteLateReceiver(o)

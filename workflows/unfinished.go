@@ -13,26 +13,28 @@ type Unfinished struct {
 	// Kind says what was left undone. For example, compensation_owed means that a compensation is still due.
 	// docs/operate/workflows/unfinished-work.md explains the other kinds: compensating, compensation_failed,
 	// child_failure_unread, step_not_begun, step_failing, step_failure_unread, child_not_awaited, call_dropped,
-	// call_interrupted, call_open, signal_dropped and cause_compensated. A later release may add kinds.
+	// call_interrupted, call_open, branch_failure_unread, signal_dropped and cause_compensated.
+	// A later release may add kinds.
 	Kind  string `json:"kind"`
-	Name  string `json:"name,omitempty"` // the name of the step or of the child's workflow, if known
+	Name  string `json:"name,omitempty"` // the name of the step or of the child's workflow, or the type of a branch's error, if known
 	Count uint64 `json:"count"`
 }
 
 var unfinishedTexts = map[string]struct{ subject, predicate string }{
-	unfinished.CompensationOwed:   {"compensation", "is owed"},
-	unfinished.Compensating:       {"compensation", "has begun, and may have taken effect"},
-	unfinished.CompensationFailed: {"compensation", "has failed"},
-	unfinished.ChildFailureUnread: {"child", "has failed, and the code has not read its error"},
-	unfinished.ChildNotAwaited:    {"child", "was not awaited, and the run's end has stopped it"},
-	unfinished.StepFailureUnread:  {"step", "has failed, and the code has not read its error"},
-	unfinished.StepNotBegun:       {"step", "was called, but the run ended before it began"},
-	unfinished.StepFailing:        {"step", "has failed, and the run ended before its next attempt"},
-	unfinished.CallDropped:        {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
-	unfinished.CallInterrupted:    {"call", "was interrupted, and may have taken effect"},
-	unfinished.CallOpen:           {"call", "has no result, and may take effect"},
-	unfinished.SignalDropped:      {"signal", "with pass_signal was neither read nor passed to another run"},
-	unfinished.CauseCompensated:   {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},
+	unfinished.CompensationOwed:    {"compensation", "is owed"},
+	unfinished.Compensating:        {"compensation", "has begun, and may have taken effect"},
+	unfinished.CompensationFailed:  {"compensation", "has failed"},
+	unfinished.ChildFailureUnread:  {"child", "has failed, and the code has not read its error"},
+	unfinished.ChildNotAwaited:     {"child", "was not awaited, and the run's end has stopped it"},
+	unfinished.StepFailureUnread:   {"step", "has failed, and the code has not read its error"},
+	unfinished.BranchFailureUnread: {"failure", "has ended a background task, and the code has not read it"},
+	unfinished.StepNotBegun:        {"step", "was called, but the run ended before it began"},
+	unfinished.StepFailing:         {"step", "has failed, and the run ended before its next attempt"},
+	unfinished.CallDropped:         {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
+	unfinished.CallInterrupted:     {"call", "was interrupted, and may have taken effect"},
+	unfinished.CallOpen:            {"call", "has no result, and may take effect"},
+	unfinished.SignalDropped:       {"signal", "with pass_signal was neither read nor passed to another run"},
+	unfinished.CauseCompensated:    {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},
 }
 
 // String describes the work for people.

@@ -21,7 +21,7 @@ const maxUnfinishedNames = 4
 // unfinishedWork tracks the work that the run would leave undone if it ended now.
 type unfinishedWork struct {
 	counts   map[workName]int        // counts compensations and unread failures
-	names    []string                // the compensation names that an SDK has reported
+	names    []string                // the compensation names and error types that an SDK has reported
 	failures map[uint64]*callFailure // failed operations of code in another language, by sequence number
 	recorded []callID                // the steps and other calls that the replayed history records after its last reset
 	made     []uint64                // the numbers of the calls that the code has made
@@ -33,7 +33,7 @@ type unfinishedWork struct {
 
 type workName struct{ kind, name string }
 
-// callFailure is the failure of a step, or of a child whose parent must handle it.
+// callFailure is the failure of a step, of a coroutine, or of a child whose parent must handle it.
 type callFailure struct {
 	workName
 	err    error // set only for Go code
@@ -122,10 +122,21 @@ func (o *op) readError() {
 // passOn is called when a coroutine returns an error. If that error is the failure of a step or a child,
 // the failure counts as unread again until the workflow's code reads the coroutine's result.
 func (u *unfinishedWork) passOn(coroutine *op, err error) {
-	if f := coroutine.m.co.current.lastRead; f != nil && wrapsFailure(err, f.err) {
+	if f := coroutine.m.co.current.lastRead; f != nil && f.kind != unfinished.BranchFailureUnread && wrapsFailure(err, f.err) {
 		coroutine.failure = f
 		u.setRead(f, coroutine.lostRace && f.kind == unfinished.StepFailureUnread)
 	}
+}
+
+// noteBranchFailure counts a coroutine's error as unfinished work, until the workflow's code reads it. It skips an
+// error that passOn has counted, and a coroutine that was canceled or has lost a race.
+func (m *machine) noteBranchFailure(coroutine *op, err *Error) {
+	unwanted := coroutine.lostRace || coroutine.scope.err != nil || err == nil || err.Type == ErrorCanceled
+	if !m.settles() || coroutine.failure != nil || unwanted {
+		return
+	}
+	coroutine.failure = &callFailure{workName: workName{unfinished.BranchFailureUnread, err.Type}}
+	m.unfinished.setRead(coroutine.failure, false)
 }
 
 // takeUnfinished applies the changes to the unfinished work that an SDK reports.
@@ -135,6 +146,10 @@ func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 		switch c.Kind {
 		case unfinished.CompensationOwed, unfinished.CompensationFailed:
 			u.add(c.Kind, u.boundedName(c.Name), c.Add)
+		case unfinished.BranchFailureUnread:
+			if m.settles() {
+				u.add(c.Kind, u.boundedName(c.Name), c.Add)
+			}
 		case unfinished.ChildFailureUnread: // SDKs use this kind for steps too
 			u.setRead(u.failures[c.Seq], c.Add < 0)
 		case unfinished.ChildNotAwaited:
@@ -145,7 +160,7 @@ func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 	}
 }
 
-// boundedName returns a compensation's name, or "" if it is too long or there are too many names. Without a
+// boundedName returns a name from an SDK, or "" if it is too long or there are too many names. Without a
 // limit, an SDK could send any number of names.
 func (u *unfinishedWork) boundedName(name string) string {
 	if slices.Contains(u.names, name) {
@@ -168,14 +183,14 @@ func (r *live) reportUnfinished(a *Advance) {
 		end = endOf(a)
 	}
 	succeeds := end != nil && (end.Status == Completed || end.Status == Continued)
-	omitted := unfinished.StepFailureUnread
+	omitted := []string{unfinished.StepFailureUnread, unfinished.BranchFailureUnread}
 	if succeeds {
-		omitted = unfinished.CompensationOwed
+		omitted = []string{unfinished.CompensationOwed}
 	}
 	var report unfinishedWork
 	byCode := end != nil && r.m.halt == nil // reportOpenCalls then judges each open call
 	for w, n := range r.m.unfinished.counts {
-		if w.kind != omitted && !(byCode && w.kind == unfinished.CallOpen) {
+		if !slices.Contains(omitted, w.kind) && !(byCode && w.kind == unfinished.CallOpen) {
 			report.add(w.kind, w.name, n)
 		}
 	}

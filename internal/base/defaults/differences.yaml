@@ -208,6 +208,16 @@
   tests:
     - workflows/settle_test.go TestATerminationListsTheOpenCalls
 
+- subject: Failures of background tasks
+  version: "0.7"
+  before: If workflow code fails in a task, promise or coroutine that nobody awaits, the run can complete without a report.
+  after: The run still completes, but lists the [unfinished work](../operate/workflows/unfinished-work.md) `branch_failure_unread`.
+  check: If such a failure or timeout is harmless, catch it inside the task.
+  tests:
+    - workflows/branch_failure_test.go TestTheUnreadFailureOfABranchIsListed
+    - sdk/python/tests/flow/test_branch_failures.py test_the_unread_failure_of_a_task_is_listed
+    - sdk/typescript/test/branch-failures.ts the unread failure of a promise
+
 - subject: Large results of steps
   version: "0.7"
   before: The code gets an error about a result that is too large. The run is paused only if the code does not react to that error.

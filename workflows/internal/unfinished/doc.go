@@ -17,6 +17,9 @@ const (
 	ChildNotAwaited = "child_not_awaited"
 	// StepFailureUnread is a step that has failed for good, and whose error the code had not read when the run succeeded.
 	StepFailureUnread = "step_failure_unread"
+	// BranchFailureUnread is any other failure that has ended a branch, and that the code had not read when the run
+	// succeeded. Its name is the error's type.
+	BranchFailureUnread = "branch_failure_unread"
 	// StepNotBegun is a step that the code has called, and whose first attempt has not begun.
 	StepNotBegun = "step_not_begun"
 	// StepFailing is a step that waited for its next attempt when the run succeeded.

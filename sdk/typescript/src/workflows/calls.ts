@@ -235,17 +235,22 @@ export class Calls implements Record<keyof Context, unknown> {
     const parent = this.#scope;
     if (parent.error) throw parent.error;
     const cancel = (error: Failure) => scope.cancel(error);
+    let timeout: Failure | undefined;
     const stopTimer = this.#waits.timer(time, () => {
       if (code.length === 0 && scope.listeners.size === 0)
         this.#copy.advise("outer-context", "withTimeout cannot stop code that uses the outer context: write withTimeout(time, (ctx) => ...)");
-      cancel(new Failure(timedOut, `the time of ${time} is over`));
+      timeout = new Failure(timedOut, `the time of ${time} is over`);
+      this.#copy.unfinished.waitCanceled(timeout);
+      cancel(timeout);
     });
     parent.listeners.add(cancel);
     try {
       return await code(new Calls(this.#copy, scope));
     } catch (error) {
       const stopped = scope.error && failureOf(error)?.type === canceled;
-      throw stopped && (error instanceof Failure || this.#copy.adopts("edri.cleanup")) ? scope.error : error;
+      const thrown = stopped && (error instanceof Failure || this.#copy.adopts("edri.cleanup")) ? scope.error : error;
+      // The timeout only cancels the waits inside. The caller gets an error of its own, which it must read.
+      throw timeout && thrown === timeout && this.#copy.settles ? new Failure(timedOut, timeout.message) : thrown;
     } finally {
       parent.listeners.delete(cancel);
       stopTimer();

@@ -2,7 +2,8 @@
 //
 // A failure counts as read unless Node reports it as an unhandled rejection.
 
-import { failureOf } from "../operations/failures.js";
+import type { Failure } from "../errors.js";
+import { canceled, failureOf } from "../operations/failures.js";
 import { onFirstUse } from "../runtime/awaited-promises.js";
 
 const maxChanges = 5000;
@@ -22,8 +23,12 @@ export class Unfinished {
   readonly #changes = new Map<string | number, Change>();
   /** Describes the open waits for timers, signals and conditions that no code has awaited. */
   readonly unawaited = new Map<object, string>();
+  /** The types of the unread failures that come from no step or child, by the promises that were rejected with them. */
+  #branches?: WeakMap<object, string>;
+  /** The errors with which an AbortSignal or withTimeout has canceled waits. They can have any type. */
+  #cancellations?: WeakSet<Failure>;
 
-  count(kind: "compensation_owed" | "compensation_failed", name: string, add: number): void {
+  count(kind: "compensation_owed" | "compensation_failed" | "branch_failure_unread", name: string, add: number): void {
     const key = `${kind} ${name}`;
     const before = this.#changes.get(key)?.add ?? 0;
     this.#changes.set(key, { kind, name: name.slice(0, maxNameLength), add: before + add });
@@ -46,10 +51,16 @@ export class Unfinished {
     this.#setRead(seq, true);
   }
 
+  waitCanceled(error: Failure): void {
+    this.#cancellations ??= new WeakSet();
+    this.#cancellations.add(error);
+  }
+
   unhandled(reason: unknown, promise: object): void {
     const failure = failureOf(reason);
-    const seq = failure && failed.get(failure);
-    if (seq === undefined) return;
+    if (!failure) return;
+    const seq = failed.get(failure);
+    if (seq === undefined) return this.#branchFailed(failure, promise);
     failed.set(promise, seq);
     this.#setRead(seq, false);
   }
@@ -57,6 +68,9 @@ export class Unfinished {
   handled(promise: object): void {
     const seq = failed.get(promise);
     if (seq !== undefined) this.#setRead(seq, true);
+    const type = this.#branches?.get(promise);
+    if (type !== undefined) this.count("branch_failure_unread", type, -1);
+    this.#branches?.delete(promise);
   }
 
   /** Returns the changes that the host does not know yet, as a further member of a JSON object. */
@@ -65,6 +79,15 @@ export class Unfinished {
     const taken = [...this.#changes].slice(0, maxChanges);
     for (const [key] of taken) this.#changes.delete(key);
     return `,"unfinished":${JSON.stringify(taken.map(([, change]) => change))}`;
+  }
+
+  /** The host ignores this count in a run without the defaults 0.7. */
+  #branchFailed(failure: Failure, promise: object): void {
+    if (failure.type === canceled || this.#cancellations?.has(failure) || this.#branches?.has(promise)) return;
+    const type = String(failure.type ?? "");
+    this.#branches ??= new WeakMap();
+    this.#branches.set(promise, type);
+    this.count("branch_failure_unread", type, 1);
   }
 
   #setRead(seq: number, read: boolean): void {

@@ -152,7 +152,9 @@ export class Waits {
 
   canceled(signal?: AbortSignal): Failure | undefined {
     if (this.#scope.error || !signal?.aborted) return this.#scope.error;
-    return signal.reason instanceof Failure ? signal.reason : new Failure(canceled, "the wait was canceled");
+    if (!(signal.reason instanceof Failure)) return new Failure(canceled, "the wait was canceled");
+    this.#copy.unfinished.waitCanceled(signal.reason);
+    return signal.reason;
   }
 
   /** Calls a listener once, when the scope or the signal cancels. Returns the function that removes it. */

@@ -9,12 +9,13 @@ from typing import Any
 from weakref import ref
 
 from ..._values import Message
-from ..operations.failures import describe, leaves
+from ..operations.failures import describe, encode_code_failure, leaves
 from .definitions import Step
 
 OWED = "compensation_owed"
 FAILED = "compensation_failed"
 _UNREAD = "child_failure_unread"  # also of a step
+_BRANCH_UNREAD = "branch_failure_unread"
 _NOT_AWAITED = "child_not_awaited"
 
 _MAX_CHANGES = 5000
@@ -43,6 +44,8 @@ class Unfinished:
         """Each failed call's number, whether it is a step, and its exception, by the id of that exception."""
         self._holders: dict[int, list[Any]] = {}
         """The futures that hold each unread failure, by the call's number."""
+        self._branches: dict[Any, str] = {}
+        """The tasks that hold any other unread failure, with its type."""
 
     def add(self, kind: str, name: str, count: int, seq: int = 0) -> None:
         key = kind, name, seq
@@ -58,20 +61,35 @@ class Unfinished:
     def task_failed(self, task: Any) -> None:
         """A task that only passes a failure on has not dealt with it."""
         for error in leaves(task._exception):
-            if failure := self._failures.get(id(error)):
-                seq, is_step, exception = failure
-                if exception() is not error or (is_step and task._lost_race):
-                    continue
-                if seq not in self._holders:
-                    self.add(_UNREAD, "", 1, seq)
-                self._holders.setdefault(seq, []).append(task)
+            failure = self._failures.get(id(error))
+            if not failure or failure[2]() is not error:
+                self._branch_failed(task, error)
+                continue
+            seq, is_step, _ = failure
+            if is_step and task._lost_race:
+                continue
+            if seq not in self._holders:
+                self.add(_UNREAD, "", 1, seq)
+            self._holders.setdefault(seq, []).append(task)
+
+    def _branch_failed(self, task: Any, error: BaseException) -> None:
+        """Counts a failure that comes from no step or child, unless the code has given the task up."""
+        if not task._loop.declaration.has("0.7") or task._lost_race or task._stopped or task in self._branches:
+            return
+        name = describe(encode_code_failure(error)["type"])[:_MAX_NAME_CHARACTERS]
+        if name != "edri.canceled":
+            self._branches[task] = name
+            self.add(_BRANCH_UNREAD, name, 1)
 
     def take(self, awaited_children: set[int]) -> list[Message]:
         """Returns the changes that the host does not know yet, and empties the set."""
         while awaited_children:
             self.add(_NOT_AWAITED, "", -1, awaited_children.pop())
-        if not self._changes and not self._holders:
+        if not self._changes and not self._holders and not self._branches:
             return []
+        for task in list(self._branches):
+            if not task._log_traceback:
+                self.add(_BRANCH_UNREAD, self._branches.pop(task), -1)
         for seq, holders in list(self._holders.items()):
             if not any(holder._log_traceback for holder in holders):
                 del self._holders[seq]
