@@ -107,6 +107,8 @@ func runsOnVirtualTime(t *testing.T, sdk harness.TypeScriptSDK) {
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/mistakes.js")
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/habits.js")
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/unfinished.js")
+	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/branch-failures.js")
+	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/canceled-loop.js")
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/lines.js")
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/answers.js")
 	sdk.Run(t, "node", "--test-reporter=spec", "dist/test/applications.js")

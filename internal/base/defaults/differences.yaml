@@ -218,6 +218,15 @@
     - sdk/python/tests/flow/test_branch_failures.py test_the_unread_failure_of_a_task_is_listed
     - sdk/typescript/test/branch-failures.ts the unread failure of a promise
 
+- subject: Canceled loops
+  version: "0.7"
+  before: In Python and TypeScript, a cancellation does not reach code that continues as new without waiting. The run drops its open steps, including its cleanup.
+  after: The run cancels its tasks and the steps that it has just called. It waits for its cleanup steps.
+  check: Protect a step that must run after a cancellation with `without_cancel` or `withoutCancel`.
+  tests:
+    - sdk/python/tests/flow/test_canceled_loop.py test_a_canceled_loop_starts_no_step
+    - sdk/typescript/test/canceled-loop.ts a canceled loop starts no step
+
 - subject: Large results of steps
   version: "0.7"
   before: The code gets an error about a result that is too large. The run is paused only if the code does not react to that error.

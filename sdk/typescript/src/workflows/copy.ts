@@ -224,6 +224,12 @@ export class Copy implements Guarded {
     return this.#seq;
   }
 
+  /** Gives the code a cancellation at once, if it is among the news of this turn. */
+  takePendingCancel(): void {
+    const cancel = this.turn.news?.find((news: Message) => news.cancel)?.cancel;
+    if (cancel && !this.branches.runCanceled) this.#cancel(cancel);
+  }
+
   /** Hides all signals from the branches of a function that has succeeded. The result or the next run would miss them. */
   closeMailbox(): void {
     this.#mailboxIsClosed = true;

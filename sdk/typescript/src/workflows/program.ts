@@ -26,6 +26,8 @@ export function programOf({ code, options, place }: Workflow): Program {
         Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
       });
       if (end.op === "continue" && !end.version) checkNextInput(copy, options.input, parsedInput, end.value);
+      // A loop that never waits would miss its cancellation, and start the steps that it has just called.
+      if (end.op === "continue" && copy.settles && isPlaying(copy)) copy.takePendingCancel();
       if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();
       if (copy.settles && !copy.timedOut && isPlaying(copy)) await awaitOpenWork(copy);
       if (copy.timedOut) throw copy.root.error;

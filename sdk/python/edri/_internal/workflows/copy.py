@@ -39,7 +39,7 @@ from .generators import CLOSES
 from .guard import guard_thread, unguard_thread
 from .large_inputs import LARGE_INPUTS
 from .loop import Loop
-from .settle import await_compensation, await_open_work, has_children_to_cancel, has_owed_work
+from .settle import await_compensation, await_open_work, cancel_late_work, has_children_to_cancel, has_owed_work
 from .sync_code import call_on_thread
 from .turns import Command, Dropped
 from .unfinished import FAILED, OWED, Unfinished
@@ -84,7 +84,7 @@ class Copy(Loop):
         self.values_mark = 0
         self.compensations: list[tuple[str, Callable[[], Any]]] = []
         self.unfinished = Unfinished()
-        self._canceled = self._timed_out = False
+        self._timed_out = False
         self._returned = False
         """The function has succeeded. Its tasks then get no signals, which the result or the next run would miss."""
         self._main: Task[None] | None = None
@@ -115,6 +115,8 @@ class Copy(Loop):
             if "start" in turn:
                 self._main = self.create_task(self._run())
             all_news = turn.get("news", ())
+            if all_news and "cancel" in all_news[-1]:  # the host sends it last
+                self.has_cancel = self.declaration.has("0.7")
             guard_thread()  # so far, no code of the workflow has run
             if self.ready or self.watches.due or self.watches.idle:
                 self.run_until_waiting()
@@ -265,21 +267,24 @@ class Copy(Loop):
                     same = first.version in (None, self.workflow.version)
                     value = inside_run(encode_input, self.workflow if same else "", first.input)
                     fields = present(version=first.version, undoable=bool(self.compensations) or None)
-                    self._finish({"op": "continue", "value": value, **fields})
+                    self._finish({"op": "continue", "value": value, **fields}, ends_canceled=self.has_cancel)
                 elif self._is_failure(error):
                     self.create_task(self._fail(first))  # a task of its own, which no cancel reaches
             except Exception as unsent:  # noqa: BLE001
                 self._crash_by(unsent)
 
-    def _finish(self, command: Command) -> None:
+    def _finish(self, command: Command, *, ends_canceled: bool = False) -> None:
         """Ends a run whose function has not failed. If it was canceled, its other tasks clean up first."""
+        canceled = self._canceled or ends_canceled
         has_tasks = len(self._tasks) > 1
-        stops = self._canceled and (self.adopts(CHANGE) if has_tasks else has_children_to_cancel(self))
+        stops = canceled and (self.adopts(CHANGE) if has_tasks else has_children_to_cancel(self))
         settles = self.declaration.has("0.7")
 
         async def after_cleanup() -> None:
+            if ends_canceled:
+                cancel_late_work(self)
             if stops and not self._timed_out:
-                await Branches(self, self._canceled).stop(failed=False)
+                await Branches(self, canceled).stop(failed=False)
             await self._close_generators()
             if settles and not self._timed_out:
                 self._returned = True

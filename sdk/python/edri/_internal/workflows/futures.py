@@ -61,6 +61,17 @@ class TaskLoop(TurnLoop):
         self.hashed = self.watched = 0
         self.awaited_children: set[int] = set()
         """The numbers of the children that code has waited for in this turn."""
+        self.has_cancel = False
+        """The run has the defaults 0.7, and its cancel has arrived. The code may not have got it yet."""
+        self._canceled = False
+        """The run's cancel was passed to its tasks."""
+
+    def is_ahead_of_cancel(self) -> bool:
+        """Reports whether the current code is no cleanup, and runs only because it has not waited since the run's cancel."""
+        task = self.current_task()
+        if task is None or (self._canceled and task not in self.owing):
+            return False
+        return not task._shielded and task._depth() == 0 and not task._is_cleanup()
 
     def current_task(self) -> Task[Any] | None:
         task: Any = asyncio.current_task(self)
@@ -302,6 +313,7 @@ class Operation(Future[T]):
         self._decode, self._reports, self._asked = decode, reports, False
         self._creator = loop.current_task() if loop.branched else None
         self._shielded = self._creator is not None and (self._creator._blocks > 0 or self._creator._shielded)
+        self._ahead_of_cancel = loop.has_cancel and loop.is_ahead_of_cancel()
         if type(command) is dict:
             self._works = command["op"] not in ("timer", "event", "grace")
             if command["op"] == "timer":

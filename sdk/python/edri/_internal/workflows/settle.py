@@ -26,6 +26,13 @@ def has_children_to_cancel(loop: Loop) -> bool:
     return any(map(_is_awaited_and_terminated, _open_work(loop))) and _adopts_endings(loop)
 
 
+def cancel_late_work(loop: Loop) -> None:
+    """Cancels the work that the code has called after the run's cancel had arrived, apart from cleanup."""
+    for work in list(_open_work(loop)):
+        if work._ahead_of_cancel and work._on_close in ("", "default"):
+            work.cancel()
+
+
 async def await_open_work(loop: Loop, is_called_off: Callable[[], bool]) -> None:
     """Waits for the owed work of a function that has succeeded, for at most the grace period."""
     await _when_all_wait(loop, lambda: True)

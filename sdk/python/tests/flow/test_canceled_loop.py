@@ -1,0 +1,68 @@
+"""A canceled run that continues as new starts only its cleanup. EDRI_BINARY names the command edri."""
+
+import asyncio
+import unittest
+
+import edri
+from edri import flow, testing
+from playing import Player, brief
+
+
+class CanceledLoop(unittest.TestCase):
+    def test_a_canceled_loop_starts_no_step(self) -> None:
+        self.assertEqual(self.booked("0.6"), [])
+        self.assertEqual(self.booked("0.7"), ["finally"] * 4 + ["protected"] * 4)  # each loop has two runs
+
+    def booked(self, defaults: str) -> list[str]:
+        app = edri.App(defaults=defaults)
+        lines: list[str] = []
+
+        @app.step()
+        def book(line: str) -> None:
+            lines.append(line)
+
+        async def branch() -> None:
+            await book("branch")
+
+        def charge() -> None:
+            try:
+                book("charge")
+            finally:
+                book("finally")
+            with flow.without_cancel():
+                book("protected")
+            raise flow.ContinueAsNew
+
+        @app.workflow()
+        async def with_task() -> None:
+            flow.branch(branch)
+            charge()
+
+        app.workflow("plain")(charge)
+        with testing.Cluster(app) as cluster:
+            for name in ["plain", "with_task"]:
+                cluster.client.commit(edri.Start(name, id=name), edri.Cancel(name))
+            cluster.sleep(600)
+            self.assertEqual({info.status for info in cluster.client.runs()}, {"continued", "canceled"})
+        return sorted(lines)
+
+    def test_a_step_has_absorbed_the_cancel(self) -> None:
+        app = edri.App(defaults="0.7")
+
+        @app.step()
+        def book(line: str) -> None: ...
+
+        async def loop() -> None:
+            try:
+                await book("first")
+                book("charge")
+            except asyncio.CancelledError:
+                book("cleanup")
+            raise flow.ContinueAsNew
+
+        player = Player(loop, app=app)
+        self.addCleanup(player.close)
+        for error, commands in [(None, ["book charge", "cancel 2", "continue None"]), ("edri.canceled", ["book cleanup", "grace"])]:
+            player.turn(start=player.begin(defaults="0.7", rules=7))
+            player.cancel()
+            self.assertEqual(brief(player.news(1, error=error)), commands)

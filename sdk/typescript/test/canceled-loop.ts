@@ -1,0 +1,31 @@
+// A canceled run that continues as new starts only its cleanup. It needs the program edri, on the PATH or in EDRI_BINARY.
+import { deepEqual } from "node:assert/strict";
+import { test } from "node:test";
+import { step, workflow } from "edri";
+import { testCluster } from "edri/testing";
+
+for (const defaults of ["0.6", "0.7"] as const) {
+  test(`a canceled loop starts no step, with the defaults ${defaults}`, async () => {
+    const lines: string[] = [];
+    const book = step("book", (line: string) => void lines.push(line));
+    const loop = workflow("loop", 1, async (ctx) => {
+      await ctx.receive("item");
+      void ctx.run(book, "charge");
+      void ctx.withoutCancel().run(book, "protected");
+      return ctx.continueAsNew();
+    });
+    const cluster = await testCluster({ defaults, workflows: [loop], steps: [book] });
+    try {
+      await cluster.client.start(loop, undefined, { id: "loop" });
+      await cluster.advance(1000);
+      await cluster.client.pause("loop"); // so that the signal and the cancel arrive together
+      await cluster.client.signal("loop", "item");
+      await cluster.client.cancel("loop");
+      await cluster.client.resume("loop");
+      await cluster.advance(600_000);
+      deepEqual(lines, defaults === "0.7" ? ["protected"] : []);
+    } finally {
+      await cluster.close();
+    }
+  });
+}
