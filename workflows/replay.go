@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
@@ -133,6 +134,14 @@ func describe(kind string, data []byte) string {
 	return b.String()
 }
 
+// describeRecord is like describe, but names a step that asks for a queue's permit as the code knows it.
+func (m *machine) describeRecord(kind string, data []byte) string {
+	if kind == KindPermitAsked && m.defaults() >= defaults.V07 {
+		kind = "queued step"
+	}
+	return describe(kind, data)
+}
+
 // matchRecorded compares a record from the workflow's code with the next record in the history, and returns
 // that record's revision. If they differ, it stops the code with a Divergence.
 func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
@@ -190,7 +199,7 @@ func (d *Divergence) Error() string {
 // diverge stops the run's code, because the code has asked for another operation than the history records. It takes
 // the recorded event, and the kind and data of the new operation.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
-	d := &Divergence{Revision: was.revision, Recorded: describe(was.kind, was.data), Asked: describe(kind, data), atCall: true}
+	d := &Divergence{Revision: was.revision, Recorded: m.describeRecord(was.kind, was.data), Asked: m.describeRecord(kind, data), atCall: true}
 	d.Seq = identityOf(was.data).Seq
 	if d.Seq == 0 {
 		d.Seq = identityOf(data).Seq

@@ -227,6 +227,14 @@
     - sdk/python/tests/flow/test_canceled_loop.py test_a_canceled_loop_starts_no_step
     - sdk/typescript/test/canceled-loop.ts a canceled loop starts no step
 
+- subject: Queued steps in a divergence
+  version: "0.7"
+  before: If a replay differs from the history at a step with a queue, the message and its details call that step `permit.asked`.
+  after: They call it `queued step`.
+  check: Update scripts that search these messages for `permit.asked`.
+  tests:
+    - workflows/deploy_queued_test.go TestADivergenceNamesAQueuedStep
+
 - subject: Large results of steps
   version: "0.7"
   before: The code gets an error about a result that is too large. The run is paused only if the code does not react to that error.
