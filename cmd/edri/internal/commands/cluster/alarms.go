@@ -114,9 +114,9 @@ func checkNodes(nodes []explain.Node) error {
 	if len(found) > 0 {
 		return fmt.Errorf("%w: %s", app.ErrUnhealthy, strings.Join(found, "; "))
 	}
-	if len(unasked) > 0 { // Each node has its own alarms, so the check must not pass.
-		return event.Errorf(event.CodeDenied, "all nodes are running, but --check cannot see the alarms of %s through a socket; %s",
-			strings.Join(unasked, ", "), adviceOnSocket)
+	if len(unasked) > 0 { // Each node has its own alarms, and a script may react only to the exit code for alarms.
+		return fmt.Errorf("%w: all nodes are running, but --check cannot see the alarms of %s through a socket; %s",
+			app.ErrUnhealthy, strings.Join(unasked, ", "), adviceOnSocket)
 	}
 	return nil
 }

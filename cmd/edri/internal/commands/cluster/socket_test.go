@@ -30,12 +30,11 @@ func TestThroughASocketOnlyASilentNodeCountsAsDown(t *testing.T) {
 		pulse      client.Pulse
 		alarms     []string
 		row, check string
-		unhealthy  bool
 	}{
-		{recent, nil, "not asked", "--tls", false},
-		{recent, []string{"the clock of n2 is off by 1s"}, "not asked", "1 alarm", true},
-		{client.Pulse{Known: true, Age: time.Minute}, nil, "no answer", "does not answer", true},
-		{client.Pulse{}, nil, "no answer", "does not answer", true},
+		{recent, nil, "not asked", "--tls"},
+		{recent, []string{"the clock of n2 is off by 1s"}, "not asked", "1 alarm"},
+		{client.Pulse{Known: true, Age: time.Minute}, nil, "no answer", "does not answer"},
+		{client.Pulse{}, nil, "no answer", "does not answer"},
 	} {
 		own := client.Status{Ready: true, Term: 2, Alarms: test.alarms, Members: []client.Member{{APIURL: other, Pulse: test.pulse}}}
 		nodes := []explain.Node{{URL: other, Err: refusal}, {URL: socket, Status: own}}
@@ -47,8 +46,8 @@ func TestThroughASocketOnlyASilentNodeCountsAsDown(t *testing.T) {
 			t.Errorf("the status lacks %q:\n%s", test.row, &out)
 		}
 		err := checkNodes(nodes)
-		if err == nil || !strings.Contains(err.Error(), test.check) || errors.Is(err, app.ErrUnhealthy) != test.unhealthy {
-			t.Errorf("the check says %v; want %q, and ErrUnhealthy: %v", err, test.check, test.unhealthy)
+		if !errors.Is(err, app.ErrUnhealthy) || !strings.Contains(err.Error(), test.check) {
+			t.Errorf("the check says %v; want ErrUnhealthy with %q", err, test.check)
 		}
 	}
 }
