@@ -5175,6 +5175,7 @@ type ReadResponse struct {
 	Position uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
 	// In the first response of a forward read without from and cursor: the beginning of its stream is
 	// deleted, or events after since may be.
+	// A reverse read that reaches the deleted beginning of its stream gets the warning in its last response.
 	Warning string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`
 	// Why the where may select other events than its author means: no event had a path, or values could not be
 	// compared. They come at the end of a read, or when a tail has caught up, and replace the earlier list.
