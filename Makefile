@@ -40,7 +40,7 @@ NESTED := $(patsubst %/go.mod,%,$(wildcard */*/go.mod))
 
 .PHONY: help
 help: ## List what can be made
-	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## Build ./bin/edri and ./bin/edri-server, static
@@ -87,10 +87,11 @@ DISK  := $(or $(TMPDIR),/tmp)
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
 TESTS := test test-all race race-short compat
-$(TESTS) soak: export GOGC ?= 400
+SOAK  := soak-nodes soak-faults soak-data soak-seeds
+$(TESTS) $(SOAK): export GOGC ?= 400
 $(TESTS): export RAPID_SEED ?= 1
-$(TESTS) soak: export TMPDIR = $(or $(MEMORY),$(DISK))
-$(TESTS) soak: export EDRI_TEST_DISK = $(DISK)
+$(TESTS) $(SOAK): export TMPDIR = $(or $(MEMORY),$(DISK))
+$(TESTS) $(SOAK): export EDRI_TEST_DISK = $(DISK)
 test test-all: export EDRI_POISON ?= 1
 
 # SUITE runs go test, and ends with a summary. CI names the files MISSING and REMAINING: see integration/suite.
@@ -232,26 +233,35 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 	test -x $(BIN)/.buckets/bin/garage || \
 	  micromamba create --yes --quiet --prefix $(BIN)/.buckets --override-channels --channel conda-forge seaweedfs=4.18 garage=2.2.0
 
-.PHONY: soak
-soak: ## Run the long campaigns: the race detector, older releases, faults, damage, simulated clusters, models (hours)
+# The parts run one after the other, because the campaigns on real nodes expect a machine of their own.
+.PHONY: soak $(SOAK)
+soak: ## Run the long campaigns: the race detector, older releases, and each soak- target below (hours)
 	$(MAKE) race-short
 	$(MAKE) compat RELEASES=all ARGS=
+	$(MAKE) --jobs=1 --keep-going $(SOAK)
+
+CAMPAIGN = $(GO) test -vet=off -count=1 -timeout 3h
+
+soak-nodes: ## Run the long tests on real nodes, and repeat the faults with a delay in the network
 	if command -v micromamba; then $(MAKE) pandas; fi
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -p 1 -v ./integration/tests/... $(ARGS)
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -p 1 -v -run 'NothingIsLost|UnderFaults' ./integration/tests/... -round-trip 10ms
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
+	EDRI_SOAK=1 $(CAMPAIGN) -p 1 -v ./integration/tests/... $(ARGS)
+	EDRI_SOAK=1 $(CAMPAIGN) -p 1 -v -run 'NothingIsLost|UnderFaults' ./integration/tests/nodes -round-trip 10ms
+
+soak-faults: ## Damage files, crash at every step, and take programs through sequences of incidents
+	EDRI_SOAK=1 $(CAMPAIGN) ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
+	EDRI_SOAK=1 $(CAMPAIGN) -run CrashAtEveryStep ./consensus
+	$(CAMPAIGN) -count=20 -run 'ARefusedStart|ACloneStops' ./consensus
+
+soak-data: ## Try three S3 servers, read an export with Spark, and run random SQL statements
 	if command -v micromamba; then $(MAKE) spark buckets; fi
-	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects
-	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./cmd/edri/internal/export
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./cmd/edri/internal/sqldb ./cmd/edri
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./workflows/internal/simulator
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CrashAtEveryStep ./consensus
-	$(GO) test -count=20 -timeout 3h -run ARefusedStart ./consensus
-	$(GO) test -count=20 -timeout 3h -run ACloneStops ./consensus
-	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
-	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
-	$(GO) test -count=1 -timeout 3h -run TheArchiveRestores ./consensus -sim.seeds 5000
-	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine ./workflows/engine/internal/history -rapid.checks 3000
+	EDRI_SOAK=1 $(CAMPAIGN) -v -run Bucket ./internal/base/objects
+	EDRI_SOAK=1 $(CAMPAIGN) -v -run Spark ./cmd/edri/internal/export
+	EDRI_SOAK=1 $(CAMPAIGN) -run 'RandomStatements|ExactUnderKills' ./cmd/edri/internal/sqldb ./cmd/edri
+
+soak-seeds: ## Run the simulators and the property tests with thousands of seeds
+	EDRI_SOAK=1 $(CAMPAIGN) -v ./workflows/internal/simulator
+	$(CAMPAIGN) -run 'Simulat|OutcomesWithout|TheArchiveRestores' ./consensus -sim.seeds 5000
+	$(CAMPAIGN) ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine ./workflows/engine/internal/history -rapid.checks 3000
 
 .PHONY: deploy-check
 deploy-check: dist ## Run the compose file and the Helm chart on the image of make dist (needs root and micromamba)
