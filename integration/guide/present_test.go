@@ -8,14 +8,15 @@ import (
 
 var (
 	// aboutThePast matches the words for earlier releases, earlier defaults and feature levels.
-	aboutThePast = regexp.MustCompile(`(?i)feature\s+levels?|\b(below|from|before)\s+level\s+\d|\b0\.[1-6]\.0\b|defaults\s+(of\s+)?0\.[1-6]\b|` +
-		`(before|since)\s+0\.\d+\.\d|(earlier|older|previous)\s+(edri\s+)?(releases|defaults)|without\s+the\s+(defaults|declaration)`)
-	// mayDescribeThePast matches the pages for upgrades and compatibility, the generated reference, the pages for edri's
-	// developers, the benchmarks, which compare releases, and the index, which names all of these.
-	mayDescribeThePast = regexp.MustCompile(`^docs/(operate/upgrades|reference/compatibility/|internals/|performance\.md|README\.md|` +
+	aboutThePast = regexp.MustCompile(`(?i)feature\s+levels?|\b(below|from|before)\s+level\s+\d|\b0\.[1-6]\.0\b|"0\.[1-6]"|` +
+		`defaults\s+(of\s+)?0\.[1-6]\b|(before|since)\s+0\.\d+\.\d|(earlier|older|previous)\s+(edri\s+)?(releases|defaults)|` +
+		`older\s+(client|host|worker|SDK)|without\s+the\s+\[?(defaults|declaration)|declares?\s+no\s+defaults|compatibility/defaults\.md`)
+	// mayDescribeThePast matches the pages for upgrades and compatibility, the generated reference, the definitions of the
+	// code's terms, and the index, which names all of these.
+	mayDescribeThePast = regexp.MustCompile(`^docs/(operate/upgrades|reference/compatibility/|internals/terms\.md|README\.md|` +
 		`reference/(alarms|commands|defaults|errors|metrics|settings|site-file|warnings)\.md)`)
-	// allowedLine matches a line that sends the reader to such a page, and the table row for an alarm about an upgrade.
-	allowedLine = regexp.MustCompile(`(?m)^.*(\]\([^)]*(upgrades/|compatibility/|defaults\.md)|\| Upgrade that cluster).*$`)
+	// allowedLine matches the line with which the known issues send the reader to the faults that are already fixed.
+	allowedLine = regexp.MustCompile(`(?m)^.*#faults-of-earlier-releases\).*$`)
 )
 
 func TestTheGuidesDescribeOnlyTheNewestRelease(t *testing.T) {

@@ -29,6 +29,15 @@ func TestOldAnchorsLeadToThePageThatHasTheHeading(t *testing.T) {
 	}
 }
 
+func TestAnOldPageCanLeadToSeveralGuides(t *testing.T) {
+	t.Parallel()
+	got, err := readRedirects("old.md new/b.md\nold.md new/a.md\n", files{"docs/new/a.md": "# A\n", "docs/new/b.md": "# B\n## A\n"})
+	want := redirects{"docs/old.html": "docs/new/a.html", "docs/old.html#a": "docs/new/a.html#a", "docs/old.html#b": "docs/new/b.html#b"}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
+
 func TestTheSiteKeepsTheAddressesOfReleasedPages(t *testing.T) {
 	t.Parallel()
 	site := mustRead(t, mustBuildSite(t))

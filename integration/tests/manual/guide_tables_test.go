@@ -45,8 +45,7 @@ func TestEveryMetricIsExplained(t *testing.T) {
 		}
 	}
 	possible := raftMetrics(t)
-	chapter, err := guide.Find(joinedChapters(t, referencePage), "Metrics")
-	harness.Must(t, err)
+	chapter := joinedChapters(t, "../docs/reference/monitoring.md")[0]
 	for _, table := range chapter.Tables {
 		for _, row := range table.Rows {
 			for pattern := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
@@ -152,9 +151,7 @@ func raftMetrics(t *testing.T) map[string]bool {
 // The tables of exit codes have the constants of both programs, and nothing else.
 func TestGuideHasEveryExitCode(t *testing.T) {
 	t.Parallel()
-	chapters := joinedChapters(t, referencePage)
-	chapter, err := guide.Find(chapters, "Exit codes")
-	harness.Must(t, err)
+	chapter := joinedChapters(t, exitCodesPage)[0]
 	sources := [][]string{
 		{"../cmd/edri-server/*.go", "../server/*.go", "../consensus/node_exit.go"},
 		{"../cmd/edri/exit.go"},

@@ -21,6 +21,7 @@ const (
 	operationsGuide = "../docs/operate/nodes/start-stop.md"
 	productionPage  = "../docs/operate/production.md"
 	referencePage   = "../docs/reference/configuration.md"
+	exitCodesPage   = "../docs/reference/exit-codes.md"
 	upgradesPage    = "../docs/operate/upgrades.md"
 )
 
@@ -29,7 +30,8 @@ func operatorsPages(t *testing.T) []string {
 	t.Helper()
 	incidents, err := filepath.Glob("../docs/incidents/*.md")
 	harness.Must(t, err)
-	return append(incidents, operationsGuide, referencePage, upgradesPage)
+	return append(incidents, operationsGuide, referencePage, exitCodesPage, upgradesPage,
+		"../docs/operate/backup/files.md", "../docs/operate/data/retention.md", "../docs/operate/subscriptions/monitor.md")
 }
 
 // Each chapter gets three new nodes, so it cannot depend on another, unless it is one of the continuations.
