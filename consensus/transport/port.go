@@ -60,7 +60,7 @@ type Port struct {
 	links map[raft.ServerID]*link
 	// installs holds the peers to which a snapshot is being sent. The key is the peer's address.
 	installs map[string]raft.ServerID
-	warned   time.Time // when a warning was last logged, see refuse
+	warned   map[tlsFault]time.Time // when each recent warning was logged, see warns
 }
 
 // Listen reserves the raft port, for Config.Listener. Callers wait until Open serves them.
@@ -92,6 +92,7 @@ func Open(cfg Config) (_ *Port, err error) {
 		installs: map[string]raft.ServerID{},
 		conns:    map[net.Conn]struct{}{},
 		links:    map[raft.ServerID]*link{},
+		warned:   map[tlsFault]time.Time{},
 	}
 	p.lifetime, p.end = context.WithCancel(context.Background()) // cancelled by Close
 	inner := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{

@@ -4,6 +4,8 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
+	"maps"
 	"net"
 	"time"
 
@@ -17,37 +19,67 @@ var (
 	errWantsTLS   = errors.New("another node calls by TLS: this one needs certificates too, by its setting tls")
 )
 
-// warnInterval is the minimum time between warnings about the TLS settings of nodes. Nodes retry several times per second.
-const warnInterval = time.Hour
+const (
+	// warnInterval is the minimum time between two warnings about one TLS fault. Nodes retry several times per second.
+	warnInterval = time.Hour
+	// maxTLSFaults is the number of faults that get a warning within warnInterval. It bounds the memory and the log.
+	maxTLSFaults = 256
+)
+
+// tlsFault identifies the subject of a warning, so that one fault does not hide another.
+type tlsFault struct {
+	cause string
+	peer  string // the address of a node that was called, or the host of a caller, whose port changes with each call
+}
 
 // refuse logs and closes a connection whose TLS handshake has failed, or whose first bytes were not accepted.
 func (p *Port) refuse(raw net.Conn, err error) {
+	remote := raw.RemoteAddr().String()
+	host, _, _ := net.SplitHostPort(remote) // callers without a host count as one peer
 	log := p.cfg.Logger.Debug
-	if (errors.Is(err, errWithoutTLS) || errors.Is(err, errWantsTLS)) && p.warns(time.Now()) {
-		log = p.cfg.Logger.Warn
+	for _, cause := range []error{errWithoutTLS, errWantsTLS} {
+		if errors.Is(err, cause) && p.warns(tlsFault{cause.Error(), host}, time.Now()) {
+			log = p.cfg.Logger.Warn
+		}
 	}
-	log("a connection to the raft port was refused", "remote", raw.RemoteAddr().String(), "error", err)
+	log("a connection to the raft port was refused", "remote", remote, "error", err)
 	p.drop(raw)
 }
 
 // warnOfCertificate logs a warning if this node could not verify the certificate of a node that it has called. Unlike a
 // refused connection, that is never part of a planned start or stop.
 func (p *Port) warnOfCertificate(address string, err error) {
-	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
-	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
-	if (unknown || invalid || errors.Is(err, pki.ErrRevoked)) && p.warns(time.Now()) {
+	cause := certificateCause(err)
+	if cause != "" && p.warns(tlsFault{cause, address}, time.Now()) {
 		p.cfg.Logger.Warn("the certificate of another node was refused", "address", address, "error", err)
 	}
 }
 
-// warns reports whether a warning about TLS may be logged now. It allows one warning per warnInterval.
-func (p *Port) warns(now time.Time) bool {
+// certificateCause returns why a certificate was refused, or "" for any other error. The error's own text cannot
+// identify the cause, because it may contain the current time.
+func certificateCause(err error) string {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return "unknown authority"
+	}
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
+		return fmt.Sprintf("invalid for reason %d", invalid.Reason)
+	}
+	if errors.Is(err, pki.ErrRevoked) {
+		return "revoked"
+	}
+	return ""
+}
+
+// warns reports whether a warning about a fault may be logged now. It allows one warning per fault and warnInterval.
+func (p *Port) warns(fault tlsFault, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.warned.IsZero() && now.Sub(p.warned) < warnInterval {
+	maps.DeleteFunc(p.warned, func(_ tlsFault, at time.Time) bool { return now.Sub(at) >= warnInterval })
+	_, repeated := p.warned[fault]
+	if repeated || len(p.warned) >= maxTLSFaults {
 		return false
 	}
-	p.warned = now
+	p.warned[fault] = now
 	return true
 }
 

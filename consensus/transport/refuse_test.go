@@ -2,10 +2,13 @@ package transport
 
 import (
 	"bytes"
+	"crypto/x509"
 	"log/slog"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // lines is a log that may be read while it is written.
@@ -66,6 +69,38 @@ func TestACertificateOfAnotherAuthorityIsToldOfOnce(t *testing.T) {
 		}
 		if warned, named := log.count("level=WARN"), log.count("unknown authority"); warned != 1 || named != 1 {
 			t.Errorf("%d warnings, and %d lines that name the cause; want 1", warned, named)
+		}
+	}
+}
+
+func TestOneTLSFaultDoesNotHideAnother(t *testing.T) {
+	t.Parallel()
+	log := &lines{}
+	p := openPort(t, Config{ID: "n1.a", Logger: slog.New(slog.NewTextHandler(log, nil))})
+	for attempt := range 3 {
+		for _, peer := range []string{"n2:7421", "n3:7421"} {
+			p.warnOfCertificate(peer, x509.UnknownAuthorityError{})
+			p.warnOfCertificate(peer, x509.CertificateInvalidError{Reason: x509.Expired, Detail: strconv.Itoa(attempt)})
+		}
+	}
+	if got := log.count("level=WARN"); got != 4 {
+		t.Errorf("got %d warnings, want 4 for two causes at two peers", got)
+	}
+}
+
+func TestTLSWarningsAreBoundedInEachInterval(t *testing.T) {
+	t.Parallel()
+	p := openPort(t, Config{ID: "n1.a"})
+	start := time.Now()
+	for _, now := range []time.Time{start, start.Add(warnInterval)} {
+		warnings := 0
+		for peer := range 2 * maxTLSFaults {
+			if p.warns(tlsFault{"revoked", strconv.Itoa(peer)}, now) {
+				warnings++
+			}
+		}
+		if warnings != maxTLSFaults || len(p.warned) != maxTLSFaults {
+			t.Errorf("got %d warnings and %d remembered faults, want %d of each", warnings, len(p.warned), maxTLSFaults)
 		}
 	}
 }
