@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -47,6 +48,10 @@ func inspect(ctx context.Context, a *app.App, path, keyFile string) error {
 	if err != nil && !errors.Is(err, server.ErrDamaged) || i.Kind == "" {
 		return err
 	}
+	stateUnknown := !i.Sound && i.Index == 0 && i.Last == 0
+	if stateUnknown {
+		i.First, i.Last, i.Events = intactEvents(i.Segments)
+	}
 	if a.Output != output.Text {
 		return errors.Join(a.WriteJSON(i), err)
 	}
@@ -56,9 +61,13 @@ func inspect(ctx context.Context, a *app.App, path, keyFile string) error {
 		fmt.Fprintf(table, "id\t%s, taken %s\n", i.ID, i.Created.Format(time.RFC3339))
 	}
 	fmt.Fprintf(table, "node\t%s\n", explain.Printable(i.Node))
-	fmt.Fprintf(table, "epoch\t%s\n", i.Epoch)
-	fmt.Fprintf(table, "applied\tindex %d, term %d\n", i.Index, i.Term)
-	fmt.Fprintf(table, "positions\t%d to %d, %s\n", i.First, i.Last, event.FormatCount(i.Events, "event"))
+	if stateUnknown {
+		writeUnknownState(table, i)
+	} else {
+		fmt.Fprintf(table, "epoch\t%s\n", i.Epoch)
+		fmt.Fprintf(table, "applied\tindex %d, term %d\n", i.Index, i.Term)
+		fmt.Fprintf(table, "positions\t%d to %d, %s\n", i.First, i.Last, event.FormatCount(i.Events, "event"))
+	}
 	if l := i.RaftLog; l != nil {
 		fmt.Fprintf(table, "raft log\tindex %d to %d, current term %d, %s in %s%s\n",
 			l.First, l.Last, l.Term, output.Mebibytes(l.Bytes), event.FormatCount(l.Segments, "segment"), map[bool]string{true: ", torn at its end"}[l.Torn])
@@ -80,6 +89,30 @@ func inspect(ctx context.Context, a *app.App, path, keyFile string) error {
 		return output.WrapWrite(werr)
 	}
 	return errors.Join(writeSegments(a, i.Segments), err)
+}
+
+// intactEvents returns the range and the number of the events in the segments that are not damaged.
+func intactEvents(segments []server.InspectedSegment) (first, last event.Position, count uint64) {
+	for _, s := range segments {
+		if s.Note == "damaged" || s.Last < s.First {
+			continue
+		}
+		if count == 0 {
+			first = s.First
+		}
+		last = s.Last
+		count += uint64(s.Last-s.First) + 1
+	}
+	return first, last, count
+}
+
+// writeUnknownState writes the lines that normally come from the state. Zeros would suggest that the node has no data.
+func writeUnknownState(table io.Writer, i server.Inspection) {
+	positions := "unknown"
+	if i.Events > 0 {
+		positions = fmt.Sprintf("%d to %d, %s in intact files", i.First, i.Last, event.FormatCount(i.Events, "event"))
+	}
+	fmt.Fprintf(table, "epoch\tunknown\napplied\tunknown\npositions\t%s\n", positions)
 }
 
 // tablesLine says how many rows the tables have.
