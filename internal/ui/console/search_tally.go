@@ -1,7 +1,9 @@
 package console
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -175,12 +177,30 @@ func (t *tally) valuesOf(e *event.Recorded) []string {
 		case '"':
 			return explain.FilterText(string(filter.Unquote(raw)))
 		case '{', '[':
-			return filter.CanonicalJSON(raw)
+			return filter.CanonicalJSON(withSortedKeys(raw))
 		case 't', 'f', 'n':
 			return string(raw)
 		}
 		return filter.CanonicalNumber(raw)
 	})
+}
+
+// withSortedKeys sorts the keys of all objects in a JSON value. A value that it cannot decode is returned as it is.
+func withSortedKeys(raw []byte) []byte {
+	if !bytes.ContainsRune(raw, '{') {
+		return raw
+	}
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	decoder.UseNumber() // float64 would merge large integers
+	var value any
+	if err := decoder.Decode(&value); err != nil {
+		return raw
+	}
+	sorted, err := json.Marshal(value)
+	if err != nil {
+		return raw
+	}
+	return sorted
 }
 
 // group returns the series of a value, or nil if there is no room for another.

@@ -90,3 +90,23 @@ func TestEqualArraysAreOneGroup(t *testing.T) {
 		t.Errorf("got %d hits and %d groups, want 2 of each", hits, len(counts.groups))
 	}
 }
+
+func TestTheOrderOfKeysDoesNotSplitAGroup(t *testing.T) {
+	t.Parallel()
+	counts, err := newTally(false, "data.item")
+	if err != nil {
+		t.Fatal(err)
+	}
+	items := []string{
+		`{"id":9007199254740993,"parts":[{"a":"<","b":1.5}]}`,
+		`{"parts":[{"b":1.50,"a":"<"}],"id":9007199254740993}`,
+		`{"id":9007199254740992,"parts":[{"a":"<","b":1.5}]}`,
+	}
+	for i, item := range items {
+		counts.add(&event.Recorded{Position: event.Position(i + 1), Event: event.Event{Data: []byte(`{"item":` + item + `}`)}})
+	}
+	hits := counts.group(items[0]).hits
+	if hits != 2 || len(counts.groups) != 2 {
+		t.Errorf("got %d hits and %d groups, want 2 of each", hits, len(counts.groups))
+	}
+}
