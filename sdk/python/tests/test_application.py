@@ -76,6 +76,11 @@ class Time(Case):
         with self.assertRaisesRegex(ValueError, "zone"):
             self.client.append_later(self.name, self.event(), at=TOMORROW.replace(tzinfo=None))
 
+    def test_a_delayed_event_after_2262_is_refused_with_the_limit(self):
+        for due in [{"at": datetime(2600, 1, 1, tzinfo=timezone.utc)}, {"delay": 1e12}]:
+            with self.subTest(due), self.assertRaisesRegex(edri.Error, "2199"):
+                self.client.append_later(self.name, self.event(), **due)
+
     def test_a_schedule_warns_of_lost_and_extra_fires(self):
         self.addCleanup(self.client.delete_schedule, self.name)
         with self.assertLogs("edri", "WARNING") as logs:

@@ -105,6 +105,12 @@ test("a delayed event comes, unless it is canceled", async (t) => {
   deepEqual((await t.first(t.name)).id, id);
 });
 
+test("a delayed event after 2262 is refused with the limit", async (t) => {
+  for (const due of [{ at: new Date("2600-01-01") }, { delayMs: 1e15 }]) {
+    await rejects(t.client.appendLater(t.name, t.event(), due), { code: "invalid", message: /2199/ });
+  }
+});
+
 test("a schedule warns of lost and extra fires", async (t) => {
   const warnings: string[] = [];
   const client = t.connect({ warn: (message) => warnings.push(message) });

@@ -13,6 +13,9 @@ from ..defaults.declaration import current
 test_clusters: list[str] = []
 """The URLs of the test clusters that this process has open. Their clocks jump, so they must count a delay themselves."""
 
+_TOO_LATE_SECONDS = 9 * 10**9
+"""Replaces a later time or a longer delay, whose nanoseconds may not fit 64 bits. The cluster refuses it and names its limit."""
+
 
 @checked
 @dataclass(frozen=True)
@@ -36,13 +39,14 @@ class CancelLater:
 
 def delay_for_cluster(delay: float | None) -> float | None:
     """Returns the delay if the cluster is to count it."""
-    return delay if test_clusters and delay and delay > 0 else None
+    return min(delay, _TOO_LATE_SECONDS) if test_clusters and delay and delay > 0 else None
 
 
 def encode_due(op: AppendLater) -> str | None:
     if (op.at is None) == (op.delay is None):
         raise ValueError("a delayed event needs either at or delay")
-    return encode_time(op.at) if op.delay is None else nanoseconds(time.time() + op.delay)
+    due = encode_time(op.at) if op.delay is None else nanoseconds(time.time() + op.delay)
+    return str(min(int(due or 0), _TOO_LATE_SECONDS * 10**9))
 
 
 def encode_later(op: AppendLater, source: str) -> Message:
@@ -51,8 +55,8 @@ def encode_later(op: AppendLater, source: str) -> Message:
     later: Message = {"stream": op.stream, "event": encode_event(event, source), "at": encode_due(op)}
     if event.id and current().has("0.7"):
         later["idPerTime"] = True
-    if delay_for_cluster(op.delay):
-        later["delay"] = nanoseconds(op.delay)
+    if delay := delay_for_cluster(op.delay):
+        later["delay"] = nanoseconds(delay)
     return later
 
 
