@@ -26,11 +26,6 @@ const (
 	laterPath = sitedef.OwnPath + "answers/"
 	// laterTime is how long such an answer may take.
 	laterTime = time.Hour
-	// unreadableParam marks the URL of a stored request that the gateway could not read. The cluster reports such an
-	// event as missing, so a poll could not otherwise tell it from a request that was never made.
-	unreadableParam = "unreadable"
-	// readCheckTime is the longest time for which the check for that mark delays the status 202.
-	readCheckTime = time.Second
 
 	// Any gateway may have to give a late answer, so the request's event carries two more attributes.
 	attrPath = "httppath" // the escaped path
@@ -59,8 +54,8 @@ func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event)
 	x.offerUntilAnswered(position)
 	if x.once != nil { // the request may be an earlier one
 		made, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
-		if event.CodeOf(err) == event.CodeNotFound {
-			return unreadableError(position, err)
+		if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened
+			return event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, err)
 		}
 		if err != nil {
 			return err
@@ -87,9 +82,6 @@ func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, 
 		return err
 	}
 	at := x.prefix + laterPath + position.String() + "/" + ticketOf(rt, id)
-	if x.isUnreadable(position) {
-		at += "?" + unreadableParam
-	}
 	h := x.w.Header()
 	h.Set("Location", at)
 	h.Set("Cache-Control", "no-store")
@@ -124,19 +116,6 @@ func (x *exchange) isReplaced(position event.Position, id string) bool {
 	return err == nil && e.ID != id
 }
 
-// isUnreadable reports whether the cluster hides a stored request from the gateway.
-func (x *exchange) isUnreadable(position event.Position) bool {
-	ctx, cancel := context.WithTimeout(x.context(), readCheckTime)
-	defer cancel()
-	_, err := x.client.Get(ctx, position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
-	return event.CodeOf(err) == event.CodeNotFound
-}
-
-// unreadableError replaces not_found for a stored request, because 404 would tell the client that nothing has happened.
-func unreadableError(position event.Position, cause error) error {
-	return event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, cause)
-}
-
 var errNoAnswer = event.Errorf(event.CodeNotFound, "there is no such request")
 
 // later answers a request that the same user made before.
@@ -149,9 +128,6 @@ func (x *exchange) later() error {
 	e, err := x.client.Get(x.context(), event.Position(position), client.ReadOptions{Consistency: client.Linearizable})
 	if err != nil && event.CodeOf(err) != event.CodeNotFound {
 		return err
-	}
-	if err != nil && x.r.URL.Query().Has(unreadableParam) {
-		return unreadableError(event.Position(position), err)
 	}
 	ticket := []byte(x.r.PathValue("ticket"))
 	i := slices.IndexFunc(x.site.Routes, func(rt *sitedef.Route) bool {

@@ -1,7 +1,6 @@
 package gateway_test
 
 import (
-	"context"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -10,8 +9,6 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
-	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/managers"
 )
 
 // Who asks for a late answer while the cluster has no leader must come again.
@@ -36,53 +33,6 @@ func TestALateAnswerOutlivesAnElection(t *testing.T) {
 	if w.Code != http.StatusServiceUnavailable {
 		t.Errorf("got status %d, want 503: %s", w.Code, w.Body)
 	}
-}
-
-func TestAPollDoesNotDenyARequestThatTheGatewayMayNotRead(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	s, ctx := newTalk(t), t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	withRole := func(role string) *talk {
-		token, err := s.cluster.CreateToken(ctx, role, time.Time{})
-		must(err)
-		must(s.cluster.BindRole(ctx, "token/"+role, role))
-		c, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) { return token, nil }})
-		must(err)
-		t.Cleanup(func() { _ = c.Close() })
-		return &talk{shop: &shop{cluster: c}}
-	}
-	admin := withRole("admin")
-	grant := func(may ...string) {
-		grants := []client.Grant{{May: may, Names: map[string][]string{"streams": {"jobs"}}}}
-		must(admin.cluster.SetRole(ctx, client.Role{Name: "web", Grants: grants}))
-	}
-	grant("append")
-	web := withRole("web")
-	must(admin.cluster.UnbindRole(ctx, "anonymous", "admin"))
-	admin.run(t, "jobs", func(m *managers.Manager) {
-		managers.Handle(m, "job.do", func(context.Context, managers.Delivery) (managers.Effects, error) {
-			<-ctx.Done()
-			return managers.Effects{}, ctx.Err()
-		})
-	})
-	dir := t.TempDir()
-	write(t, filepath.Join(dir, "site.yaml"), "routes: {POST /jobs: {request: job.do, stream: jobs, wait: 10ms}}")
-	g := web.another(t, dir, gateway.Options{})
-
-	accepted := g.do(t, "POST", "/jobs", "")
-	accepted.want(t, http.StatusAccepted)
-	at := accepted.Header.Get("Location")
-	g.do(t, "GET", at, "").want(t, http.StatusGatewayTimeout)
-	g.do(t, "GET", "/_edri/answers/1/x", "").want(t, http.StatusNotFound)
-
-	grant("append", "read")
-	g.do(t, "GET", at, "").want(t, http.StatusAccepted)
 }
 
 // Another gateway attaches to a request that had no idempotency key, and answers as the first would have.
