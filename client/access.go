@@ -118,10 +118,7 @@ func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (
 	_, _ = rand.Read(random[:]) // never fails (crypto/rand)
 	token = "edri_" + base64.RawURLEncoding.EncodeToString(random[:])
 	hash := sha256.Sum256([]byte(token))
-	request := &edriv1.AccessToken{Hash: hash[:], Name: name}
-	if !ends.IsZero() {
-		request.Ends = ends.UnixNano()
-	}
+	request := &edriv1.AccessToken{Hash: hash[:], Name: name, Ends: nanoseconds(ends)}
 	err = changeAccess(ctx, c.cluster.Repeat, request, accessAddToken)
 	if err != nil {
 		return "", err

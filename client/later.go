@@ -71,7 +71,7 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 	if err != nil {
 		return nil, err
 	}
-	m := &edriv1.AppendLater{Stream: stream, Event: new(edriv1.CloudEvent), At: at.UnixNano()}
+	m := &edriv1.AppendLater{Stream: stream, Event: new(edriv1.CloudEvent), At: nanoseconds(at)}
 	if err := proto.Unmarshal(b, m.Event); err != nil {
 		return nil, event.Errorf(event.CodeInternal, "encode event: %v", err)
 	}

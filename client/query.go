@@ -1,7 +1,6 @@
 package client
 
 import (
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -120,7 +119,7 @@ func (q *Query) request(f nodes.Freshness) *edriv1.ReadRequest {
 		Subject: q.Subject, Source: q.Source, Correlation: q.Correlation, Actor: q.Actor,
 		EventId: q.EventID, HideOwn: q.HideOwn, Where: q.Where,
 		From: uint64(q.From), To: uint64(q.To),
-		Since: max(timeBound(q.Since), 0), Until: timeBound(q.Until),
+		Since: max(nanoseconds(q.Since), 0), Until: nanoseconds(q.Until),
 		Reverse: q.Reverse, Limit: q.Limit, Cursor: q.Cursor,
 		Consistency: f.Wire(), MinPosition: uint64(f.Min),
 	}
@@ -130,22 +129,13 @@ func (q *Query) request(f nodes.Freshness) *edriv1.ReadRequest {
 	return request
 }
 
-// timeBound converts Since or Until to nanoseconds. A time outside the range of int64 becomes the nearest value.
-func timeBound(t time.Time) int64 {
-	switch {
-	case t.After(time.Unix(0, math.MaxInt64)):
-		return math.MaxInt64
-	case !t.IsZero() && t.Before(time.Unix(0, math.MinInt64)):
-		return math.MinInt64
-	}
-	return nanoseconds(t)
-}
-
+// nanoseconds converts a time for a request. The zero time becomes 0, and a time outside the range of int64 becomes the
+// nearest value.
 func nanoseconds(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
-	return t.UnixNano()
+	return int64(t.Sub(time.Unix(0, 0))) // unlike UnixNano, Sub does not overflow
 }
 
 // Query must stay comparable, because programs compare queries and use them as map keys.

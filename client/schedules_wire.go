@@ -1,6 +1,7 @@
 package client
 
 import (
+	"math"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -20,6 +21,9 @@ func specMessage(s ScheduleSpec) (*edriv1.ScheduleSpec, error) {
 		Start: nanoseconds(s.Start), End: nanoseconds(s.End), Limit: s.Limit,
 		Overlap: edriv1.ScheduleSpec_Overlap(s.Overlap), CatchUp: edriv1.ScheduleSpec_CatchUp(s.CatchUp),
 		CatchUpCap: uint32(max(s.CatchUpCap, 0)), CatchUpWindow: int64(s.CatchUpWindow), Description: s.Description,
+	}
+	if m.End == math.MaxInt64 { // a time such as the year 9999, which no schedule reaches
+		m.End = 0
 	}
 	a := s.Action
 	if a.Keys != nil {

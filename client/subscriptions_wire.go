@@ -54,7 +54,7 @@ func startMessage(s managers.Start) *edriv1.Start {
 	case s.Position > 0:
 		return &edriv1.Start{Start: &edriv1.Start_Position{Position: uint64(s.Position)}}
 	case !s.Time.IsZero():
-		return &edriv1.Start{Start: &edriv1.Start_Time{Time: s.Time.UnixNano()}}
+		return &edriv1.Start{Start: &edriv1.Start_Time{Time: nanoseconds(s.Time)}}
 	default:
 		return &edriv1.Start{Start: &edriv1.Start_Now{Now: true}}
 	}
