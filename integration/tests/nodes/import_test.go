@@ -50,7 +50,8 @@ func acknowledgeAll(l *ledger.Ledger, n int) {
 // beginImport starts an import that the caller ends.
 func beginImport(t *testing.T, c *cluster.Cluster, path string) *exec.Cmd {
 	t.Helper()
-	cmd := exec.Command(c.Edri(), "--server", strings.Join(c.URLs(), ","), "events", "import", path)
+	cmd := exec.CommandContext(harness.Within(t, 10*time.Minute), c.Edri(), "--server", strings.Join(c.URLs(), ","), "events", "import", path)
+	cmd.Stderr = t.Output()
 	harness.Must(t, cmd.Start())
 	t.Cleanup(func() {
 		if cmd.ProcessState == nil {
@@ -92,8 +93,8 @@ func TestInterruptedImportIsRunAgainWithoutAddingAnythingTwice(t *testing.T) {
 	harness.Must(t, victim.Start())
 	harness.Must(t, victim.WaitReady(harness.Within(t, time.Minute)))
 
-	if again := harness.Edri(t, strings.Join(c.URLs(), ","), nil, "events", "import", path); again.Code != 0 {
-		t.Errorf("a further run: exit code %d\n%s", again.Code, again.Stderr)
+	if err := beginImport(t, c, path).Wait(); err != nil {
+		t.Errorf("a further run: %v", err)
 	}
 	acknowledgeAll(l, lines)
 	harness.CheckHistories(t, c, l)
