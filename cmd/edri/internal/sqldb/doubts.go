@@ -160,7 +160,9 @@ func varying(a, b example) example {
 // mayDiffer reports whether numerals or times like a and b may have a relation as texts that they lack by their meaning, or the reverse.
 func (z zone) mayDiffer(relation flow.Relation, a, b example) bool {
 	equality := relation == flow.Equal || relation == flow.Grouped || relation == flow.Matched
-	showsClock := func(e example) bool { return e.zone == "" || z.isUTC() && (e.zone == "Z" || e.zone == "+00:00") }
+	showsClock := func(e example) bool {
+		return e.zone == "" || z.writes(e) || z.isUTC() && (e.zone == "Z" || e.zone == "+00:00")
+	}
 	switch {
 	case a.from.hasBound(b) || b.from.hasBound(a):
 		asText, meant := z.orders(a, b)

@@ -121,6 +121,7 @@ func TestTheRepeatedHourKeepsItsOrder(t *testing.T) {
 	f.want("select _time, unixepoch(_time) - unixepoch('2026-10-25'), strftime('%H', _time) from events order by _time",
 		"2026-10-25 02:45:00 9900 02", "2026-10-25 02:15:00+01:00 11700 02", "2026-10-25 03:00:00 14400 03")
 	f.want("select position from events where _time > '2026-10-25 02:50'", "2", "3")
+	f.want("select datetime(_time) >= '2026-10-25', count(*) from events group by 1", "1 3")
 	f.want("select max(e._time) from events e where position < 3", "2026-10-25 02:15:00+01:00")
 }
 
