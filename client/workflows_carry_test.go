@@ -44,10 +44,10 @@ func TestContinueAsNewCarriesMuchThatWasNotReceived(t *testing.T) {
 	t.Parallel()
 	const rounds = 2 // of going on with all that was not received
 	keep := keeper(rounds)
-	var said warnings
-	ctx, c := workerAt(t, node(t), workflows.Config{Name: "w", Logger: said.logger()}, keep)
 	for _, test := range []struct{ signals, bytes int }{{2100, 10}, {300, 20 << 10}, {20, 950 << 10}} {
 		t.Run(fmt.Sprint(test.signals), func(t *testing.T) {
+			var said warnings
+			ctx, c := workerAt(t, node(t), workflows.Config{Name: "w", Logger: said.logger()}, keep)
 			id := client.RunID{ID: fmt.Sprint("r-", test.signals)}
 			if _, _, err := c.StartRun(ctx, workflows.Start{ID: id.ID, Type: "keep", Input: []byte("0")}); err != nil {
 				t.Fatal(err)
@@ -93,10 +93,10 @@ func TestContinueAsNewCarriesMuchThatWasNotReceived(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Errorf("got %d signals, want %d: %v", len(got), len(want), got)
 			}
+			if s := said.String(); s != "" {
+				t.Errorf("the worker warns: %s", s)
+			}
 		})
-	}
-	if s := said.String(); s != "" {
-		t.Errorf("the worker warns: %s", s)
 	}
 }
 

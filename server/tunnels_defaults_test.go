@@ -26,7 +26,6 @@ func declaredTunneler(t *testing.T) tunneler {
 func TestTheDefaultsOfKeptTunnels(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	shared := declaredTunneler(t)
 	for name, test := range map[string]func(tunneler){
 		"a loop marks nothing":              aLoopMarksNothing,
 		"an ignored refusal still fails":    anIgnoredRefusalFailsTheAttempt,
@@ -37,7 +36,7 @@ func TestTheDefaultsOfKeptTunnels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(tunneler{t, shared.ctx, shared.caller, shared.handler})
+			test(declaredTunneler(t))
 		})
 	}
 }
