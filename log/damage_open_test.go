@@ -91,6 +91,7 @@ type boltPlaces struct {
 	pages     int
 	structure []int // offsets in the meta pages, in the headers and outer elements of other pages, and in buckets' rows
 	roots     []int // offsets of the page numbers in buckets' rows
+	flags     []int // offsets of the flags that mark these rows as buckets
 }
 
 func (x *indexed) places() (p boltPlaces) {
@@ -124,6 +125,7 @@ func (x *indexed) places() (p boltPlaces) {
 		key := element + u32(element+4)
 		add(element, 16)
 		add(key, u32(element+8)+min(u32(element+12), 48)) // with the start of an inline page
+		p.flags = append(p.flags, element)
 		p.roots = append(p.roots, key+u32(element+8))
 	}
 	return p
@@ -206,6 +208,18 @@ func TestABucketThatPointsToAnotherPageHidesNoRecord(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestSealingReportsABucketWithoutItsFlagAsDamage(t *testing.T) {
+	t.Parallel()
+	x := newIndexed(t)
+	if err := x.roll(); err != nil {
+		t.Fatal(err)
+	}
+	x.change(x.places().flags[0], 1)
+	if _, err := x.Settle(); !errors.Is(err, store.ErrCorrupt) {
+		t.Errorf("got %v, want ErrCorrupt", err)
+	}
 }
 
 func TestSealingAndPackingDoNotMakeDamageLookSound(t *testing.T) {

@@ -1,8 +1,11 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 	"runtime/debug"
+
+	berrors "go.etcd.io/bbolt/errors"
 )
 
 // Reading a bbolt file means following page numbers, offsets and lengths in a
@@ -27,12 +30,16 @@ func Guarded(path string, fn func() error) (err error) {
 	return fn()
 }
 
-// recoverCorrupt, when deferred, turns a panic into a CorruptError in *err and
+// recoverCorrupt, when deferred, turns a panic or a damaged flag into a CorruptError in *err, and
 // restores the goroutine's panic-on-fault setting to old.
 func recoverCorrupt(err *error, path string, old bool) {
 	debug.SetPanicOnFault(old)
 	r := recover()
 	if r == nil {
+		// No name is used for both a bucket and a value, so bbolt can only confuse the two if a row's flag is damaged.
+		if errors.Is(*err, berrors.ErrIncompatibleValue) {
+			*err = &CorruptError{Path: path, Detail: (*err).Error()}
+		}
 		return
 	}
 	detail := fmt.Sprintf("reading pages panicked: %v", r)
