@@ -11,22 +11,22 @@ import (
 
 var (
 	testName = regexp.MustCompile(`\bTest[A-Z]\w+`)
-	soakRule = regexp.MustCompile(`\nsoak:.*((?:\n\t.*)+)`)
+	soakRule = regexp.MustCompile(`\nsoak(?:-\w+)?:.*(?:\n\t.*)+`)
 )
 
-// soakTests returns the names of the tests that the commands of make soak select.
+// soakTests returns the names of the tests that the commands of make soak and its parts select.
 func soakTests(t *testing.T) (names []string) {
 	t.Helper()
 	makefile, err := fs.ReadFile(repository, "Makefile")
-	rule := soakRule.FindSubmatch(makefile)
-	if rule == nil {
+	rules := soakRule.FindAllString(string(makefile), -1)
+	if rules == nil {
 		t.Fatalf("found no target soak: %v", err)
 	}
 	sources := readFiles(t, repository, ".go")
-	for command := range strings.Lines(string(rule[1])) {
+	for command := range strings.Lines(strings.Join(rules, "")) {
 		words, selected := strings.Fields(command), regexp.MustCompile("")
 		if at := slices.Index(words, "-run"); at >= 0 {
-			selected = regexp.MustCompile(words[at+1])
+			selected = regexp.MustCompile(strings.Trim(words[at+1], "'"))
 		}
 		for file, text := range sources {
 			dir := path.Dir(file)
