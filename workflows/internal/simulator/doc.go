@@ -36,7 +36,7 @@
 //
 // # Excuses
 //
-// A violation of an invariant is excused only if edri has told an operator, or if docs/reference/effect-ids.md states the
+// A violation of an invariant is excused only if edri has told an operator, or if the manual states the
 // limit. An excuse covers certain invariants for certain labels:
 //
 //   - If a person has accepted a risk or was warned of it, the run at risk and its descendants are excused.

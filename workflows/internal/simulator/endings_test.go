@@ -161,5 +161,6 @@ func (w *world) mayBeTerminated(r *run) bool {
 func (w *world) hasOutlastedTimeout(r *run) bool {
 	first := w.lastWhere(func(old *run) bool { return old.flow == r.flow.first() })
 	isHeld := slices.ContainsFunc(r.flow.walk(), func(p *part) bool { return p.pauses || p.fault == slowAnswer })
-	return r.is(workflows.TimedOut) && isHeld && time.Duration(r.Ended-first.Started) >= first.flow.limit+grace
+	endsPaused := len(r.events(workflows.KindPaused)) > len(r.events(workflows.KindResumed))
+	return r.is(workflows.TimedOut) && (isHeld || endsPaused) && time.Duration(r.Ended-first.Started) >= first.flow.limit+grace
 }
