@@ -191,9 +191,6 @@ func (w *world) loseAdvance(a act) error {
 			return workflowstest.Fate{}
 		}
 		w.log("an advance of run %d meets %+v", advance.Number, fate)
-		if fate.LoseBefore {
-			w.facts.add(fact{kind: advanceLost})
-		}
 		return fate
 	})
 	return nil

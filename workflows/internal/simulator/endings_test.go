@@ -116,9 +116,6 @@ func (w *world) excuseEnding(r *run) {
 	if r.is(workflows.Terminated, workflows.TimedOut) && r.isInFirstSecond() {
 		w.excuse("a run's first second", undone, refundOwed)
 	}
-	if r.is(workflows.Terminated) && w.mayBeTerminated(r) && !r.hasStoredIDs() && w.facts.has(fact{kind: advanceLost}) {
-		w.excuse("a termination after a lost first commit, which is a known issue", undone, refundOwed)
-	}
 	if r.hasLostWorkers() {
 		w.excuse("an interrupted step, whose error the code gets", where(undone, func(p *part) bool { return !r.hasResult(p) }), refundOwed)
 	}

@@ -23,7 +23,6 @@ const (
 	rolledBack                      // a person has rolled back the release that paused run
 	dismissed                       // a person has dismissed run
 	superseded                      // a start with ReuseIfFailed has followed run
-	advanceLost                     // the connection, which all runs share, broke before an advance was stored
 )
 
 type fact struct {

@@ -91,19 +91,12 @@ func (w *world) excuseFirstSecond() {
 	}
 }
 
-func (r *run) hasStoredIDs() bool {
-	for _, e := range r.history {
-		for range ids.CallsOf(&e.Event) {
-			return true
-		}
-	}
-	return false
-}
-
 // isInFirstSecond reports whether a run has stored no id, and has lasted at most a second.
 func (r *run) isInFirstSecond() bool {
-	if r.hasStoredIDs() {
-		return false
+	for _, e := range r.history {
+		for range ids.CallsOf(&e.Event) {
+			return false
+		}
 	}
 	if isRunning(r) {
 		return time.Since(time.Unix(0, r.Started)) <= recordedWithin
