@@ -42,10 +42,15 @@ func (r *live) recordIDs(a *Advance) {
 	}
 	r.recording.stop()
 	m.answers.due = false
-	for i, words := range m.formatCalls(m.takeUnrecorded(r.recording.begun)) {
+	calls := m.takeUnrecorded(r.recording.begun)
+	if m.defaults() >= defaults.V07 && slices.ContainsFunc(a.Records, isCancel) {
+		calls = r.recordBegunFirst(a, calls)
+		place = carrierOf(a.Records)
+	}
+	for i, words := range m.formatCalls(calls) {
 		if place < 0 || i > 0 {
 			place = max(place, 0)
-			a.Records = slices.Insert(a.Records, place, Record{Kind: KindIDsRecorded, Time: r.h.clock.Now(), Data: []byte("{}")})
+			a.Records = slices.Insert(a.Records, place, idsRecord(r.h.clock.Now()))
 		}
 		a.Records[place].addWords(words)
 	}
@@ -53,6 +58,30 @@ func (r *live) recordIDs(a *Advance) {
 		carrier := &a.Records[place]
 		carrier.CallIDs = strings.TrimSpace(ids.CountsUndecoded + " " + carrier.CallIDs)
 	}
+}
+
+func isCancel(r Record) bool { return r.Kind == KindCancelRequested && r.Reject == nil }
+
+func idsRecord(now time.Time) Record {
+	return Record{Kind: KindIDsRecorded, Time: now, Data: []byte("{}")}
+}
+
+// recordBegunFirst records the calls that may have begun at the start of a commit, and returns the other calls. A cancel
+// must not carry their hashes, because the retry of a parent discards the cancel and repeats these calls.
+func (r *live) recordBegunFirst(a *Advance, calls []ids.RecordedCall) (later []ids.RecordedCall) {
+	var begun []ids.RecordedCall
+	for _, call := range calls {
+		if call.Seq <= r.recording.begun {
+			begun = append(begun, call)
+		} else {
+			later = append(later, call)
+		}
+	}
+	for _, words := range r.m.formatCalls(begun) {
+		a.Records = slices.Insert(a.Records, 0, idsRecord(r.h.clock.Now()))
+		a.Records[0].addWords(words)
+	}
+	return later
 }
 
 // formatCalls returns the words that record calls, in parts that each fit one event.
