@@ -1,6 +1,8 @@
 package simulator
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -105,6 +107,44 @@ func TestARetryKeepsTheRecordedIDOfAStoppedChildsFirstStep(t *testing.T) {
 		w.do(act{verb: deploy, after: time.Minute})
 		w.do(act{verb: retry})
 	})
+}
+
+func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
+	t.Parallel()
+	g := newGenerator(0, time.Second)
+	step := g.part(charge)
+	step.takes, step.onCancel = time.Second, stops
+	s := g.scenario(g.part(order, g.part(child, step)))
+	s.defaults = defaults07
+	s.acts = []act{
+		{verb: cancel, target: 1, after: time.Second / 2},
+		{verb: deploy, after: time.Minute},
+		{verb: retryAll, consent: consent{workflows.RiskDecided, true}},
+	}
+	r := playMixed(t, s)
+	if len(r.breaches) > 0 || !slices.Contains(r.done, deploy) {
+		t.Errorf("want a deploy and no breach, got:\n%s", strings.Join(r.lines, "\n"))
+	}
+}
+
+func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
+	t.Parallel()
+	for defaults, want := range map[version]bool{defaults06: false, defaults07: true} {
+		g := newGenerator(0, time.Second)
+		step := g.part(charge)
+		step.takes = time.Minute
+		flow := g.part(child, step)
+		flow.onClose = workflows.CloseTerminate
+		s := g.scenario(g.part(order, flow))
+		s.defaults = defaults
+		inWorld(t, s, func(w *world) {
+			w.do(act{verb: terminate, after: time.Second / 2})
+			w.pass(time.Minute)
+			if r := w.lastRun(w.program.find(child)[0]); !r.is(workflows.Terminated) || r.Advance != 0 || r.listed != want {
+				t.Errorf("defaults %s: the child is %s after %d commits, and listed is %v", defaults, r.Status, r.Advance, r.listed)
+			}
+		})
+	}
 }
 
 // leavesOrder checks that a repair does not replace the order's run.

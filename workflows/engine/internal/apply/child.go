@@ -7,11 +7,13 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // startChild starts a child. If the start is refused, the parent receives the refusal as the child's failure.
@@ -190,7 +192,7 @@ func (x *execution) closeChildren(number uint64) error {
 		}
 		switch onClose {
 		case runop.CloseTerminate:
-			err = x.end(r, stopped(rows.StatusTerminated, history.ParentEnded))
+			err = x.terminateForParent(number, r)
 		case runop.CloseCancel:
 			err = x.cancelForParent(number, r, []byte(history.ParentEnded))
 		}
@@ -202,6 +204,22 @@ func (x *execution) closeChildren(number uint64) error {
 		x.timers.Set(rows.Now(x.tx), runtimers.Close, number, 0)
 	}
 	return nil
+}
+
+// terminateForParent terminates a child, given the number of its ended parent.
+//
+// A worker begins a run's first steps before its first commit, so the cluster cannot know them. If the parent has the
+// defaults of 0.7, such a child is listed with an open call that has no name.
+func (x *execution) terminateForParent(number uint64, child *rows.Run) error {
+	parent, err := x.Run(number)
+	if err != nil {
+		return err
+	}
+	mayHaveBegun := child.Advance == 0 && !child.Is(rows.FlagDelayed) && !child.Queued()
+	if mayHaveBegun && parent != nil && parent.Marked(rows.MarkRules7) && !child.Marked(rows.MarkUnfinished) {
+		failures.PutUnfinished(x.tx, child, rows.UnfinishedWork{{Kind: unfinished.CallOpen, Count: 1}})
+	}
+	return x.end(child, stopped(rows.StatusTerminated, history.ParentEnded))
 }
 
 // defaultPolicy returns the close policy that CloseDefault stands for, given the number of the ended parent. A reset
