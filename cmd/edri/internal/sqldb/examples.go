@@ -183,6 +183,7 @@ func (z zone) orders(a, b example) (asText, meant int) {
 // A nil source ignores them.
 type source struct {
 	name         string
+	zone         zone
 	constant     bool
 	invented     bool   // the examples only show the type of a call's results
 	ownTimes     bool   // the first values have timeLayout
@@ -256,7 +257,7 @@ func (s *source) keep(e example) {
 	}
 	full := len(s.examples) >= maxForms
 	known := slices.ContainsFunc(s.examples, func(old example) bool {
-		return old.form == e.form || full && old.kind == e.kind && e.crosses&^old.crosses == 0
+		return s.standsFor(old, e) || full && old.kind == e.kind && e.crosses&^old.crosses == 0
 	})
 	for i := range s.bounds {
 		b := &s.bounds[i]
@@ -272,6 +273,15 @@ func (s *source) keep(e example) {
 	if !known {
 		s.examples = append(s.examples, e)
 	}
+}
+
+// standsFor reports whether an example makes another one unnecessary. A time in the zone's repeated hour shows the
+// zone's clock, but other times with the same offset may not.
+func (s *source) standsFor(old, e example) bool {
+	if old.form != e.form {
+		return false
+	}
+	return e.separator != ' ' || !s.zone.writes(old) || s.zone.writes(e)
 }
 
 func (s *source) noteSearch(constant example) {

@@ -134,6 +134,7 @@ func (s *statement) observed(o *flow.Origin) *source {
 		return nil
 	}
 	if s.sources.live[fresh.name] == nil {
+		fresh.zone = s.db.zone
 		s.sources.live[fresh.name] = &fresh
 	}
 	return s.sources.live[fresh.name]
@@ -163,7 +164,7 @@ func (s *statement) sourceOf(o *flow.Origin) *source {
 		return from
 	}
 	if s.sources.computed[o] == nil {
-		s.sources.computed[o] = &source{name: o.Name}
+		s.sources.computed[o] = &source{name: o.Name, zone: s.db.zone}
 		s.compute(o, s.sources.computed[o])
 	}
 	return s.sources.computed[o]

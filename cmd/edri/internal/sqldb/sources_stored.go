@@ -27,7 +27,7 @@ func (s *statement) storedColumn(o *flow.Origin) *storedColumn {
 	if known := s.sources.stored[key]; known != nil {
 		return known
 	}
-	c := &storedColumn{}
+	c := &storedColumn{source: source{zone: s.db.zone}}
 	s.sources.stored[key] = c
 	quote := sqlite3.QuoteIdentifier
 	schema := s.db.conn.DBName(o.Database)

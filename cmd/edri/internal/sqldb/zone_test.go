@@ -125,6 +125,13 @@ func TestTheRepeatedHourKeepsItsOrder(t *testing.T) {
 	f.want("select max(e._time) from events e where position < 3", "2026-10-25 02:15:00+01:00")
 }
 
+func TestATimeInTheRepeatedHourHidesNoOtherTimeWithItsOffset(t *testing.T) {
+	f := setup(t, inZone("Europe/Berlin"))
+	f.add("a", "t", `{"at":"2026-10-25 02:15:00+01:00","due":"2026-07-02"}`)
+	f.add("a", "t", `{"at":"2026-07-01 23:30:00+01:00","due":"2026-07-02"}`) // 2 July in Berlin
+	f.wantWarning("select count(*) from events where data->>'at' >= data->>'due'", "another form")
+}
+
 func TestTimesCompareAndSortAsMomentsInTheRepeatedHour(t *testing.T) {
 	slow.Test(t)
 	f := setup(t, inZone("Europe/Berlin"))
