@@ -95,6 +95,8 @@ func simulate(t *testing.T, n seeds, draw func(seed uint64) scenario, play playe
 		broken := r.breaches[0].rule
 		if failed[broken] == nil {
 			t.Logf("seed %d, shrunk: %s", seed, describe(shrink(t, play, s, r)))
+		} else {
+			t.Logf("seed %d: %v", seed, r.breaches[0])
 		}
 		failed[broken] = append(failed[broken], seed)
 	}
