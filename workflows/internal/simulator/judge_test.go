@@ -112,7 +112,11 @@ func (w *world) isAccountedFor(r *run) bool {
 		return true
 	}
 	parent := w.lastRun(flow.parent.flow())
-	return isRunning(parent) || w.isShown(parent) && parent.leaves(unfinished.ChildFailureUnread)
+	return isRunning(parent) || w.showsChild(parent) || w.showsChild(w.parentOf(r))
+}
+
+func (w *world) showsChild(parent *run) bool {
+	return parent != nil && w.isShown(parent) && parent.leaves(unfinished.ChildFailureUnread)
 }
 
 // isRepairedByParent reports whether a person has reset a child's parent, or made it start over, after the parent was
