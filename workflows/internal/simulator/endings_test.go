@@ -128,12 +128,6 @@ func (w *world) excuseEnding(r *run) {
 	if r.leaves(unfinished.CallInterrupted) {
 		w.excuse("an interrupted step", where(undone, func(p *part) bool { return !r.hasResult(p) }), refundOwed)
 	}
-	if r.leaves(unfinished.CompensationOwed) && w.isRestoredTooLate(r) {
-		w.excuse("a restore after the grace period", undone, refundOwed)
-	}
-	if r.leaves(unfinished.CompensationOwed) && w.hasWaitedForPausedChild(r) {
-		w.excuse("a child that is paused during the grace period", undone, refundOwed)
-	}
 	own := where(r.flow.walk()[1:], func(p *part) bool { return p.parent.flow() == r.flow })
 	w.excuse("a failed step", where(own, func(p *part) bool { return p.fault == refused || r.hasLostWorkers() }), notBooked)
 	if returns := w.facts.like(fact{kind: succeeded, flow: r.flow}); len(returns) > 0 && time.Unix(0, r.Ended).Sub(returns[0].at) >= grace {
@@ -158,20 +152,6 @@ func (w *world) mayBeTerminated(r *run) bool {
 		outer := w.lastRun(p)
 		return p.onClose == workflows.CloseTerminate || w.facts.has(fact{kind: terminated, flow: p}) || outer != nil && w.hasOutlastedTimeout(outer)
 	})
-}
-
-// isRestoredTooLate reports whether a restore has brought back an open run after the grace period of its timeout.
-func (w *world) isRestoredTooLate(r *run) bool {
-	first := w.lastWhere(func(old *run) bool { return old.flow == r.flow.first() })
-	return r.is(workflows.TimedOut) && slices.ContainsFunc(w.facts.like(fact{kind: restored}), func(f fact) bool {
-		return f.at.Sub(time.Unix(0, first.Started)) >= first.flow.limit+grace && f.at.UnixNano() <= r.Ended
-	})
-}
-
-// hasWaitedForPausedChild reports whether the grace period of a timeout has ended while a listed child is paused.
-func (w *world) hasWaitedForPausedChild(r *run) bool {
-	paused := w.lastWhere(func(c *run) bool { return c.Paused && c.listed && w.parentOf(c) == r })
-	return r.is(workflows.TimedOut) && paused != nil && time.Duration(r.Ended-r.Started) >= r.flow.limit+grace
 }
 
 // hasOutlastedTimeout reports whether a pause or a step that does not stop has used up the grace period of a timeout.

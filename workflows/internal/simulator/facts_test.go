@@ -23,7 +23,6 @@ const (
 	rolledBack                      // a person has rolled back the release that paused run
 	dismissed                       // a person has dismissed run
 	superseded                      // a start with ReuseIfFailed has followed run
-	restored                        // a backup has replaced the cluster
 )
 
 type fact struct {

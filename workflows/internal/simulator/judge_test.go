@@ -108,26 +108,11 @@ func (w *world) isAccountedFor(r *run) bool {
 		return true
 	case !flow.is(child, detached):
 		return false
-	case w.facts.has(fact{kind: errorRead, flow: flow}), w.isRepairedByParent(r):
+	case w.facts.has(fact{kind: errorRead, flow: flow}):
 		return true
 	}
 	parent := w.lastRun(flow.parent.flow())
-	return isRunning(parent) || w.showsChild(parent) || w.showsChild(w.parentOf(r))
-}
-
-func (w *world) showsChild(parent *run) bool {
-	return parent != nil && w.isShown(parent) && parent.leaves(unfinished.ChildFailureUnread)
-}
-
-// isRepairedByParent reports whether a person has reset a child's parent, or made it start over, after the parent was
-// listed with a child's failure. The new run does not use the old child.
-func (w *world) isRepairedByParent(r *run) bool {
-	parent := w.parentOf(r)
-	if parent == nil || !parent.hasShownChild {
-		return false
-	}
-	next := w.run(parent.Next)
-	return next != nil && next.lastReset().From != "" && !next.lastReset().Retry
+	return isRunning(parent) || w.isShown(parent) && parent.leaves(unfinished.ChildFailureUnread)
 }
 
 // judgeDecisions checks that no later run takes up canceled or dismissed work.

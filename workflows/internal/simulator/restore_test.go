@@ -28,7 +28,6 @@ func (w *world) restore(a act) error {
 	w.close()
 	w.backups = where(w.backups, func(other backup) bool { return !other.at.After(b.at) })
 	w.facts.forgetAfter(b.at)
-	w.facts.add(fact{kind: restored})
 	w.runs = copyRuns(b.runs)
 	w.excuseLostWork(b)
 	w.open(b.entries)

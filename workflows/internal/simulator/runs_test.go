@@ -15,7 +15,6 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // run is a run as a person saw it last.
@@ -26,8 +25,6 @@ type run struct {
 	history   []event.Recorded
 	listed    bool // as unresolved
 	forgotten bool
-	// hasShownChild is true if the run has ever been listed with a child's unread failure.
-	hasShownChild bool
 }
 
 func (r *run) String() string { return fmt.Sprintf("%s/%d", r.flow.label, r.Number) }
@@ -120,9 +117,7 @@ func (w *world) look() {
 		w.must(err)
 	}
 	for _, now := range unresolved {
-		r := w.run(now.Number)
-		r.listed = true
-		r.hasShownChild = r.hasShownChild || r.leaves(unfinished.ChildFailureUnread)
+		w.run(now.Number).listed = true
 	}
 	slices.SortFunc(w.runs, func(a, b *run) int { return cmp.Compare(a.Number, b.Number) })
 }
@@ -165,11 +160,6 @@ func (w *world) noteReplaced(next *run) {
 // run returns nil for an unknown number.
 func (w *world) run(number uint64) *run {
 	return w.lastWhere(func(r *run) bool { return r.Number == number })
-}
-
-// parentOf returns nil if a run is not a child.
-func (w *world) parentOf(child *run) *run {
-	return w.lastWhere(func(r *run) bool { return fmt.Sprintf("%s/%d", r.ID, r.Number) == child.details.Parent })
 }
 
 // lastRun returns nil if the flow has not begun.
