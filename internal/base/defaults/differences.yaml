@@ -203,7 +203,7 @@
 - subject: Terminated runs
   version: "0.7"
   before: A terminated run does not report its open steps and requests.
-  after: They are listed as the [unfinished work](../operate/workflows/unfinished-work.md) `call_open`.
+  after: They are listed as the [unfinished work](../operate/workflows/unfinished-work.md) `call_open`, or as `call_interrupted` if a reset has ended the run.
   check: If your workflow is safe to stop at any time, add `edri.canceled` to its option `expected_errors`.
   tests:
     - workflows/settle_test.go TestATerminationListsTheOpenCalls

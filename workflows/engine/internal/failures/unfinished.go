@@ -99,7 +99,8 @@ func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 // new run is terminated before its worker reports one.
 //
 // After a reset, the compensations that r still owes stay in r's list. For example, the new run may charge a card
-// again, and its compensations would undo only the new charge.
+// again, and its compensations would undo only the new charge. The open calls stay too, because they may take effect
+// although the new run never makes them.
 func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 	list, err := UnfinishedOf(tx, r)
 	hadEnded := next.First == next.Number
@@ -109,8 +110,11 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 		switch {
 		case retry:
 			moves = append(moves, u)
+		case u.Kind == unfinished.CallOpen && !hadEnded:
+			u.Kind = unfinished.CallInterrupted
+			stays = append(stays, u)
 		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CallInterrupted,
-			u.Kind == unfinished.CompensationOwed && keepsDebts:
+			u.Kind == unfinished.CallOpen, u.Kind == unfinished.CompensationOwed && keepsDebts:
 			stays = append(stays, u)
 		case u.Kind != unfinished.CauseCompensated || next.Events > 1:
 			// Pass on the warning about reused effect ids (CauseCompensated) too. Only a reset to the run's start drops
