@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // These scenarios are too rare for the seeds of make test-all.
@@ -145,6 +146,45 @@ func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAResetListsTheStepThatItInterrupts(t *testing.T) {
+	t.Parallel()
+	for defaults, want := range map[version]bool{defaults06: false, defaults07: true} {
+		g := newGenerator(0, time.Second)
+		step := g.part(book)
+		step.takes, step.onCancel = 90*time.Second, ignores
+		s := g.scenario(g.part(order, step))
+		s.defaults = defaults
+		inWorld(t, s, func(w *world) {
+			w.resetLater(order, workflows.KindStarted)
+			w.pass(5 * time.Minute)
+			old := w.runs[0]
+			if old.Next == 0 || old.listed != want || old.leaves(unfinished.CallInterrupted) != want {
+				t.Errorf("defaults %s: the old run is %s, and listed is %v", defaults, old.Status, old.listed)
+			}
+		})
+	}
+}
+
+func TestARestoreGivesAnOverdueRunOneMoreGracePeriod(t *testing.T) {
+	t.Parallel()
+	g := newGenerator(0, time.Second)
+	step := g.part(charge)
+	step.takes, step.onCancel, step.fault, step.pauses = time.Second, stops, refused, true
+	root := g.part(order, step)
+	root.limit = time.Minute
+	s := g.scenario(root)
+	s.defaults = defaults07
+	inWorld(t, s, func(w *world) {
+		w.do(act{verb: restore, after: 3 * time.Minute}) // The backup is made after half of that time.
+		for _, want := range []workflows.Status{workflows.Running, workflows.TimedOut} {
+			w.pass(grace * 2 / 3)
+			if r := w.lastRun(w.program.parts[0]); !r.is(want) {
+				t.Errorf("the run is %s, want %s", r.Status, want)
+			}
+		}
+	})
 }
 
 // leavesOrder checks that a repair does not replace the order's run.

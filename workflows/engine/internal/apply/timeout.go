@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/edri-io/edri/core"
@@ -18,6 +19,9 @@ import (
 // that its code can compensate, and is stopped only if it outlasts the grace period too.
 //
 //	running ─ timeout ─▶ overdue ─ its code fails, or the grace period ends ─▶ timed out
+//
+// A restore can bring an overdue run back long after its grace period. So a grace period that began in another epoch
+// is followed by a new one.
 
 // takeGracePeriod stores the grace period that a worker has sent. Only a run with a timeout needs it.
 func takeGracePeriod(tx *core.Tx, r *rows.Run, period int64) error {
@@ -43,13 +47,19 @@ func (x *execution) timeOut(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	if d.GracePeriod == 0 || r.Unbegun() || r.Marked(rows.MarkOverdue) {
+	epoch := x.tx.Epoch()
+	graceIsOver := r.Marked(rows.MarkOverdue) && bytes.Equal(d.GraceEpoch, epoch[:])
+	if d.GracePeriod == 0 || r.Unbegun() || graceIsOver {
 		return x.end(r, stopped(rows.StatusTimedOut, history.TookTooLong))
 	}
-	// FlagCanceling stays as it is, because repairs read it as a decision of a person or a parent.
-	r.Marks |= rows.MarkOverdue
-	var data jsonwrite.Object
-	rows.Deliver(x.tx, r, workflows.KindCancelRequested, data.String("reason", history.TookTooLong).JSON("timed_out", []byte("true")).Done())
+	d.GraceEpoch = epoch[:]
+	x.tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
+	if !r.Marked(rows.MarkOverdue) {
+		// FlagCanceling stays as it is, because repairs read it as a decision of a person or a parent.
+		r.Marks |= rows.MarkOverdue
+		var data jsonwrite.Object
+		rows.Deliver(x.tx, r, workflows.KindCancelRequested, data.String("reason", history.TookTooLong).JSON("timed_out", []byte("true")).Done())
+	}
 	x.timers.SetOwn(r, d.GracePeriod, runtimers.Timeout)
 	return nil
 }

@@ -35,6 +35,7 @@ const (
 	actorsVersion    = 5
 	lineageVersion   = 6
 	graceVersion     = 7
+	overdueVersion   = 8
 )
 
 // ErrCorrupt is the error for a row that cannot be decoded or that breaks an invariant.

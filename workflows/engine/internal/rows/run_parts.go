@@ -13,7 +13,7 @@ import (
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
 //	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
 //	from version 5 on texts: pausedBy, canceledBy | from version 6 on lineage |
-//	in version 7 uvarint grace period | attributes
+//	from version 7 on uvarint grace period | in version 8 text grace epoch | attributes
 type Details struct {
 	Timeout    int64
 	Memo       []byte         // the user's JSON that is shown with the run
@@ -29,12 +29,15 @@ type Details struct {
 	// GracePeriod is how long the run may clean up after its timeout. It is 0 if the run has no timeout, or must
 	// stop at once.
 	GracePeriod int64
+	GraceEpoch  []byte // the cluster's epoch when the grace period last began, or empty if it never has
 }
 
 // Append appends the encoded row to dst.
 func (d *Details) Append(dst []byte) []byte {
 	layout := byte(Version)
 	switch {
+	case len(d.GraceEpoch) > 0:
+		layout = overdueVersion
 	case d.GracePeriod != 0:
 		layout = graceVersion
 	case d.Lineage.Original != 0:
@@ -67,8 +70,11 @@ func (d *Details) Append(dst []byte) []byte {
 	if layout >= lineageVersion {
 		dst = d.Lineage.append(dst)
 	}
-	if layout == graceVersion {
+	if layout >= graceVersion {
 		dst = binary.AppendUvarint(dst, uint64(d.GracePeriod))
+	}
+	if layout == overdueVersion {
+		dst = wire.AppendText(dst, d.GraceEpoch)
 	}
 	return AppendValues(dst, d.Attributes)
 }
@@ -87,7 +93,7 @@ func ParseDetails(row []byte) (Details, error) {
 		d.Root = event.Position(b.Uvarint())
 	case scheduledVersion:
 		d.Root, d.Scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
-	case rankedVersion, actorsVersion, lineageVersion, graceVersion:
+	case rankedVersion, actorsVersion, lineageVersion, graceVersion, overdueVersion:
 		d.Root, d.Scheduled, d.Priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
 	default:
 		b.Fail()
@@ -98,8 +104,11 @@ func ParseDetails(row []byte) (Details, error) {
 	if layout >= lineageVersion {
 		d.Lineage = readLineage(&b)
 	}
-	if layout == graceVersion {
+	if layout >= graceVersion {
 		d.GracePeriod = int64(b.Uvarint())
+	}
+	if layout == overdueVersion {
+		d.GraceEpoch = b.Text()
 	}
 	d.Attributes = readValues(&b)
 	return d, b.Done(ErrCorrupt, "details of a run")
