@@ -14,6 +14,7 @@ from typing import Any, Union, cast
 from urllib.parse import urlsplit
 
 from ._errors import Error, NoToken
+from ._internal.runtime.fork_tls import ForkSafeSSLObject, between_forks
 
 TLS = Union[str, "os.PathLike[str]", ssl.SSLContext]
 Token = Union[str, Callable[[], str]]
@@ -100,7 +101,7 @@ class _OffersHTTP2(ssl.SSLContext):
 
     @classmethod
     def around(cls, inner: ssl.SSLContext) -> ssl.SSLContext:
-        outer = cls(ssl.PROTOCOL_TLS_CLIENT)
+        outer = between_forks(cls, ssl.PROTOCOL_TLS_CLIENT)
         outer._inner = inner
         return outer
 
@@ -141,9 +142,13 @@ def _context(tls: TLS | None) -> ssl.SSLContext:
     """Takes the same folders as client.TLSFolder in Go. Raises OSError for others."""
     if isinstance(tls, ssl.SSLContext):
         return tls
-    if not tls:
-        return ssl.create_default_context()
-    folder = Path(tls)
+    context = between_forks(_read_folder, Path(tls)) if tls else between_forks(ssl.create_default_context)
+    if context.sslobject_class is ssl.SSLObject:  # another library may have set its own
+        context.sslobject_class = ForkSafeSSLObject
+    return context
+
+
+def _read_folder(folder: Path) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.verify_flags |= _PARTIAL_CHAIN
     context.set_ciphers(_CIPHERS)

@@ -1,7 +1,15 @@
+import asyncio
 import copy
 import multiprocessing
 import os
+import ssl
+import sys
 import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+from unittest.mock import patch
 
 import edri
 from harness import Case
@@ -45,6 +53,37 @@ class Fork(Case):
         self.addCleanup(stop.set)
         self.in_children(4, lambda i: self.client.append(self.name, self.event(i)))
         self.assertEqual(sorted(e.data for e in self.client.read(self.name)), [0, 1, 2, 3])
+
+    def fork_during(self, cls: type, method: str, call: Callable[[], object]) -> None:
+        """Delays another thread in a method of OpenSSL. The child fails if it was forked before that delay ended."""
+        entered, left = threading.Event(), threading.Event()
+        original = getattr(cls, method)
+
+        def delayed(*args: Any, **options: Any) -> Any:
+            if not entered.is_set():
+                entered.set()
+                time.sleep(0.2)
+                left.set()
+            return original(*args, **options)
+
+        with patch.object(cls, method, delayed), ThreadPoolExecutor() as threads:
+            calling = threads.submit(call)
+            self.assertTrue(entered.wait(60))
+            self.in_children(1, lambda _: sys.exit(0 if left.is_set() else 1))
+            calling.result()
+
+    def test_a_fork_waits_for_a_thread_that_may_hold_a_lock_of_openssl(self) -> None:
+        async def get() -> None:
+            async with edri.AsyncClient() as client:
+                await client.get(self.name)
+
+        for cls, method, call in (
+            (ssl.SSLContext, "set_ciphers", self.connect),
+            (ssl.SSLSocket, "do_handshake", lambda: self.connect().get(self.name)),
+            (ssl.SSLObject, "do_handshake", lambda: asyncio.run(get())),
+        ):
+            with self.subTest(cls.__name__):
+                self.fork_during(cls, method, call)
 
     def test_a_copy_has_its_own_sessions(self):
         self.client.put(self.name, 0)

@@ -13,12 +13,16 @@ import time
 from collections import deque
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 from contextlib import AbstractAsyncContextManager, suppress
+from functools import partial
 from typing import Any, Protocol, TypeVar, cast
 
 from ..._servers import Server
 from ..runtime.fork import Pool
+from ..runtime.fork_tls import between_forks, wait_between_forks
 
 T = TypeVar("T")
+
+_READ_BYTES = 1 << 16
 
 
 class Connection(Protocol):
@@ -88,6 +92,7 @@ class _Socket:
         self._server = server
         self._socket: socket.socket | None = None
         self._waited = 0.0
+        self._has_read = False  # a server sends its session tickets before its first data
 
     async def open(self, timeout: float) -> bool | None:
         with suppress(socket.timeout):
@@ -97,12 +102,11 @@ class _Socket:
                 self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 if context := self._server.context():
                     name = self._server.address[0]
-                    self._socket = context.wrap_socket(
-                        self._socket, do_handshake_on_connect=False, server_hostname=name
+                    self._socket = between_forks(
+                        context.wrap_socket, self._socket, do_handshake_on_connect=False, server_hostname=name
                     )
             if isinstance(self._socket, ssl.SSLSocket):
-                self._within(timeout)
-                self._socket.do_handshake()
+                wait_between_forks(self._socket, self._socket.do_handshake, timeout)
             return True
         return None
 
@@ -111,7 +115,12 @@ class _Socket:
 
     async def receive(self, timeout: float) -> bytes | None:
         with suppress(socket.timeout):
-            return self._within(timeout).recv(1 << 16)
+            connected = self._within(timeout)
+            if self._has_read or not isinstance(connected, ssl.SSLSocket):
+                return connected.recv(_READ_BYTES)
+            data = wait_between_forks(connected, partial(connected.recv, _READ_BYTES), timeout)
+            self._has_read = True
+            return data
         return None
 
     def interrupt(self) -> None:

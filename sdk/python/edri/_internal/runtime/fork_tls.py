@@ -1,0 +1,102 @@
+"""Makes a fork wait until the SDK's other threads have left OpenSSL.
+
+OpenSSL takes global locks while it makes a context or a connection, shakes hands, or reads a session ticket.
+Python lets other threads run meanwhile. If one of them forks, the child inherits a held lock, and its first
+connection waits for ever. This can hit a program without threads too, because a client has threads of its own.
+
+Threads never wait for each other here, only for a fork. Each side announces itself first, and then looks for the other.
+"""
+
+from __future__ import annotations
+
+import os
+import selectors
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+T = TypeVar("T")
+
+# Both sides give up after this time, because another library's fork hook may need a lock that a waiting thread holds.
+_MAX_WAIT_SECONDS = 10
+_POLL_SECONDS = 0.001
+
+# Both hold the ids of threads.
+_in_openssl: list[int] = []
+_forking: set[int] = set()
+
+
+def between_forks(function: Callable[..., T], *args: Any, **options: Any) -> T:
+    """Calls a function while no other thread forks. The function must not wait for the network."""
+    thread = threading.get_ident()
+    deadline = time.monotonic() + _MAX_WAIT_SECONDS
+    while True:
+        try:
+            _in_openssl.append(thread)
+            if not _forking or thread in _forking or time.monotonic() > deadline:
+                return function(*args, **options)
+        finally:
+            _in_openssl.remove(thread)
+        time.sleep(_POLL_SECONDS)
+
+
+def wait_between_forks(connection: ssl.SSLSocket, operation: Callable[[], T], timeout: float) -> T:
+    """Completes an operation of a socket, or raises socket.timeout. It waits for the network outside OpenSSL."""
+    deadline = time.monotonic() + timeout
+    connection.setblocking(False)
+    while True:
+        try:
+            return between_forks(operation)
+        except ssl.SSLWantReadError:
+            event = selectors.EVENT_READ
+        except ssl.SSLWantWriteError:
+            event = selectors.EVENT_WRITE
+        with selectors.DefaultSelector() as selector:
+            selector.register(connection, event)
+            if not selector.select(deadline - time.monotonic()):
+                raise socket.timeout
+
+
+class ForkSafeSSLObject(ssl.SSLObject):
+    """TLS in memory, as asyncio and the WebSocket use it."""
+
+    _has_read = False  # a server sends its session tickets before its first data
+
+    @classmethod
+    def _create(cls, *args: Any, **options: Any) -> Any:
+        """SSLContext.wrap_bio calls this in the place of a constructor."""
+        return between_forks(super()._create, *args, **options)  # type: ignore[misc]
+
+    def do_handshake(self) -> None:
+        between_forks(super().do_handshake)
+
+    def read(self, len: int = 1024, buffer: Any = None) -> bytes:
+        if self._has_read:
+            return super().read(len, buffer)
+        data = between_forks(super().read, len, buffer)
+        self._has_read = True
+        return data
+
+
+def _before_fork() -> None:
+    thread = threading.get_ident()
+    _forking.add(thread)
+    deadline = time.monotonic() + _MAX_WAIT_SECONDS
+    while set(_in_openssl) - {thread} and time.monotonic() < deadline:
+        time.sleep(_POLL_SECONDS)
+
+
+def _after_fork_in_parent() -> None:
+    _forking.discard(threading.get_ident())
+
+
+def _after_fork_in_child() -> None:
+    _forking.clear()
+    _in_openssl[:] = [thread for thread in _in_openssl if thread == threading.get_ident()]
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork_in_parent, after_in_child=_after_fork_in_child)
