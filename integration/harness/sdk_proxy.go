@@ -9,8 +9,10 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
 )
@@ -144,7 +146,11 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 			return err
 		}
 	}
-	response, err := p.send(r, body)
+	send := p.send
+	if slices.Contains([]string{"lose", "502", "unsure", "deny"}, fault) {
+		send = p.sendUntilAvailable
+	}
+	response, err := send(r, body)
 	if err != nil {
 		return err
 	}
@@ -219,6 +225,19 @@ func (p *sdkProxy) endSession(r *http.Request, body []byte) error {
 		commit.Sequence++
 	}
 	return nil
+}
+
+// sendUntilAvailable is send for a fault that needs the node to execute the request, or to refuse its token.
+// During an election the node does neither, so the fault would be used up without its effect.
+func (p *sdkProxy) sendUntilAvailable(r *http.Request, body []byte) (*http.Response, error) {
+	for {
+		response, err := p.send(r, body) // fails once the SDK has given up
+		if err != nil || response.Header.Get("Edri-Error-Code") != "unavailable" {
+			return response, err
+		}
+		response.Body.Close()
+		time.Sleep(20 * time.Millisecond)
+	}
 }
 
 func (p *sdkProxy) send(r *http.Request, body []byte) (*http.Response, error) {
