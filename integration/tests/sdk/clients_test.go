@@ -93,7 +93,8 @@ func typeSDKPage(t *testing.T, s *harness.Shell, page, example string, afterward
 	commands := slices.Clone(installSDK[language])
 	for _, chapter := range chapters {
 		if chapter.Title == "In a web service" && language == "python" && exec.Command("python3", "-c", "import fastapi, uvicorn").Run() != nil {
-			t.Logf("left out: the chapter %q needs FastAPI: pip install fastapi uvicorn", chapter.Title)
+			// This note comes last, so that a failure is the test's first message.
+			t.Cleanup(func() { t.Logf("left out: the chapter %q needs FastAPI: pip install fastapi uvicorn", chapter.Title) })
 			continue
 		}
 		for _, b := range chapter.Blocks {
@@ -131,11 +132,14 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), env...)
+	cmd.WaitDelay = time.Minute // a child that hangs would keep the output open
 	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Errorf("%s (%v)", failedSDKTests(string(out)), err) // the summary of make test-all shows the first message
+	}
 	t.Logf("%s", out)
 	logPythonSkips(t, out)
-	harness.Must(t, err)
-	if !slices.ContainsFunc(c.Nodes(), func(n *cluster.Node) bool { return !n.Running() }) {
+	if err == nil && !slices.ContainsFunc(c.Nodes(), func(n *cluster.Node) bool { return !n.Running() }) {
 		t.Error("no test killed the leader")
 	}
 }
