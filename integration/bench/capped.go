@@ -178,6 +178,8 @@ func (w namedWrite) fill(ctx context.Context, c *client.Client, commits int) err
 		for i := range ops {
 			ops[i] = w.op(nameAt(uint32(n-1)*step + rand.Uint32N(step)))
 		}
+		ctx, cancel := context.WithTimeout(ctx, 5*time.Minute) // the kernel may have killed the node for lack of memory
+		defer cancel()
 		_, err := c.Commit(ctx, ops...)
 		return err
 	})
