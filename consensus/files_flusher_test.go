@@ -1,6 +1,7 @@
 package consensus_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -20,12 +21,18 @@ import (
 // appendToRandomStreams makes commits that each begin 50 streams with long, random names.
 func (c *simCluster) appendToRandomStreams(rng *rand.Rand, l *simLedger, commits int) {
 	c.Helper()
+	c.appendWithRandomIDs(rng, l, commits, "")
+}
+
+// appendWithRandomIDs makes commits of 50 events with long, random ids. Without a stream, each id names its own.
+func (c *simCluster) appendWithRandomIDs(rng *rand.Rand, l *simLedger, commits int, stream string) {
+	c.Helper()
 	for range commits {
 		var commit edriv1.Commit
 		var names []string
 		for range 50 {
 			name := fmt.Sprintf("%0200d", rng.Uint64())
-			commit.Ops, names = append(commit.Ops, add(name, name)), append(names, name)
+			commit.Ops, names = append(commit.Ops, add(cmp.Or(stream, name), name)), append(names, name)
 		}
 		r, err := submit(c.node(c.leader()), &commit)
 		if err != nil {
@@ -40,6 +47,12 @@ func (c *simCluster) appendToRandomStreams(rng *rand.Rand, l *simLedger, commits
 func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
+	t.Run("many leaves", func(t *testing.T) { catchUpWithAStuckFlush(t, "", 15*50) })
+	t.Run("many bytes in few leaves", func(t *testing.T) { catchUpWithAStuckFlush(t, "orders", 30*50) })
+}
+
+// catchUpWithAStuckFlush checks that a follower applies at most maxEvents of 2,000 events while it cannot flush.
+func catchUpWithAStuckFlush(t *testing.T, stream string, maxEvents int) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
 		defer c.endAll()
@@ -47,7 +60,7 @@ func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
 		resume := make(chan struct{})
 		c.segmentBytes = 16 << 20
 		c.tune = func(name string, cfg *consensus.Config) {
-			cfg.MemoryBytes = 2 << 20 // 32 leaves
+			cfg.MemoryBytes = 2 << 20 // 32 leaves, or 256 KiB
 			cfg.Seam = func(s fault.Step) error {
 				if slow.Load() == name && s.Op == fault.OpCommit && !s.After && filepath.Base(s.Path) == "state.db" {
 					<-resume
@@ -62,11 +75,11 @@ func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
 		c.settle()
 		follower := c.others(c.leader())[0]
 		c.end(follower, false) // so that it gets the next entries in one batch
-		c.appendToRandomStreams(rng, l, 40)
+		c.appendWithRandomIDs(rng, l, 40, stream)
 		slow.Store(follower)
 		c.start(follower)
 		time.Sleep(15 * time.Second)
-		if got := len(c.history(follower)) - 60*50; got <= 0 || got > 15*50 {
+		if got := len(c.history(follower)) - 60*50; got <= 0 || got > maxEvents {
 			t.Errorf("the follower has applied %d of 2000 events while its flush waited, want those of two small flushes", got)
 		}
 		close(resume)

@@ -15,6 +15,9 @@ const (
 	// memoryPerLeaf limits the memory that a flush uses. A flush may change one leaf page of the state's B+ tree for
 	// each memoryPerLeaf bytes of the node's memory. A changed page needs about a quarter of that amount (ADR 103).
 	memoryPerLeaf = 64 << 10
+	// Rows with adjacent keys change few existing pages, however many they are. So the unwritten changes themselves
+	// may take one byte for each memoryPerDirtyByte bytes of the node's memory. A flush needs several times their size.
+	memoryPerDirtyByte = 8
 	// A flush of scattered rows rewrites most branch pages of the state's B+ tree, even if the rows are few. So if the
 	// changes touch at least scatteredLeaves leaf pages, the flush waits for more changes. The flush then starts when
 	// the changes touch gatheredLeaves pages, or after gatherTime.
@@ -152,7 +155,8 @@ func (f *Files) flushSoon() {
 
 // flushIsFull reports whether a larger flush would take too much of the node's memory.
 func (f *Files) flushIsFull() bool {
-	return int64(f.Core.Load().DirtyLeaves()) > f.Config.MemoryBytes/memoryPerLeaf
+	core, memory := f.Core.Load(), f.Config.MemoryBytes
+	return int64(core.DirtyLeaves()) > memory/memoryPerLeaf || core.DirtyBytes() > memory/memoryPerDirtyByte
 }
 
 // awaitFlushRoom keeps the node from applying more entries while its unflushed changes are at their memory limit.

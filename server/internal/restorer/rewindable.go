@@ -15,8 +15,9 @@ const (
 	dirtyBytes = 32 << 20
 )
 
-// A flush also begins when it has a leaf for each memoryPerLeaf bytes of memory, as in a node (ADR 103).
-const memoryPerLeaf = 64 << 10
+// As in a node (ADR 103), a flush also begins when it has a leaf for each memoryPerLeaf bytes of memory, or a byte of
+// changes for each memoryPerDirtyByte bytes.
+const memoryPerLeaf, memoryPerDirtyByte = 64 << 10, 8
 
 // rewindable is a state that can go back to any entry since its last flush. A flush runs beside apply.
 type rewindable struct {
@@ -93,7 +94,7 @@ func (r *rewindable) rewind(entries []archive.Entry) error {
 }
 
 func (r *rewindable) flushIfDue() error {
-	fitsMemory := int64(r.state.DirtyLeaves()) <= r.memoryBytes/memoryPerLeaf
+	fitsMemory := int64(r.state.DirtyLeaves()) <= r.memoryBytes/memoryPerLeaf && r.state.DirtyBytes() <= r.memoryBytes/memoryPerDirtyByte
 	if fitsMemory && r.unflushedBytes < flushBytes && r.state.DirtyBytes() < dirtyBytes {
 		return nil
 	}
