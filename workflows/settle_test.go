@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -280,6 +281,61 @@ func TestATimeoutCancelsTheRun(t *testing.T) {
 			},
 		},
 	})
+}
+
+func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
+	for name, c := range map[string]struct {
+		between int // the number of runs between the main run and the paused one
+		policy  workflows.ClosePolicy
+		want    string
+	}{
+		"child":            {want: "running, timed_out [charge cleanup refund]"},
+		"grandchild":       {between: 1, want: "running, timed_out [charge cleanup refund]"},
+		"terminated child": {policy: workflows.CloseTerminate, want: "timed_out, timed_out [charge]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newInn()
+			var fixed atomic.Bool
+			var kid *workflows.Function[int, any]
+			kid = workflows.Define("kid", 1, func(ctx workflows.Context, depth int) (any, error) {
+				if depth > 0 {
+					return kid.StartChild(ctx, depth-1, workflows.ChildOptions{ID: fmt.Sprint("kid", depth-1)}).Get(ctx)
+				}
+				workflows.Compensate(ctx, func(ctx workflows.Context) error {
+					_, err := n.book.Do(ctx, "cleanup")
+					return err
+				})
+				err := workflows.Sleep(ctx, 24*time.Hour)
+				if !fixed.Load() {
+					panic("a bug")
+				}
+				return nil, err
+			})
+			main := workflows.Define("main", 1, func(ctx workflows.Context, _ any) (any, error) {
+				if err := n.charge(ctx, "refund"); err != nil {
+					return nil, err
+				}
+				return kid.StartChild(ctx, c.between, workflows.ChildOptions{ID: fmt.Sprint("kid", c.between), OnClose: c.policy}).Get(ctx)
+			})
+			inDeclaredWorld(t, func(w *world) {
+				_, err := w.Start(workflows.Start{ID: "m", Type: "main", Timeout: time.Minute})
+				w.succeeds(err)
+				<-time.After(time.Hour - time.Second) // The cluster's next check comes during the cleanup.
+				before, err := w.Look("m")
+				w.succeeds(err)
+				if before.Status == workflows.Running {
+					fixed.Store(true)
+					w.succeeds(w.Resume("kid0"))
+				}
+				after := w.wait("m")
+				n.mu.Lock()
+				defer n.mu.Unlock()
+				if got := fmt.Sprintf("%s, %s %v", before.Status, after.Status, n.lines); got != c.want {
+					w.Errorf("got %q, want %q", got, c.want)
+				}
+			}, main, kid)
+		})
+	}
 }
 
 func TestATimeoutStopsARunWithoutACommitAtOnce(t *testing.T) {

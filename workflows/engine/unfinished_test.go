@@ -50,9 +50,13 @@ func (o *office) owingAdvance(id string, records ...*edriv1.RunRecord) *edriv1.O
 
 func (o *office) beginFamily(onClose edriv1.StartChildRun_OnClose) {
 	o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
+	o.mustStep("parent", startChildRecord(onClose))
+}
+
+func startChildRecord(onClose edriv1.StartChildRun_OnClose) *edriv1.RunRecord {
 	r := ownRecord(workflows.KindChildStarted, `{}`)
 	r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: 1, Start: &edriv1.StartRun{Id: "child", Type: "order"}, OnClose: onClose}}
-	o.mustStep("parent", r)
+	return r
 }
 
 func TestOnlyAStartIfFailedResolvesTheLastFailureOfItsID(t *testing.T) {

@@ -127,7 +127,7 @@ func (x *execution) dropCall(r *rows.Run, seq uint64) error {
 	if err != nil {
 		return err
 	}
-	child, err := x.openChild(r, seq)
+	child, _, err := x.openChild(r, seq)
 	if err != nil {
 		return err
 	}

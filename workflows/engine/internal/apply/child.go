@@ -53,6 +53,9 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 		replaces.Next, replaces.Dirty = child.Number, true // This prevents a retry of the replaced child.
 	}
 	x.tx.Put(rows.PairKey(rows.KindChild, r.Number, c.Seq), rows.Pair(child.Number, uint64(c.OnClose)))
+	if replaces != nil {
+		return failures.PassUnreadFailure(x.tx, replaces, child)
+	}
 	return nil
 }
 
@@ -87,28 +90,28 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 			return err
 		}
 	}
-	child, err := x.openChild(r, c.Seq)
+	child, _, err := x.openChild(r, c.Seq)
 	if child == nil || err != nil {
 		return err
 	}
 	return x.cancelForParent(r.Number, child, rows.Clone(c.Reason))
 }
 
-// openChild returns a run's child with a sequence number, or nil if that child has ended.
-func (x *execution) openChild(r *rows.Run, seq uint64) (*rows.Run, error) {
+// openChild returns a run's child with a sequence number, and its close policy. The child is nil if it has ended.
+func (x *execution) openChild(r *rows.Run, seq uint64) (child *rows.Run, onClose uint64, err error) {
 	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, seq))
 	if row == nil || err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	number, _, err := rows.ParsePair(row, "child of a run")
+	number, onClose, err := rows.ParsePair(row, "child of a run")
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	child, err := x.Run(number)
+	child, err = x.Run(number)
 	if err != nil || child == nil || child.Status != rows.StatusRunning {
-		return nil, err
+		return nil, 0, err
 	}
-	return child, nil
+	return child, onClose, nil
 }
 
 // tellParent delivers the outcome of r to r's parent. But if r has a successor (next), the parent waits for that

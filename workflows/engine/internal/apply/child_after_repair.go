@@ -157,7 +157,7 @@ func (x *execution) cancelNextChild(r *rows.Run, c runop.CancelChild) error {
 	if !isOtherWork || err != nil {
 		return err
 	}
-	old, err := x.openChild(r, c.Seq)
+	old, _, err := x.openChild(r, c.Seq)
 	if old == nil || err != nil {
 		return err
 	}

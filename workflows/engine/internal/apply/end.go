@@ -81,6 +81,9 @@ func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	if err != nil {
 		return err
 	}
+	if err := failures.RestoreUnreadFailure(x.tx, r, c.Status); err != nil {
+		return err
+	}
 	rows.UnindexStatus(x.tx, r)
 	r.Status, r.Ended, r.Signals = c.Status, x.tx.Stamp(), nil
 	paused := r.Is(rows.FlagPaused) && !r.Is(rows.FlagBlocked)

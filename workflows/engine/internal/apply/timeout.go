@@ -3,6 +3,7 @@ package apply
 import (
 	"bytes"
 	"fmt"
+	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -10,6 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -22,6 +24,13 @@ import (
 //
 // A restore can bring an overdue run back long after its grace period. So a grace period that began in another epoch
 // is followed by a new one.
+//
+// A run compensates only after its children have ended. If a failure has paused one of them, stopping the run would
+// lose compensations that nothing is wrong with. So the run waits for that child's repair, as a canceled run does, and
+// then gets a new grace period.
+
+// pausedChildCheck is how often an overdue run checks whether its paused child has been repaired.
+const pausedChildCheck = int64(time.Minute)
 
 // takeGracePeriod stores the grace period that a worker has sent. Only a run with a timeout needs it.
 func takeGracePeriod(tx *core.Tx, r *rows.Run, period int64) error {
@@ -47,6 +56,16 @@ func (x *execution) timeOut(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
+	held, err := x.isHeldByPausedChild(r)
+	if err != nil {
+		return err
+	}
+	if held {
+		d.GraceEpoch = nil
+		x.tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
+		x.timers.SetOwn(r, pausedChildCheck, runtimers.Timeout)
+		return nil
+	}
 	epoch := x.tx.Epoch()
 	graceIsOver := r.Marked(rows.MarkOverdue) && bytes.Equal(d.GraceEpoch, epoch[:])
 	if d.GracePeriod == 0 || r.Unbegun() || graceIsOver {
@@ -62,6 +81,36 @@ func (x *execution) timeOut(r *rows.Run) error {
 	}
 	x.timers.SetOwn(r, d.GracePeriod, runtimers.Timeout)
 	return nil
+}
+
+// isHeldByPausedChild reports whether r is overdue, and waits for a descendant that a failure has paused. It reads at
+// most limits.MaxOpen descendants, the nearest first.
+func (x *execution) isHeldByPausedChild(r *rows.Run) (bool, error) {
+	if !r.Marked(rows.MarkOverdue) || r.Is(rows.FlagPaused) {
+		return false, nil
+	}
+	parents := []*rows.Run{r}
+	for left := limits.MaxOpen; len(parents) > 0 && left > 0; parents = parents[1:] {
+		lo, hi := rows.PairsOf(rows.KindChild, parents[0].Number)
+		keys, err := rows.KeysIn(x.tx, lo, hi, left)
+		if err != nil {
+			return false, err
+		}
+		left -= len(keys)
+		for _, key := range keys {
+			child, onClose, err := x.openChild(parents[0], rows.LastNumber(key))
+			switch {
+			case err != nil:
+				return false, err
+			case child == nil, !runop.CancelsOnClose(onClose):
+			case child.Is(rows.FlagBlocked):
+				return true, nil
+			default:
+				parents = append(parents, child)
+			}
+		}
+	}
+	return false, nil
 }
 
 // endOverdue ends a run whose code has failed in the grace period. The history gets the event timed_out instead of the

@@ -5,10 +5,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/internal/unfinished"
@@ -74,27 +71,6 @@ func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return err
 }
 
-// CountUnreadFailure makes sure that a person sees a child's failure that the parent never read. If the ending parent's
-// unread input e is such a failure, it is added to the parent's list of unfinished work.
-func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
-	if string(e.Kind) != workflows.KindChildFailed || tx.Feature() < feature.KeepFailures {
-		return nil
-	}
-	if s := workflows.Status(jsonread.TextIn(e.Data, "status")); s != workflows.Failed && s != workflows.TimedOut {
-		return nil
-	}
-	list, err := UnfinishedOf(tx, r)
-	if err != nil {
-		return err
-	}
-	if last := len(list) - 1; last < 0 || list[last].Kind != unfinished.ChildFailureUnread || list[last].Name != "" {
-		list = append(list, workflows.Unfinished{Kind: unfinished.ChildFailureUnread})
-	}
-	list[len(list)-1].Count++
-	PutUnfinished(tx, r, list)
-	return nil
-}
-
 // PassUnfinished moves r's list of unfinished work to the run that retries or resets r. This keeps the list even if the
 // new run is terminated before its worker reports one.
 //
@@ -121,6 +97,9 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 			// it, because all work then gets new effect ids.
 			moves = append(moves, u)
 		}
+	}
+	if hadEnded && !retry && passesUnreadFailure(r, list) {
+		next.Marks |= rows.MarkRepeatsUnread
 	}
 	next.Marks &^= rows.MarkUnfinished | rows.MarkOutlives | rows.MarkExpected | rows.MarkCompensated
 	PutUnfinished(tx, r, stays)

@@ -112,9 +112,13 @@ const MarkRules7 = 1 << 20
 // feature.SettledEndings on.
 const MarkOverdue = 1 << 24
 
+// MarkRepeatsUnread says that the run repeats the work of a run that ended with an unread failure of a child. It exists
+// from the level feature.Defaults07 on.
+const MarkRepeatsUnread = 1 << 25
+
 // MarkKept holds the flags in Run.Marks that stay set when a worker commits the run's progress.
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
-	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7 | MarkOverdue
+	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7 | MarkOverdue | MarkRepeatsUnread
 
 // Run is the main row of a run. It has the fields that change when a worker commits the run's progress. The stored
 // layout is:

@@ -29,7 +29,7 @@ type Details struct {
 	// GracePeriod is how long the run may clean up after its timeout. It is 0 if the run has no timeout, or must
 	// stop at once.
 	GracePeriod int64
-	GraceEpoch  []byte // the cluster's epoch when the grace period last began, or empty if it never has
+	GraceEpoch  []byte // the cluster's epoch when the grace period last began, or empty if it has yet to begin
 }
 
 // Append appends the encoded row to dst.

@@ -1,0 +1,71 @@
+package engine
+
+import (
+	"testing"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
+)
+
+func TestARepairKeepsAnUnreadFailureUntilTheWorkSucceeds(t *testing.T) {
+	t.Parallel()
+	repairs := map[string]func(*office){
+		"reset": func(o *office) { o.Must(resetRun("child", 0, 1)) },
+		"reset of the parent": func(o *office) {
+			o.Must(resetRun("parent", 0, 1))
+			o.mustStep("parent", startChildRecord(runop.CloseCancel))
+		},
+	}
+	for name, repair := range repairs {
+		t.Run(name, func(t *testing.T) {
+			o := setupUnreadFailure(t, replayrules.Defaults07)
+			for _, c := range []struct {
+				end    edriv1.RunStatus
+				listed string
+			}{
+				{edriv1.RunStatus_CANCELED, "[{order unfinished 1 0}]"},
+				{edriv1.RunStatus_CANCELED, "[{order unfinished 1 0}]"},
+				{edriv1.RunStatus_COMPLETED, "[]"},
+				{edriv1.RunStatus_CANCELED, "[]"},
+			} {
+				repair(o)
+				o.expectCounts("[]")
+				o.endChild(c.end, replayrules.Defaults07)
+				o.expectCounts(c.listed)
+			}
+		})
+	}
+}
+
+func TestAResetDropsAnUnreadFailureWithoutTheNewestDefaults(t *testing.T) {
+	t.Parallel()
+	o := setupUnreadFailure(t, replayrules.HashedIDs)
+	o.Must(resetRun("child", 0, 1))
+	o.endChild(edriv1.RunStatus_CANCELED, replayrules.HashedIDs)
+	o.expectCounts("[]")
+}
+
+// setupUnreadFailure makes a run "child" that has completed without reading the failure of its own child.
+func setupUnreadFailure(t *testing.T, rules uint32) *office {
+	o := setupOffice(t)
+	o.Apply(core.FeatureCommit(feature.Defaults07, 0))
+	o.beginFamily(runop.CloseCancel)
+	o.endChild(edriv1.RunStatus_COMPLETED, rules, &edriv1.UnfinishedWork{Kind: unfinished.ChildFailureUnread, Name: "payout", Count: 1})
+	o.expectCounts("[{order unfinished 1 0}]")
+	return o
+}
+
+func (o *office) endChild(status edriv1.RunStatus, rules uint32, left ...*edriv1.UnfinishedWork) {
+	o.Helper()
+	end := ownRecord(workflows.KindCompleted, `{}`)
+	if status == edriv1.RunStatus_CANCELED {
+		end.Kind = workflows.KindCanceled
+	}
+	end.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: status}}
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 1, Nonce: 1, Rules: rules, Records: []*edriv1.RunRecord{end}, Unfinished: left}))
+}
