@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -47,12 +48,29 @@ func (c *simCluster) appendWithRandomIDs(rng *rand.Rand, l *simLedger, commits i
 func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	t.Run("many leaves", func(t *testing.T) { catchUpWithAStuckFlush(t, "", 15*50) })
-	t.Run("many bytes in few leaves", func(t *testing.T) { catchUpWithAStuckFlush(t, "orders", 30*50) })
+	t.Run("many leaves", func(t *testing.T) {
+		catchUpWithAStuckFlush(t, 15*50, func(c *simCluster, rng *rand.Rand, l *simLedger) { c.appendToRandomStreams(rng, l, 40) })
+	})
+	t.Run("many bytes in few leaves", func(t *testing.T) {
+		catchUpWithAStuckFlush(t, 30*50, func(c *simCluster, rng *rand.Rand, l *simLedger) { c.appendWithRandomIDs(rng, l, 40, "orders") })
+	})
+	t.Run("entries that each exceed the bound", func(t *testing.T) {
+		catchUpWithAStuckFlush(t, 2, func(c *simCluster, _ *rand.Rand, l *simLedger) {
+			for i := range 16 {
+				id := fmt.Sprint("large-", i)
+				op := addContent("orders", id, strings.Repeat("x", 300<<10)+" "+id)
+				r, err := submit(c.node(c.leader()), &edriv1.Commit{Ops: []*edriv1.Op{op}})
+				if err != nil {
+					c.Fatal(err)
+				}
+				l.add(id, event.Position(r.Results[0].GetAppended().GetPosition()))
+			}
+		})
+	})
 }
 
-// catchUpWithAStuckFlush checks that a follower applies at most maxEvents of 2,000 events while it cannot flush.
-func catchUpWithAStuckFlush(t *testing.T, stream string, maxEvents int) {
+// catchUpWithAStuckFlush checks that a follower applies at most maxEvents of the written events while it cannot flush.
+func catchUpWithAStuckFlush(t *testing.T, maxEvents int, write func(*simCluster, *rand.Rand, *simLedger)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
 		defer c.endAll()
@@ -75,12 +93,12 @@ func catchUpWithAStuckFlush(t *testing.T, stream string, maxEvents int) {
 		c.settle()
 		follower := c.others(c.leader())[0]
 		c.end(follower, false) // so that it gets the next entries in one batch
-		c.appendWithRandomIDs(rng, l, 40, stream)
+		write(c, rng, l)
 		slow.Store(follower)
 		c.start(follower)
 		time.Sleep(15 * time.Second)
 		if got := len(c.history(follower)) - 60*50; got <= 0 || got > maxEvents {
-			t.Errorf("the follower has applied %d of 2000 events while its flush waited, want those of two small flushes", got)
+			t.Errorf("the follower has applied %d events while its flush waited, want those of two small flushes", got)
 		}
 		close(resume)
 		c.verify(l)

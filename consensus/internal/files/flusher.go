@@ -18,6 +18,9 @@ const (
 	// Rows with adjacent keys change few existing pages, however many they are. So the unwritten changes themselves
 	// may take one byte for each memoryPerDirtyByte bytes of the node's memory. A flush needs several times their size.
 	memoryPerDirtyByte = 8
+	// Those bytes are counted only when a batch of entries is published. So a batch ends early once its entries have one
+	// byte for each memoryPerBatchByte bytes of memory. An entry's changes can be many times as large as the entry.
+	memoryPerBatchByte = 256
 	// A flush of scattered rows rewrites most branch pages of the state's B+ tree, even if the rows are few. So if the
 	// changes touch at least scatteredLeaves leaf pages, the flush waits for more changes. The flush then starts when
 	// the changes touch gatheredLeaves pages, or after gatherTime.

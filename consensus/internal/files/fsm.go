@@ -44,7 +44,7 @@ func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 }
 
 // applySome applies entries, gives the results to the waiting callers, and returns how many entries it applied. It
-// stops early if the unflushed changes reach their memory limit.
+// stops early if the unflushed changes may have reached their memory limit.
 func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 	f := m.files
 	n, outcomes, err := m.apply(logs)
@@ -66,7 +66,7 @@ func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 }
 
 // apply applies Raft entries to the state, and makes the changes visible to readers. It returns the number n of applied
-// entries, which is at least one. It stops early if the unflushed changes reach their memory limit.
+// entries, which is at least one. It stops early if the unflushed changes may have reached their memory limit.
 func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error) {
 	m.files.applying.Lock()
 	defer m.files.applying.Unlock()
@@ -76,6 +76,7 @@ func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error)
 		}
 	}()
 	state := m.files.Core.Load()
+	var batchBytes int64
 	for _, l := range logs {
 		applied, err := applyLog(state, l)
 		if err != nil {
@@ -87,7 +88,8 @@ func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error)
 			outcomes = append(outcomes, applied...)
 		}
 		n++
-		if m.files.flushIsFull() {
+		batchBytes += int64(len(l.Data))
+		if m.files.flushIsFull() || batchBytes > m.files.Config.MemoryBytes/memoryPerBatchByte {
 			break
 		}
 	}
