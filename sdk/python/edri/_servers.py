@@ -14,7 +14,7 @@ from typing import Any, Union, cast
 from urllib.parse import urlsplit
 
 from ._errors import Error, NoToken
-from ._internal.runtime.fork_tls import ForkSafeSSLObject, between_forks
+from ._internal.runtime.fork_tls import between_forks
 
 TLS = Union[str, "os.PathLike[str]", ssl.SSLContext]
 Token = Union[str, Callable[[], str]]
@@ -142,10 +142,7 @@ def _context(tls: TLS | None) -> ssl.SSLContext:
     """Takes the same folders as client.TLSFolder in Go. Raises OSError for others."""
     if isinstance(tls, ssl.SSLContext):
         return tls
-    context = between_forks(_read_folder, Path(tls)) if tls else between_forks(ssl.create_default_context)
-    if context.sslobject_class is ssl.SSLObject:  # another library may have set its own
-        context.sslobject_class = ForkSafeSSLObject
-    return context
+    return between_forks(_read_folder, Path(tls)) if tls else between_forks(ssl.create_default_context)
 
 
 def _read_folder(folder: Path) -> ssl.SSLContext:

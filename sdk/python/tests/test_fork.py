@@ -8,10 +8,13 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 import edri
+from edri._internal.host.websocket import WebSocket
+from edri._servers import _read_folder, find_servers
 from harness import Case
 
 fork = multiprocessing.get_context("fork")
@@ -84,6 +87,26 @@ class Fork(Case):
         ):
             with self.subTest(cls.__name__):
                 self.fork_during(cls, method, call)
+
+    def test_a_fork_waits_for_a_connection_with_the_programs_own_context(self) -> None:
+        class OwnObject(ssl.SSLObject):
+            pass
+
+        context = _read_folder(Path(os.environ["EDRI_TLS"]))
+        context.sslobject_class = OwnObject
+
+        async def get() -> None:
+            async with edri.AsyncClient(tls=context) as client:
+                await client.get(self.name)
+
+        def connect_worker() -> None:
+            WebSocket(find_servers(tls=context)[0], "/v1/work", {}, 60).close()
+
+        for caller, call in (("client", lambda: asyncio.run(get())), ("worker", connect_worker)):
+            for cls, method in ((ssl.SSLContext, "wrap_bio"), (OwnObject, "do_handshake"), (OwnObject, "read")):
+                with self.subTest(caller, method=method):
+                    self.fork_during(cls, method, call)
+        self.assertIs(context.sslobject_class, OwnObject)
 
     def test_a_copy_has_its_own_sessions(self):
         self.client.put(self.name, 0)

@@ -11,6 +11,7 @@ from contextlib import AbstractAsyncContextManager, suppress
 from typing import Any, Generic, TypeVar, cast
 
 from ..._servers import Server
+from ..runtime.fork_tls import ForkSafeContext
 from .io import Connection
 
 T = TypeVar("T")
@@ -167,6 +168,8 @@ class Stream(asyncio.Protocol):
         host, port = self._server.address
         try:
             context = self._server.context(self._http2)
+            if context:
+                context = ForkSafeContext.around(context)
             name = host if context else None
             *first, last = await _resolve(host, port)
             for address in first:

@@ -14,6 +14,7 @@ from email.message import Message as Headers
 from email.parser import BytesHeaderParser
 
 from ..._servers import Server
+from ..runtime.fork_tls import wrap_bio_between_forks
 
 _ACCEPT_SUFFIX = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 _MAX_HEAD_BYTES = 64 << 10
@@ -40,7 +41,8 @@ class _Stream:
         self._received, self._to_send = ssl.MemoryBIO(), ssl.MemoryBIO()
         self._writing = threading.Lock()  # taken before _ciphering
         self._ciphering = threading.Lock()
-        self._tls = context and context.wrap_bio(self._received, self._to_send, server_hostname=server.address[0])
+        name = server.address[0]
+        self._tls = context and wrap_bio_between_forks(context, self._received, self._to_send, server_hostname=name)
         self._nonblocking = self.socket.dup()  # a socket with a timeout waits for room
         self._nonblocking.setblocking(False)
         self.unsent = b""

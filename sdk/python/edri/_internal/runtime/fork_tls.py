@@ -16,7 +16,7 @@ import ssl
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 T = TypeVar("T")
 
@@ -60,23 +60,44 @@ def wait_between_forks(connection: ssl.SSLSocket, operation: Callable[[], T], ti
                 raise socket.timeout
 
 
-class ForkSafeSSLObject(ssl.SSLObject):
-    """TLS in memory, as asyncio and the WebSocket use it."""
+def wrap_bio_between_forks(context: ssl.SSLContext, *args: Any, **options: Any) -> ssl.SSLObject:
+    """Like context.wrap_bio. It does not change the context, which may be the program's own."""
+    return cast(ssl.SSLObject, _ForkSafeSSLObject(between_forks(context.wrap_bio, *args, **options)))
 
-    _has_read = False  # a server sends its session tickets before its first data
+
+class ForkSafeContext(ssl.SSLContext):
+    """Lends a context to asyncio, which calls only wrap_bio."""
+
+    _inner: ssl.SSLContext
 
     @classmethod
-    def _create(cls, *args: Any, **options: Any) -> Any:
-        """SSLContext.wrap_bio calls this in the place of a constructor."""
-        return between_forks(super()._create, *args, **options)  # type: ignore[misc]
+    def around(cls, inner: ssl.SSLContext) -> ssl.SSLContext:
+        outer = between_forks(cls, ssl.PROTOCOL_TLS_CLIENT)
+        outer._inner = inner
+        return outer
+
+    def wrap_bio(self, *args: Any, **options: Any) -> ssl.SSLObject:
+        return wrap_bio_between_forks(self._inner, *args, **options)
+
+
+class _ForkSafeSSLObject:
+    """Wraps TLS in memory. It is no subclass, because a context may verify certificates in a subclass of its own."""
+
+    def __init__(self, inner: ssl.SSLObject) -> None:
+        self._inner = inner
+        self._has_read = False  # a server sends its session tickets before its first data
+        self.write = inner.write  # faster than __getattr__
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._inner, name)
 
     def do_handshake(self) -> None:
-        between_forks(super().do_handshake)
+        between_forks(self._inner.do_handshake)
 
-    def read(self, len: int = 1024, buffer: Any = None) -> bytes:
+    def read(self, *args: Any) -> bytes:
         if self._has_read:
-            return super().read(len, buffer)
-        data = between_forks(super().read, len, buffer)
+            return self._inner.read(*args)
+        data = between_forks(self._inner.read, *args)
         self._has_read = True
         return data
 
