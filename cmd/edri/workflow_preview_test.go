@@ -46,3 +46,16 @@ func TestOnlyAnEndedRunOwesARefundAndItsDismissalSaysSo(t *testing.T) {
 	r.says(exitOK, "workflow dismiss-all order --dry-run", "In 2 runs, a compensation is owed")
 	r.says(exitOK, "workflow dismiss-all order", "warning: In 2 runs, a compensation is owed", "Dismissed 2 runs")
 }
+
+func TestARefusedDismissalNamesTheRunThatAResetLeftUnfinished(t *testing.T) {
+	slow.Test(t)
+	r := newRestorable(t)
+	consoletest.OpenShop(t, r.client(io.Discard)).Order("panic", 1)
+	r.says(exitOK, "workflow reset order-1 --step charge")
+	refusal := r.says(4, "workflow dismiss order-1", "has not failed", "to dismiss that run: edri workflow dismiss order-1/")
+	_, hint, _ := strings.Cut(strings.TrimSpace(refusal), "to dismiss that run: edri ")
+	r.says(exitOK, hint, "is dismissed, although a compensation is owed")
+	if out := r.says(4, "workflow dismiss order-1", "has not failed"); strings.Contains(out, "earlier run") {
+		t.Errorf("the refusal names a dismissed run: %s", out)
+	}
+}

@@ -152,7 +152,7 @@ retry or reset the run, edri warns that you are overruling a dismissal. This ris
 // dismissRun dismisses a run. If the run has left work undone, it returns a text that says so.
 func dismissRun(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {
 	if err := c.DismissRun(ctx, run, note); err != nil {
-		return "", err
+		return "", withEarlierFailure(ctx, c, run, err)
 	}
 	r, _ := c.Run(ctx, run, client.Linearizable) // The change has succeeded, and the user may have no permission to read the run.
 	if len(r.Unfinished) == 0 {
@@ -163,6 +163,25 @@ func dismissRun(ctx context.Context, c *client.Client, run client.RunID, note st
 		left[i] = explain.Printable(u.String())
 	}
 	return "is dismissed, although " + strings.Join(left, "; "), nil
+}
+
+// withEarlierFailure adds a hint to a refused dismissal if an earlier run with the same id is unresolved, as after a
+// reset. An id without a number refers only to the newest run.
+func withEarlierFailure(ctx context.Context, c *client.Client, run client.RunID, refusal error) error {
+	if run.Number != 0 || event.CodeOf(refusal) != event.CodeCheckFailed {
+		return refusal
+	}
+	filter := fmt.Sprintf("id = %q and unresolved = true", run.ID)
+	for earlier, err := range c.ListRuns(ctx, filter, client.ListOptions{Consistency: client.Linearizable}) {
+		if err != nil {
+			break // The user may have no permission to list runs.
+		}
+		if explain.NeedsNoDismissal(earlier) == "" {
+			command := shell.Edri("workflow dismiss", fmt.Sprintf("%s/%d", earlier.ID, earlier.Number))
+			return fmt.Errorf("%w; an earlier run with this id is still listed as a failure; to dismiss that run: %s", refusal, command.String())
+		}
+	}
+	return refusal
 }
 
 func retryAllCommand(a *app.App) *cobra.Command {
