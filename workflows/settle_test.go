@@ -287,10 +287,15 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 	for name, c := range map[string]struct {
 		between int // the number of runs between the main run and the paused one
 		policy  workflows.ClosePolicy
+		free    bool          // the main run has no compensation
+		later   time.Duration // how much later than after an hour the repair comes
 		want    string
 	}{
 		"child":            {want: "running, timed_out [charge cleanup refund]"},
 		"grandchild":       {between: 1, want: "running, timed_out [charge cleanup refund]"},
+		"no compensation":  {free: true, want: "timed_out, timed_out []"},
+		"late repair":      {later: 23 * time.Hour, want: "running, timed_out [charge cleanup refund]"},
+		"too late":         {later: 24 * time.Hour, want: "timed_out, timed_out [charge]"},
 		"terminated child": {policy: workflows.CloseTerminate, want: "timed_out, timed_out [charge]"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -312,15 +317,17 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 				return nil, err
 			})
 			main := workflows.Define("main", 1, func(ctx workflows.Context, _ any) (any, error) {
-				if err := n.charge(ctx, "refund"); err != nil {
-					return nil, err
+				if !c.free {
+					if err := n.charge(ctx, "refund"); err != nil {
+						return nil, err
+					}
 				}
 				return kid.StartChild(ctx, c.between, workflows.ChildOptions{ID: fmt.Sprint("kid", c.between), OnClose: c.policy}).Get(ctx)
 			})
 			inDeclaredWorld(t, func(w *world) {
 				_, err := w.Start(workflows.Start{ID: "m", Type: "main", Timeout: time.Minute})
 				w.succeeds(err)
-				<-time.After(time.Hour - time.Second) // The cluster's next check comes during the cleanup.
+				<-time.After(c.later + time.Hour - time.Second) // The cluster's next check comes during the cleanup.
 				before, err := w.Look("m")
 				w.succeeds(err)
 				if before.Status == workflows.Running {

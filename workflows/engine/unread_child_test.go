@@ -42,6 +42,39 @@ func TestARepairKeepsAnUnreadFailureUntilTheWorkSucceeds(t *testing.T) {
 	}
 }
 
+func TestAnInheritedFailureEndsWhenItsChildIsRepeated(t *testing.T) {
+	t.Parallel()
+	for workflow, want := range map[string]string{"payout": "[]", "order": "[{order unfinished 1 0}]"} {
+		o := setupUnreadFailure(t, replayrules.Defaults07)
+		o.define("payout", 1)
+		o.Must(resetRun("child", 0, 1))
+		start := startChildRecord(runop.CloseCancel)
+		start.GetStartChild().Start = &edriv1.StartRun{Id: "grandchild", Type: workflow}
+		o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 1, Nonce: 1, Rules: replayrules.Defaults07, Records: []*edriv1.RunRecord{start}}))
+		o.Must(terminateRun("child", ""))
+		o.expectCounts(want)
+	}
+}
+
+func TestAnInheritedFailureThatTheWorkerReportsIsListedOnce(t *testing.T) {
+	t.Parallel()
+	o := setupUnreadFailure(t, replayrules.Defaults07)
+	o.Must(resetRun("child", 0, 1))
+	o.endChild(edriv1.RunStatus_CANCELED, replayrules.Defaults07, unreadPayout())
+	equal(t, "the text", o.unresolved().Groups[0].Example.Error, "child payout has failed, and the code has not read its error")
+}
+
+func TestADismissedFailureIsNotInherited(t *testing.T) {
+	t.Parallel()
+	o := setupUnreadFailure(t, replayrules.Defaults07)
+	o.Must(resetRun("child", 0, 1))
+	o.endChild(edriv1.RunStatus_CANCELED, replayrules.Defaults07)
+	o.Must(dismissRun("child"))
+	o.Must(resetRun("child", 0, 1))
+	o.endChild(edriv1.RunStatus_CANCELED, replayrules.Defaults07)
+	o.expectCounts("[]")
+}
+
 func TestAResetDropsAnUnreadFailureWithoutTheNewestDefaults(t *testing.T) {
 	t.Parallel()
 	o := setupUnreadFailure(t, replayrules.HashedIDs)
@@ -55,9 +88,13 @@ func setupUnreadFailure(t *testing.T, rules uint32) *office {
 	o := setupOffice(t)
 	o.Apply(core.FeatureCommit(feature.Defaults07, 0))
 	o.beginFamily(runop.CloseCancel)
-	o.endChild(edriv1.RunStatus_COMPLETED, rules, &edriv1.UnfinishedWork{Kind: unfinished.ChildFailureUnread, Name: "payout", Count: 1})
+	o.endChild(edriv1.RunStatus_COMPLETED, rules, unreadPayout())
 	o.expectCounts("[{order unfinished 1 0}]")
 	return o
+}
+
+func unreadPayout() *edriv1.UnfinishedWork {
+	return &edriv1.UnfinishedWork{Kind: unfinished.ChildFailureUnread, Name: "payout", Count: 1}
 }
 
 func (o *office) endChild(status edriv1.RunStatus, rules uint32, left ...*edriv1.UnfinishedWork) {

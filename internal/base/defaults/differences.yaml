@@ -194,7 +194,7 @@
 - subject: Timeouts of runs
   version: "0.7"
   before: A run's timeout stops it without its compensations, and starts again after continue-as-new.
-  after: The timeout [cancels the run](workflows/endings.md#a-run-that-exceeds-its-timeout), and stops it only after the grace period. Continue-as-new does not extend the time.
+  after: The timeout [cancels the run](workflows/endings.md#a-run-that-exceeds-its-timeout), and stops it only after the grace period. A paused child can delay that by a day if the run owes compensations. Continue-as-new does not extend the time.
   check: Choose a grace period in which your compensations can finish. Remove the timeout from a workflow that continues as new for ever.
   tests:
     - sdk/conformance/scenarios/settling.yaml settle-timeout-compensates

@@ -53,10 +53,10 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 		replaces.Next, replaces.Dirty = child.Number, true // This prevents a retry of the replaced child.
 	}
 	x.tx.Put(rows.PairKey(rows.KindChild, r.Number, c.Seq), rows.Pair(child.Number, uint64(c.OnClose)))
-	if replaces != nil {
-		return failures.PassUnreadFailure(x.tx, replaces, child)
+	if err := failures.RepeatChild(x.tx, r, child); err != nil || replaces == nil {
+		return err
 	}
-	return nil
+	return failures.PassUnreadFailure(x.tx, replaces, child)
 }
 
 // madeBeforeReset reports whether the parent started this child before the parent was reset. If the parent's code

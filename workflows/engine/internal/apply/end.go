@@ -77,11 +77,13 @@ func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	if err != nil {
 		return err
 	}
+	if c.Status == rows.StatusCompleted || c.Status == rows.StatusContinued {
+		if err := failures.DropInherited(x.tx, r); err != nil {
+			return err
+		}
+	}
 	moved, err := x.clear(r, c.Status == rows.StatusContinued)
 	if err != nil {
-		return err
-	}
-	if err := failures.RestoreUnreadFailure(x.tx, r, c.Status); err != nil {
 		return err
 	}
 	rows.UnindexStatus(x.tx, r)

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // A timeout stops a run at once, unless the run's first commit has stored a grace period. Such a run is canceled, so
@@ -26,11 +27,14 @@ import (
 // is followed by a new one.
 //
 // A run compensates only after its children have ended. If a failure has paused one of them, stopping the run would
-// lose compensations that nothing is wrong with. So the run waits for that child's repair, as a canceled run does, and
-// then gets a new grace period.
+// lose its compensations. So a run that owes some waits for that child's repair, and then gets a new grace period.
 
-// pausedChildCheck is how often an overdue run checks whether its paused child has been repaired.
-const pausedChildCheck = int64(time.Minute)
+const (
+	// pausedChildCheck is how often an overdue run checks whether its paused child has been repaired.
+	pausedChildCheck = int64(time.Minute)
+	// maxPausedChildWait limits that wait, because the run keeps its id and its queue's permit meanwhile.
+	maxPausedChildWait = int64(24 * time.Hour)
+)
 
 // takeGracePeriod stores the grace period that a worker has sent. Only a run with a timeout needs it.
 func takeGracePeriod(tx *core.Tx, r *rows.Run, period int64) error {
@@ -56,7 +60,7 @@ func (x *execution) timeOut(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	held, err := x.isHeldByPausedChild(r)
+	held, err := x.waitsForRepair(r, &d)
 	if err != nil {
 		return err
 	}
@@ -72,23 +76,33 @@ func (x *execution) timeOut(r *rows.Run) error {
 		return x.end(r, stopped(rows.StatusTimedOut, history.TookTooLong))
 	}
 	d.GraceEpoch = epoch[:]
-	x.tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
 	if !r.Marked(rows.MarkOverdue) {
 		// FlagCanceling stays as it is, because repairs read it as a decision of a person or a parent.
 		r.Marks |= rows.MarkOverdue
+		d.OverdueSince = rows.Now(x.tx)
 		var data jsonwrite.Object
 		rows.Deliver(x.tx, r, workflows.KindCancelRequested, data.String("reason", history.TookTooLong).JSON("timed_out", []byte("true")).Done())
 	}
+	x.tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
 	x.timers.SetOwn(r, d.GracePeriod, runtimers.Timeout)
 	return nil
 }
 
-// isHeldByPausedChild reports whether r is overdue, and waits for a descendant that a failure has paused. It reads at
-// most limits.MaxOpen descendants, the nearest first.
-func (x *execution) isHeldByPausedChild(r *rows.Run) (bool, error) {
-	if !r.Marked(rows.MarkOverdue) || r.Is(rows.FlagPaused) {
+// waitsForRepair reports whether an overdue run stays open, because a paused child keeps it from compensating.
+func (x *execution) waitsForRepair(r *rows.Run, d *rows.Details) (bool, error) {
+	if !r.Marked(rows.MarkOverdue) || r.Is(rows.FlagPaused) || rows.Now(x.tx)-d.OverdueSince >= maxPausedChildWait {
 		return false, nil
 	}
+	left, err := failures.UnfinishedOf(x.tx, r)
+	if err != nil || len(left.Only(unfinished.CompensationOwed)) == 0 {
+		return false, err
+	}
+	return x.hasPausedDescendant(r)
+}
+
+// hasPausedDescendant reports whether a failure has paused a descendant that r's cancellation reaches. It reads at most
+// limits.MaxOpen descendants, the nearest first.
+func (x *execution) hasPausedDescendant(r *rows.Run) (bool, error) {
 	parents := []*rows.Run{r}
 	for left := limits.MaxOpen; len(parents) > 0 && left > 0; parents = parents[1:] {
 		lo, hi := rows.PairsOf(rows.KindChild, parents[0].Number)

@@ -65,7 +65,8 @@ func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 		return nil // The report is unreliable: it follows a refused commit or an incomplete replay.
 	}
 	before, err := UnfinishedOf(tx, r)
-	if list := append(before.Only(unfinished.CauseCompensated), o.Unfinished...); err == nil && !slices.Equal(list, before) {
+	list := slices.Concat(before.Only(unfinished.CauseCompensated), keepInherited(r, before, o.Unfinished), o.Unfinished)
+	if err == nil && !slices.Equal(list, before) {
 		PutUnfinished(tx, r, list)
 	}
 	return err
@@ -86,6 +87,8 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 		switch {
 		case retry:
 			moves = append(moves, u)
+		case isUnreadFailure(u) && hadEnded && passesUnreadFailure(r):
+			stays = append(stays, u) // until PassUnreadFailure moves it
 		case u.Kind == unfinished.CallOpen && !hadEnded:
 			u.Kind = unfinished.CallInterrupted
 			stays = append(stays, u)
@@ -98,11 +101,14 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 			moves = append(moves, u)
 		}
 	}
-	if hadEnded && !retry && passesUnreadFailure(r, list) {
-		next.Marks |= rows.MarkRepeatsUnread
+	if r.Marked(rows.MarkDismissed) {
+		next.Marks &^= rows.MarkRepeatsUnread
 	}
 	next.Marks &^= rows.MarkUnfinished | rows.MarkOutlives | rows.MarkExpected | rows.MarkCompensated
 	PutUnfinished(tx, r, stays)
 	PutUnfinished(tx, next, moves)
-	return err
+	if err != nil {
+		return err
+	}
+	return PassUnreadFailure(tx, r, next)
 }

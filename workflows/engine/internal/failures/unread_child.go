@@ -12,8 +12,8 @@ import (
 )
 
 // A child's failure is listed with its parent, if the parent never reads it. A repair can replace that parent by a run
-// whose history lacks the failure, so no worker reports it again. The new run then has rows.MarkRepeatsUnread, and is
-// listed with the failure unless it succeeds.
+// whose history lacks the failure, so no worker reports it again. The new run therefore inherits that item of unfinished
+// work, and has rows.MarkRepeatsUnread. It keeps the item until it starts such a child again, or succeeds.
 
 // CountUnreadFailure makes sure that a person sees a child's failure that the parent never read. If the ending parent's
 // unread input e is such a failure, it is added to the parent's list of unfinished work.
@@ -38,36 +38,84 @@ func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 
 func isUnreadFailure(u workflows.Unfinished) bool { return u.Kind == unfinished.ChildFailureUnread }
 
-// passesUnreadFailure reports whether the run that repeats r must answer for a child's failure in r's unfinished work.
-func passesUnreadFailure(r *rows.Run, list rows.UnfinishedWork) bool {
-	return r.Marked(rows.MarkRules7) && slices.ContainsFunc(list, isUnreadFailure)
+func passesUnreadFailure(r *rows.Run) bool {
+	return r.Marked(rows.MarkRules7|rows.MarkRepeatsUnread) && !r.Marked(rows.MarkDismissed)
 }
 
-// PassUnreadFailure moves the unread failures of an ended child r to the child that replaces it after a repair of their
-// parent.
+// PassUnreadFailure moves the unread failures that an ended run r is listed with to the run that repeats r's work. It
+// merges them into one item.
 func PassUnreadFailure(tx *core.Tx, r, next *rows.Run) error {
+	if !passesUnreadFailure(r) {
+		return nil
+	}
 	list, err := UnfinishedOf(tx, r)
-	if err != nil || !passesUnreadFailure(r, list) {
+	unread := list.Only(unfinished.ChildFailureUnread)
+	if err != nil || len(unread) == 0 {
 		return err
 	}
-	next.Marks |= rows.MarkRepeatsUnread
+	merged := unread[0]
+	for _, u := range unread[1:] {
+		merged.Name = ""
+		merged.Count += u.Count
+	}
+	own, err := UnfinishedOf(tx, next)
+	if err != nil {
+		return err
+	}
 	r.Dirty = true
+	r.Marks &^= rows.MarkRepeatsUnread
+	next.Marks |= rows.MarkRepeatsUnread
 	PutUnfinished(tx, r, slices.DeleteFunc(list, isUnreadFailure))
+	PutUnfinished(tx, next, append(own, merged))
 	return nil
 }
 
-// RestoreUnreadFailure lists the unread failure of an earlier run with r, unless r is about to end with a success.
-func RestoreUnreadFailure(tx *core.Tx, r *rows.Run, end rows.Status) error {
+// keepInherited returns r's inherited item from its stored list. It drops the item if the worker reports that failure
+// too, as it does after a reset to a point after the failure.
+func keepInherited(r *rows.Run, stored, reported rows.UnfinishedWork) rows.UnfinishedWork {
+	i := slices.IndexFunc(stored, isUnreadFailure)
+	if !r.Marked(rows.MarkRepeatsUnread) || i < 0 {
+		return nil
+	}
+	if slices.ContainsFunc(reported, func(u workflows.Unfinished) bool { return isUnreadFailure(u) && covers(stored[i], u.Name) }) {
+		r.Marks &^= rows.MarkRepeatsUnread
+		return nil
+	}
+	return stored[i : i+1]
+}
+
+// covers reports whether an item may stand for a child of the given workflow.
+func covers(u workflows.Unfinished, workflow string) bool { return u.Name == "" || u.Name == workflow }
+
+// RepeatChild is called when r starts a child. That child takes the place of one inherited failure of its workflow.
+func RepeatChild(tx *core.Tx, r, child *rows.Run) error {
+	return changeInherited(tx, r, func(u *workflows.Unfinished) {
+		if covers(*u, string(child.Type)) {
+			u.Count--
+		}
+	})
+}
+
+// DropInherited is called when r succeeds, and so has no need for the children that it has not repeated.
+func DropInherited(tx *core.Tx, r *rows.Run) error {
+	return changeInherited(tx, r, func(u *workflows.Unfinished) { u.Count = 0 })
+}
+
+func changeInherited(tx *core.Tx, r *rows.Run, change func(*workflows.Unfinished)) error {
 	if !r.Marked(rows.MarkRepeatsUnread) {
 		return nil
 	}
-	if end == rows.StatusCompleted || end == rows.StatusContinued {
-		r.Marks &^= rows.MarkRepeatsUnread // A reset of r would copy the mark.
-		return nil
-	}
 	list, err := UnfinishedOf(tx, r)
-	if err == nil && !slices.ContainsFunc(list, isUnreadFailure) {
-		PutUnfinished(tx, r, append(list, workflows.Unfinished{Kind: unfinished.ChildFailureUnread, Count: 1}))
+	i := slices.IndexFunc(list, isUnreadFailure)
+	if err != nil || i < 0 {
+		return err
 	}
-	return err
+	change(&list[i])
+	if list[i].Count == 0 {
+		list = slices.Delete(list, i, i+1)
+		r.Marks &^= rows.MarkRepeatsUnread
+		r.Dirty = true
+	}
+	PutUnfinished(tx, r, list)
+	return nil
 }

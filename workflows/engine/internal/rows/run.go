@@ -112,8 +112,8 @@ const MarkRules7 = 1 << 20
 // feature.SettledEndings on.
 const MarkOverdue = 1 << 24
 
-// MarkRepeatsUnread says that the run repeats the work of a run that ended with an unread failure of a child. It exists
-// from the level feature.Defaults07 on.
+// MarkRepeatsUnread says that the first unread failure of a child in the run's unfinished work is inherited from a
+// repaired run. It exists from the level feature.Defaults07 on.
 const MarkRepeatsUnread = 1 << 25
 
 // MarkKept holds the flags in Run.Marks that stay set when a worker commits the run's progress.

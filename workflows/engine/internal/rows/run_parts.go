@@ -13,7 +13,7 @@ import (
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
 //	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
 //	from version 5 on texts: pausedBy, canceledBy | from version 6 on lineage |
-//	from version 7 on uvarint grace period | in version 8 text grace epoch | attributes
+//	from version 7 on uvarint grace period | in version 8 text grace epoch, uvarint overdue since | attributes
 type Details struct {
 	Timeout    int64
 	Memo       []byte         // the user's JSON that is shown with the run
@@ -30,13 +30,15 @@ type Details struct {
 	// stop at once.
 	GracePeriod int64
 	GraceEpoch  []byte // the cluster's epoch when the grace period last began, or empty if it has yet to begin
+	// OverdueSince is when the run exceeded its timeout. It has a meaning only in a run with MarkOverdue.
+	OverdueSince int64
 }
 
 // Append appends the encoded row to dst.
 func (d *Details) Append(dst []byte) []byte {
 	layout := byte(Version)
 	switch {
-	case len(d.GraceEpoch) > 0:
+	case len(d.GraceEpoch) > 0 || d.OverdueSince != 0:
 		layout = overdueVersion
 	case d.GracePeriod != 0:
 		layout = graceVersion
@@ -74,7 +76,7 @@ func (d *Details) Append(dst []byte) []byte {
 		dst = binary.AppendUvarint(dst, uint64(d.GracePeriod))
 	}
 	if layout == overdueVersion {
-		dst = wire.AppendText(dst, d.GraceEpoch)
+		dst = binary.AppendUvarint(wire.AppendText(dst, d.GraceEpoch), uint64(d.OverdueSince))
 	}
 	return AppendValues(dst, d.Attributes)
 }
@@ -108,7 +110,7 @@ func ParseDetails(row []byte) (Details, error) {
 		d.GracePeriod = int64(b.Uvarint())
 	}
 	if layout == overdueVersion {
-		d.GraceEpoch = b.Text()
+		d.GraceEpoch, d.OverdueSince = b.Text(), int64(b.Uvarint())
 	}
 	d.Attributes = readValues(&b)
 	return d, b.Done(ErrCorrupt, "details of a run")
