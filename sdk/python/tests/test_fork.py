@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -100,7 +101,10 @@ class Fork(Case):
                 await client.get(self.name)
 
         def connect_worker() -> None:
-            WebSocket(find_servers(tls=context)[0], "/v1/work", {}, 60).close()
+            for server in find_servers(tls=context):
+                with suppress(ConnectionRefusedError):  # another test has killed this node
+                    return WebSocket(server, "/v1/work", {}, 60).close()
+            self.fail("no node accepts a connection")
 
         for caller, call in (("client", lambda: asyncio.run(get())), ("worker", connect_worker)):
             for cls, method in ((ssl.SSLContext, "wrap_bio"), (OwnObject, "do_handshake"), (OwnObject, "read")):
