@@ -103,7 +103,7 @@ class Fork(Case):
         def connect_worker() -> None:
             for server in find_servers(tls=context):
                 with suppress(ConnectionRefusedError):  # another test has killed this node
-                    return WebSocket(server, "/v1/work", {}, 60).close()
+                    return WebSocket(server, "/v1/work", server.headers(), 60).close()
             self.fail("no node accepts a connection")
 
         for caller, call in (("client", lambda: asyncio.run(get())), ("worker", connect_worker)):
