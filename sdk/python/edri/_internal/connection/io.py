@@ -18,7 +18,7 @@ from typing import Any, Protocol, TypeVar, cast
 
 from ..._servers import Server
 from ..runtime.fork import Pool
-from ..runtime.fork_tls import between_forks, wait_between_forks
+from ..runtime.fork_tls import wait_between_forks, wrap_between_forks
 
 T = TypeVar("T")
 
@@ -102,7 +102,7 @@ class _Socket:
                 self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 if context := self._server.context():
                     name = self._server.address[0]
-                    self._socket = between_forks(
+                    self._socket = wrap_between_forks(
                         context.wrap_socket, self._socket, do_handshake_on_connect=False, server_hostname=name
                     )
             if isinstance(self._socket, ssl.SSLSocket):

@@ -4,7 +4,7 @@ OpenSSL takes global locks while it makes a context or a connection, shakes hand
 Python lets other threads run meanwhile. If one of them forks, the child inherits a held lock, and its first
 connection waits for ever. This can hit a program without threads too, because a client has threads of its own.
 
-Threads never wait for each other here, only for a fork. Each side announces itself first, and then looks for the other.
+Many threads may be in OpenSSL at once. Each side announces itself first, and then looks for the other.
 """
 
 from __future__ import annotations
@@ -27,6 +27,8 @@ _POLL_SECONDS = 0.001
 # Both hold the ids of threads.
 _in_openssl: list[int] = []
 _forking: set[int] = set()
+
+_wrapping = threading.RLock()
 
 
 def between_forks(function: Callable[..., T], *args: Any, **options: Any) -> T:
@@ -60,9 +62,22 @@ def wait_between_forks(connection: ssl.SSLSocket, operation: Callable[[], T], ti
                 raise socket.timeout
 
 
+def wrap_between_forks(wrap: Callable[..., T], *args: Any, **options: Any) -> T:
+    """Calls a context's wrap_bio or wrap_socket.
+
+    Threads take turns, because a connection for HTTP/2 changes the protocols of a shared context during this call.
+    """
+
+    def wrap_alone() -> T:
+        with _wrapping:
+            return wrap(*args, **options)
+
+    return between_forks(wrap_alone)
+
+
 def wrap_bio_between_forks(context: ssl.SSLContext, *args: Any, **options: Any) -> ssl.SSLObject:
     """Like context.wrap_bio. It does not change the context, which may be the program's own."""
-    return cast(ssl.SSLObject, _ForkSafeSSLObject(between_forks(context.wrap_bio, *args, **options)))
+    return cast(ssl.SSLObject, _ForkSafeSSLObject(wrap_between_forks(context.wrap_bio, *args, **options)))
 
 
 class ForkSafeContext(ssl.SSLContext):
@@ -115,6 +130,8 @@ def _after_fork_in_parent() -> None:
 
 
 def _after_fork_in_child() -> None:
+    global _wrapping
+    _wrapping = threading.RLock()
     _forking.clear()
     _in_openssl[:] = [thread for thread in _in_openssl if thread == threading.get_ident()]
 
