@@ -29,8 +29,8 @@ type Options struct {
 	// which can continue after the code is fixed.
 	PanicFails bool
 	// GracePeriod is how long a run waits for its open steps, requests and children after its function has succeeded.
-	// It is also how long a run may clean up after its timeout. 0 means one minute, and the limit is 100 years. It
-	// applies only with the defaults of 0.7.
+	// It is also how long a run may clean up after its timeout. If a paused child delays its compensations, it waits up
+	// to a day longer. 0 means one minute, and the limit is 100 years. It applies only with the defaults of 0.7.
 	GracePeriod time.Duration
 	// Queue makes each run wait for a permit from this queue. The run holds the permit until it ends.
 	// KeyAttribute names the attribute whose value is the run's key for the queue's per-key limits. The

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
@@ -289,6 +290,7 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 		policy  workflows.ClosePolicy
 		free    bool          // the main run has no compensation
 		later   time.Duration // how much later than after an hour the repair comes
+		resetTo string        // the kind of the event to which the paused run is reset, instead of being resumed
 		want    string
 	}{
 		"child":            {want: "running, timed_out [charge cleanup refund]"},
@@ -297,6 +299,10 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 		"late repair":      {later: 23 * time.Hour, want: "running, timed_out [charge cleanup refund]"},
 		"too late":         {later: 24 * time.Hour, want: "timed_out, timed_out [charge]"},
 		"terminated child": {policy: workflows.CloseTerminate, want: "timed_out, timed_out [charge]"},
+
+		"reset to the start":    {resetTo: workflows.KindStarted, want: "running, timed_out [charge cleanup refund]"},
+		"reset to the sleep":    {resetTo: workflows.KindTimerSet, want: "running, timed_out [charge cleanup refund]"},
+		"reset of a grandchild": {resetTo: workflows.KindTimerSet, between: 1, want: "running, timed_out [charge cleanup refund]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newInn()
@@ -332,7 +338,12 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 				w.succeeds(err)
 				if before.Status == workflows.Running {
 					fixed.Store(true)
-					w.succeeds(w.Resume("kid0"))
+					if c.resetTo == "" {
+						err = w.Resume("kid0")
+					} else {
+						_, err = w.Reset("kid0", event.Revision(slices.Index(w.kinds("kid0"), c.resetTo)+1))
+					}
+					w.succeeds(err)
 				}
 				after := w.wait("m")
 				n.mu.Lock()

@@ -232,7 +232,8 @@ class App(Handlers):
         version: The version of this code. Raise it for a change that open runs cannot replay.
         description: A description of the workflow for operators.
         grace_period: How long a run waits for its open work after the function has returned, and how long it may
-            clean up after its timeout. The default is one minute. It applies only with the defaults 0.7.
+            clean up after its timeout. If a paused child delays its compensations, it waits up to a day longer.
+            The default is one minute. It applies only with the defaults 0.7.
         """
         _check_name(name, "workflow")
         self._add_queue(queue)

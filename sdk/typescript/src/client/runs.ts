@@ -36,6 +36,7 @@ export interface WorkflowOptions {
   expectedErrors?: readonly string[];
   /**
    * How long a run waits for its open work after the function has returned, and how long it may clean up after its timeout.
+   * If a paused child delays its compensations, it waits up to a day longer.
    * Default: 1 minute. It applies only with the defaults 0.7.
    */
   gracePeriod?: Duration;

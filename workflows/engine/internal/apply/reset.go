@@ -24,7 +24,18 @@ import (
 // reset executes reset_run. A new run with the same id takes over the old run's history up to a revision, and continues
 // from there. The workflow's code then asks again for the operations that it was waiting for at that revision.
 func (x *execution) reset(o runop.Reset) ([]byte, error) {
+	r, err := x.find(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	staysCanceled, err := failures.DelaysTimeout(x.tx.Get, r)
+	if err != nil {
+		return nil, err
+	}
 	next, err := x.replace(o, 0)
+	if err == nil && staysCanceled {
+		err = x.cancelForParent(next.Parent, next, []byte(history.TookTooLong))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -125,7 +125,11 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	if p.depth > 0 {
 		return nil // For a child, checkChildDecisions does the rest, because it knows who sent the cancel.
 	}
-	carriesCancel := c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
+	staysCanceled, err := failures.DelaysTimeout(func(key []byte) ([]byte, error) { return p.v.Get(rows.Table, key) }, r)
+	if err != nil {
+		return err
+	}
+	carriesCancel := staysCanceled || c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
 	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
 		p.riskCancel(r)
 	}

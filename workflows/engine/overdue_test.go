@@ -1,0 +1,56 @@
+package engine
+
+import (
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+func TestAResetKeepsOnlyACancelThatATimeoutWaitsFor(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		after           time.Duration
+		policy          edriv1.StartChildRun_OnClose
+		canceled, stays bool
+	}{
+		"in the grace period":       {after: 2 * time.Minute, policy: runop.CloseCancel, canceled: true, stays: true},
+		"before the timeout":        {after: time.Second, policy: runop.CloseCancel, canceled: true},
+		"abandoned child":           {after: 2 * time.Minute, policy: runop.CloseAbandon, canceled: true},
+		"child that does a cleanup": {after: 2 * time.Minute, policy: runop.CloseCancel},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := setupOffice(t)
+			o.Apply(core.FeatureCommit(feature.Defaults07, 0))
+			o.begin(&edriv1.StartRun{Id: "parent", Type: "order", Timeout: int64(time.Minute)})
+			o.Must(advanceRunOp(&edriv1.AdvanceRun{
+				Id: "parent", Advance: 1, Nonce: 1, Rules: replayrules.Defaults07, GracePeriod: int64(time.Hour),
+				Records: []*edriv1.RunRecord{startChildRecord(c.policy)},
+			}))
+			o.pass(c.after)
+			o.ring()
+			if c.canceled {
+				o.Must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: "child"}}})
+			}
+
+			before := o.Core.View()
+			plan, err := Reset{Run: "child", Revision: 1, Accept: workflows.AllRisks}.Plan(before)
+			before.Close()
+			equal(t, "the error of the plan", err, nil)
+			equal(t, "whether the plan has a risk", len(plan.Risks) > 0, c.canceled && !c.stays)
+
+			o.Must(resetRun("child", 0, 1))
+			after := o.Core.View()
+			defer after.Close()
+			child, err := rows.FindRun(after, rows.Target{ID: []byte("child")})
+			equal(t, "the error", err, nil)
+			equal(t, "whether the new run is canceled", child.Is(rows.FlagCanceling), c.stays)
+		})
+	}
+}
