@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
@@ -26,24 +27,14 @@ func TestAResetKeepsOnlyACancelThatATimeoutWaitsFor(t *testing.T) {
 		"child that does a cleanup": {after: 2 * time.Minute, policy: runop.CloseCancel},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := setupOffice(t)
-			o.Apply(core.FeatureCommit(feature.Defaults07, 0))
-			o.begin(&edriv1.StartRun{Id: "parent", Type: "order", Timeout: int64(time.Minute)})
-			o.Must(advanceRunOp(&edriv1.AdvanceRun{
-				Id: "parent", Advance: 1, Nonce: 1, Rules: replayrules.Defaults07, GracePeriod: int64(time.Hour),
-				Records: []*edriv1.RunRecord{startChildRecord(c.policy)},
-			}))
+			o := setupTimedFamily(t, c.policy)
 			o.pass(c.after)
 			o.ring()
 			if c.canceled {
-				o.Must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: "child"}}})
+				o.cancelAll("child")
 			}
 
-			before := o.Core.View()
-			plan, err := Reset{Run: "child", Revision: 1, Accept: workflows.AllRisks}.Plan(before)
-			before.Close()
-			equal(t, "the error of the plan", err, nil)
-			equal(t, "whether the plan has a risk", len(plan.Risks) > 0, c.canceled && !c.stays)
+			equal(t, "whether the plan has a risk", len(o.planReset("child", 1).Risks) > 0, c.canceled && !c.stays)
 
 			o.Must(resetRun("child", 0, 1))
 			after := o.Core.View()
@@ -53,4 +44,47 @@ func TestAResetKeepsOnlyACancelThatATimeoutWaitsFor(t *testing.T) {
 			equal(t, "whether the new run is canceled", child.Is(rows.FlagCanceling), c.stays)
 		})
 	}
+}
+
+func TestAResetThatStaysCanceledDoesNotForgetACharge(t *testing.T) {
+	t.Parallel()
+	o := setupTimedFamily(t, runop.CloseCancel)
+	start := startChildRecord(runop.CloseCancel)
+	start.GetStartChild().Start.Id = "grandchild"
+	o.mustStep("child", start)
+	o.Must(o.owingAdvance("grandchild", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
+	equal(t, "the refusal before the timeout", o.planReset("grandchild", 1).refusal, nil)
+
+	o.pass(2 * time.Minute)
+	o.ring()
+	o.cancelAll("child", "grandchild")
+	equal(t, "the refusal before the charge", event.CodeOf(o.planReset("grandchild", 1).refusal), event.CodeCheckFailed)
+	equal(t, "the risks after the charge", len(o.planReset("grandchild", 2).Risks), 0)
+}
+
+// setupTimedFamily starts a run "parent" that has a timeout of a minute, and its child "child".
+func setupTimedFamily(t *testing.T, policy edriv1.StartChildRun_OnClose) *office {
+	o := setupOffice(t)
+	o.Apply(core.FeatureCommit(feature.Defaults07, 0))
+	o.begin(&edriv1.StartRun{Id: "parent", Type: "order", Timeout: int64(time.Minute)})
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{
+		Id: "parent", Advance: 1, Nonce: 1, Rules: replayrules.Defaults07, GracePeriod: int64(time.Hour),
+		Records: []*edriv1.RunRecord{startChildRecord(policy)},
+	}))
+	return o
+}
+
+func (o *office) cancelAll(ids ...string) {
+	for _, id := range ids {
+		o.Must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: id}}})
+	}
+}
+
+func (o *office) planReset(id string, to event.Revision) Plan {
+	o.Helper()
+	v := o.Core.View()
+	defer v.Close()
+	plan, err := Reset{Run: id, Revision: to}.Plan(v)
+	equal(o, "the error of the plan", err, nil)
+	return plan
 }

@@ -185,7 +185,7 @@ func (p *planner) checkStillWanted(r, child *rows.Run) error {
 	if parent == nil {
 		return nil
 	}
-	if err := cmp.Or(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, false), p.checkIDNotReused(r, parent)); err != nil {
+	if err := cmp.Or(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, p.staysCanceled), p.checkIDNotReused(r, parent)); err != nil {
 		return err
 	}
 	return p.checkStillWanted(r, parent)

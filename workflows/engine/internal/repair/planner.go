@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -133,6 +134,8 @@ type planner struct {
 	// compensations has the calls that are marked as compensations, in the runs that start over. The retry does not
 	// repeat them.
 	compensations map[call]bool
+
+	staysCanceled bool // the reset keeps the run's cancel; see failures.DelaysTimeout
 }
 
 // call identifies an operation by the number of its run and its sequence number.
@@ -188,6 +191,12 @@ func PlanReset(v *core.View, overlaps Overlaps, ask Reset) (Plan, error) {
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(ask.Run), Number: ask.Number})
 	if err != nil {
 		return Plan{}, err
+	}
+	if p.staysCanceled, err = failures.DelaysTimeout(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r); err != nil {
+		return Plan{}, err
+	}
+	if p.staysCanceled {
+		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("run %s stays canceled, because a run that has timed out waits for it; it may end before it repeats any work", r.ID))
 	}
 	if err := p.planReset(r, ask.Revision, ask.DropSignals, nil); err != nil {
 		return Plan{}, err

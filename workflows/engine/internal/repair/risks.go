@@ -115,7 +115,7 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 		op.Decisions = seen
 	}
 	if op.Retry == nil {
-		if err := cmp.Or(c.checkUndone(), c.checkRepeats()); err != nil {
+		if err := cmp.Or(c.checkUndone(), c.checkUncompensated(), c.checkRepeats()); err != nil {
 			return err
 		}
 	}
@@ -125,11 +125,7 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	if p.depth > 0 {
 		return nil // For a child, checkChildDecisions does the rest, because it knows who sent the cancel.
 	}
-	staysCanceled, err := failures.DelaysTimeout(func(key []byte) ([]byte, error) { return p.v.Get(rows.Table, key) }, r)
-	if err != nil {
-		return err
-	}
-	carriesCancel := staysCanceled || c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
+	carriesCancel := p.staysCanceled || c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
 	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
 		p.riskCancel(r)
 	}
@@ -264,6 +260,25 @@ func (c *cutCheck) checkUndone() error {
 		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
 	}
 	return err
+}
+
+// checkUncompensated refuses a reset that discards work of a run that owes compensations and stays canceled. The new
+// run may end before it has registered these compensations again.
+func (c *cutCheck) checkUncompensated() error {
+	if !c.staysCanceled {
+		return nil
+	}
+	left, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
+	if err != nil || len(left.Only(unfinished.CompensationOwed)) == 0 {
+		return err
+	}
+	for _, o := range c.open.open() {
+		if o.takesEffect() {
+			const why = "run %s would stay canceled and forget the %s, which may then never be compensated; resume the run, or reset it to a later point"
+			c.plan.Refusal = cmp.Or(c.plan.Refusal, c.need(workflows.RiskUndone, c.r, why, c.r.ID, o))
+		}
+	}
+	return nil
 }
 
 // checkRepeats lists the work that a reset begins again.
