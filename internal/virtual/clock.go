@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"sync"
@@ -23,9 +24,12 @@ type Clock struct {
 	// Set it before the node starts.
 	Values func(context.Context) context.Context
 
-	ahead   atomic.Int64 // of the real time, in nanoseconds
-	jumping sync.Mutex   // held from a look at the node to the jump that follows from it
+	jumping sync.Mutex // held from a look at the node to the jump that follows from it
 	leading atomic.Pointer[leader]
+
+	mu      sync.Mutex
+	ahead   time.Duration // of the real time
+	stopped time.Time     // the real time of the call of Freeze; zero while the clock runs
 }
 
 // leader is the node as the loop that gives runs to workers sees it.
@@ -49,7 +53,24 @@ func (l *leader) Now() int64 {
 }
 
 // Now returns the node's time.
-func (c *Clock) Now() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }
+func (c *Clock) Now() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return cmp.Or(c.stopped, time.Now()).Add(c.ahead)
+}
+
+// Freeze makes the node's time stand still, apart from jumps, until resume is called.
+func (c *Clock) Freeze() (resume func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stopped = time.Now()
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.ahead -= time.Since(c.stopped)
+		c.stopped = time.Time{}
+	}
+}
 
 // Lead gives runs to workers until ctx ends. The node calls it when it leads.
 func (c *Clock) Lead(ctx context.Context, node *consensus.Node, set *machines.Set) error {
@@ -101,7 +122,10 @@ func (c *Clock) KeepRuns() (giveUp func(context.Context)) {
 
 // jump sets the clock forward to a time, and has the leader's loops look at it.
 func (c *Clock) jump(ctx context.Context, to int64) error {
-	c.ahead.Add(max(0, to-c.Now().UnixNano()))
+	by := time.Duration(max(0, to-c.Now().UnixNano()))
+	c.mu.Lock()
+	c.ahead += by
+	c.mu.Unlock()
 	l := c.leading.Load()
 	l.machines.Schedules.StateMachine().Observe(0, nil) // an empty batch of notes wakes their loop
 	// The loop of the timers wakes up by this commit, and fires the other timers.

@@ -78,6 +78,19 @@ func TestGoConforms(t *testing.T) {
 	replayRecorded(t, "go", nil, filepath.Join(harness.Binaries, "conformer"))
 }
 
+// The permit of a queue expires after a second, which must not count against a program that is started again.
+func TestAProgramThatStartsSlowlyConforms(t *testing.T) {
+	if !harness.Soak() {
+		t.Skip("waits for many slow starts: run make soak, or set EDRI_SOAK=1")
+	}
+	t.Parallel()
+	flags := []string{"--mode", "kill", "--only", "^queue-timeout$"}
+	verdicts, stderr, err := harness.PlaySuite(t, nil, flags, "sh", "-c", `sleep 1.5; exec "$0"`, filepath.Join(harness.Binaries, "conformer"))
+	if err != nil || len(verdicts) != 1 {
+		t.Errorf("%v: %v\n%s", verdicts, err, stderr)
+	}
+}
+
 // The suite itself must bite. Each program here is the right one, made wrong by a script around it.
 func TestTheSuiteFindsWrongPrograms(t *testing.T) {
 	slow.Test(t)

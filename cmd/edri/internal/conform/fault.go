@@ -52,6 +52,11 @@ func (r *rig) inject(ctx context.Context, at int, fail func(error)) *fault {
 
 // bringBack lets the program connect again, once the node has noticed its loss.
 func (r *rig) bringBack(ctx context.Context) error {
+	if r.mode == kill {
+		// The permit of a queue expires after a second, and a program may take longer to start.
+		resume := r.node.Freeze()
+		defer resume()
+	}
 	err := until(ctx, "the node to notice the loss of its worker", func() (bool, error) {
 		n, err := r.node.Workers()
 		return n == 0, err
