@@ -18,7 +18,7 @@ const (
 	// at-most-once step runs again.
 	RiskRepeat Risks = 1 << iota
 	// RiskUndone says that the retry or reset treats work as done, although the run may have undone it
-	// after a failure or a cancel.
+	// after a failure or a cancel. It also says that a run that stays canceled forgets work that it has yet to undo.
 	RiskUndone
 	// RiskDecided says that the retry or reset overrules an earlier decision: a dismissal, a cancel, a step
 	// result that a person has set, or the answer to an update. It also says that a wait or a child starts again

@@ -62,6 +62,37 @@ func TestAResetThatStaysCanceledDoesNotForgetACharge(t *testing.T) {
 	equal(t, "the risks after the charge", len(o.planReset("grandchild", 2).Risks), 0)
 }
 
+func TestAResetThatStaysCanceledReportsOnlyForgottenWork(t *testing.T) {
+	t.Parallel()
+	o := setupTimedFamily(t, runop.CloseCancel)
+	o.mustStep("child", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`))
+	o.pass(2 * time.Minute)
+	o.ring()
+	o.cancelAll("child")
+	plan := o.planReset("child", 1)
+	_, kinds := workflows.RiskRepeat.Left(plan.Risks)
+	equal(t, "the risk before the refund is registered", kinds, workflows.RiskUndone)
+	equal(t, "the refusal before the refund is registered", plan.refusal, nil)
+
+	o.Must(o.owingAdvance("child", ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"refund","compensation":true}`)))
+	equal(t, "the refusal to discard a failed refund", o.planReset("child", 2).refusal, nil)
+}
+
+func TestAResetThatStaysCanceledMayCarryTheResultOfAChild(t *testing.T) {
+	t.Parallel()
+	o := setupTimedFamily(t, runop.CloseCancel)
+	start := childRecord(1, &edriv1.StartRun{Id: "grandchild", Type: "order"}, runop.CloseCancel)
+	start.Data = `{"seq":1,"id":"grandchild","type":"order"}`
+	o.mustStep("child", start)
+	o.pass(2 * time.Minute)
+	o.ring()
+	o.cancelAll("child")
+	o.mustStep("grandchild", completeRecord(`1`))
+	o.Must(o.owingAdvance("child", entryRecord(1), entryRecord(2)))
+	equal(t, "the refusal before the start", event.CodeOf(o.planReset("child", 1).refusal), event.CodeCheckFailed)
+	equal(t, "the refusal just before the cancel", o.planReset("child", 2).refusal, nil)
+}
+
 // setupTimedFamily starts a run "parent" that has a timeout of a minute, and its child "child".
 func setupTimedFamily(t *testing.T, policy edriv1.StartChildRun_OnClose) *office {
 	o := setupOffice(t)

@@ -73,7 +73,7 @@ func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
 	}
 	hasMarks := false // Workers before 0.7.0 do not mark the calls of compensations.
 	err = history.EachEvent(p.v, r, func(_ event.Revision, e *event.Event) error {
-		if string(jsonread.Member(e.Data, "compensation").Raw) == "true" {
+		if isCompensation(e) {
 			p.compensations[call{r.Number, jsonread.NumberOf(e.Data, "seq")}] = true
 			hasMarks = true
 		}
@@ -90,4 +90,9 @@ func (p *planner) noteStartOver(r *rows.Run, all *openWork) error {
 		}
 	}
 	return err
+}
+
+// isCompensation reports whether the worker has marked a history event as a call of a compensation.
+func isCompensation(e *event.Event) bool {
+	return string(jsonread.Member(e.Data, "compensation").Raw) == "true"
 }

@@ -68,6 +68,7 @@ type cutCheck struct {
 	open    *openWork
 	cleanup []string        // cleanup steps that the planner has already asked the user about
 	carried map[uint64]bool // operations that a retry goes on with
+	undoes  map[uint64]bool // operations that are compensations
 
 	retried  []string // steps and requests whose failures the plan discards
 	updates  []acceptedUpdate
@@ -93,7 +94,7 @@ type acceptedUpdate struct {
 // checkRisks adds the risks of one run's retry or reset. It also stores in op.Decisions whether the run is dismissed or
 // canceled, so that the state machine can refuse an outdated plan.
 func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, cleanup []string) error {
-	c := cutCheck{planner: p, r: r, op: op, open: open, cleanup: cleanup, carried: map[uint64]bool{}}
+	c := cutCheck{planner: p, r: r, op: op, open: open, cleanup: cleanup, carried: map[uint64]bool{}, undoes: map[uint64]bool{}}
 	if op.Retry != nil {
 		for _, k := range op.Retry.Work {
 			c.carried[k.Seq] = true
@@ -175,6 +176,9 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 		c.addWork(at, kind, e.Data, kept)
 	case !kept:
 		c.risk(workflows.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.ID, kind)
+	}
+	if isCompensation(e) {
+		c.undoes[jsonread.NumberOf(e.Data, "seq")] = true
 	}
 	// A step that was still running has no event of its own. The history has only its id.
 	for call := range ids.CallsOf(e) {
@@ -262,23 +266,24 @@ func (c *cutCheck) checkUndone() error {
 	return err
 }
 
-// checkUncompensated refuses a reset that discards work of a run that owes compensations and stays canceled. The new
-// run may end before it has registered these compensations again.
+// checkUncompensated adds a risk if a reset discards work of a run that stays canceled. The new run may end before it
+// registers the compensation of that work. If the run already owes compensations, the reset is refused.
 func (c *cutCheck) checkUncompensated() error {
 	if !c.staysCanceled {
 		return nil
 	}
+	const why = "run %s would stay canceled and forget the %s, which may then never be compensated; resume the run, or reset it to a later point"
 	left, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
-	if err != nil || len(left.Only(unfinished.CompensationOwed)) == 0 {
-		return err
-	}
 	for _, o := range c.open.open() {
-		if o.takesEffect() {
-			const why = "run %s would stay canceled and forget the %s, which may then never be compensated; resume the run, or reset it to a later point"
+		switch {
+		case c.carried[o.seq], c.undoes[o.seq], !o.takesEffect():
+		case len(left.Only(unfinished.CompensationOwed)) > 0:
 			c.plan.Refusal = cmp.Or(c.plan.Refusal, c.need(workflows.RiskUndone, c.r, why, c.r.ID, o))
+		default:
+			c.risk(workflows.RiskUndone, c.r, why, c.r.ID, o)
 		}
 	}
-	return nil
+	return err
 }
 
 // checkRepeats lists the work that a reset begins again.
