@@ -38,9 +38,6 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	}
 	d.askRisks(p, 0)
 	d.Repeats = p.Repeats
-	for _, line := range p.Warnings {
-		d.Text += " Warning: " + line + "."
-	}
 	for _, u := range p.Undecided {
 		d.Harmful = true
 		d.Fields = append(d.Fields, field{Name: repeatField + u.Name, Label: "Run " + u.Name + " again: " + u.Why, Check: true})

@@ -77,6 +77,26 @@ func TestADialogConfirmsTheRetryOfAChildThatCleanedUp(t *testing.T) {
 	h.expect(h.do("run.retry", "run", run, "repeat:tidy", "on", "repeat:c", "on"), http.StatusOK)
 }
 
+func TestTheDialogOfAResetShowsItsWarnings(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	letter := workflows.Define("letter", 1, func(workflows.Context, string) (string, error) { return "posted today", nil })
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ string) (string, error) {
+		return letter.RunChild(ctx, "", workflows.ChildOptions{ID: "c"})
+	})
+	runner, err := workflows.NewRunner(workflows.Config{}, order, letter)
+	h.must(err)
+	var worker sync.WaitGroup
+	worker.Go(func() { _ = runner.Run(t.Context(), h.client) })
+	t.Cleanup(worker.Wait)
+	_, err = order.Start(t.Context(), h.client, "", workflows.StartOptions{ID: "o"})
+	h.must(err)
+	h.await("run?id=o", "posted today")
+
+	h.expect(h.get(fmt.Sprint("do/run.reset?revision=1&run=c/", h.run("c").Number)), http.StatusOK, "keeps its first result")
+}
+
 func TestRetryAllSaysWhyItSkipsRunsAndOffersToAcceptThat(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -14,9 +14,12 @@ const acceptField = "accept:"
 // strictField says that the dialog has shown all risks. So the repair refuses any other.
 var strictField = field{Name: "strict", Value: "1", Hidden: true}
 
-// askRisks adds a checkbox to the dialog of one run's repair for each kind of risk that taken lacks.
+// askRisks adds the warnings of one run's repair to its dialog, and a checkbox for each kind of risk that taken lacks.
 func (d *dialog) askRisks(p client.RepairPreview, taken workflows.Risks) {
 	const most = 3
+	for _, line := range p.Warnings {
+		d.Text += " Warning: " + line + "."
+	}
 	if p.ChecksRisks {
 		d.Fields = append(d.Fields, strictField)
 	}
