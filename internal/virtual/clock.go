@@ -59,7 +59,8 @@ func (c *Clock) Now() time.Time {
 	return cmp.Or(c.stopped, time.Now()).Add(c.ahead)
 }
 
-// Freeze makes the node's time stand still, apart from jumps, until resume is called.
+// Freeze makes the node's time stand still, apart from jumps, until resume is called. Call resume once, before the
+// next Freeze.
 func (c *Clock) Freeze() (resume func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

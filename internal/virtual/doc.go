@@ -2,7 +2,7 @@
 //
 // The clock runs like a real one. It also jumps, but only while a caller waits in [Clock.Pass] or
 // [Clock.Finish]. So a test can start a run and then send a signal, without a race against the
-// run's timeout.
+// run's timeout. [Clock.Freeze] stops the clock for a while.
 //
 //	Pass ─▶ wait until nothing is out ─▶ jump to the next due time ─▶ wake the leader's loops ─┐
 //	                  ▲                                                                         │
