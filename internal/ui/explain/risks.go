@@ -68,7 +68,7 @@ func RetryOneOfMany(ctx context.Context, c *client.Client, run client.RunID, wit
 // RiskMeaning says what a kind of risk means in any run.
 var RiskMeaning = map[workflows.Risks]string{
 	workflows.RiskRepeat:   "work would run again with a new idempotency key, or an at-most-once step would run again",
-	workflows.RiskUndone:   "finished work would be kept, although a refund or a cleanup may have undone it",
+	workflows.RiskUndone:   "finished work would be kept, although a refund or a cleanup may have undone it, or a canceled run would forget work that it has yet to undo",
 	workflows.RiskDecided:  "a dismissal, a cancel or the answer to an update would be overruled, or a received event or signal would be lost",
 	workflows.RiskReplaced: "a parent or a later run may have done the work",
 	workflows.RiskUnknown:  "edri cannot judge a part of the history",

@@ -21,7 +21,8 @@ const riskHelp = `
 
 Before edri retries or resets (repairs) a run, it checks for these risks:
   repeat    work gets a new idempotency key, or an at-most-once step runs again
-  undone    finished work is kept, although a refund or a cleanup may have undone it
+  undone    finished work is kept, although a refund or a cleanup may have undone it,
+            or a run that stays canceled forgets work that it has yet to undo
   decided   the repair overrides a dismissal, a cancellation or the answer to an update,
             or a wait or a child starts again without an event or signal that it had
   replaced  the parent run, or a later run with the same id, may have done the work,
