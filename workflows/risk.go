@@ -96,17 +96,29 @@ func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
 	return left, kinds
 }
 
+// Reasons returns the explanations that a person should read before accepting the kinds in r. It explains the first
+// three risks of each kind, and says so if the list has more.
+func (r Risks) Reasons(risks []Risk) (reasons []string) {
+	const most = 3
+	for kind := range r.Kinds() {
+		alike, _ := (^kind).Left(risks)
+		for _, risk := range alike[:min(len(alike), most)] {
+			reasons = append(reasons, risk.Why)
+		}
+		if len(alike) > most {
+			reasons = append(reasons, "there are more risks of this kind, which a dry run lists")
+		}
+	}
+	return reasons
+}
+
 // Check returns the error check_failed if the list has a risk whose kind is not in r, the set of accepted kinds.
 func (r Risks) Check(risks []Risk) error {
 	left, kinds := r.Left(risks)
 	if kinds == 0 {
 		return nil
 	}
-	var reasons []string
-	for kind := range kinds.Kinds() { // one example of each kind
-		reasons = append(reasons, left[slices.IndexFunc(left, func(risk Risk) bool { return risk.Kind == kind })].Why)
-	}
-	return event.Errorf(event.CodeCheckFailed, "%s. If that is right, add --accept %s", strings.Join(reasons, "; "), kinds)
+	return event.Errorf(event.CodeCheckFailed, "%s. If that is right, add --accept %s", strings.Join(kinds.Reasons(left), "; "), kinds)
 }
 
 // SkippedRuns are the runs that a bulk repair (a retry of many failed runs) has skipped for one kind of risk.

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +62,22 @@ func TestAResetThatStaysCanceledDoesNotForgetACharge(t *testing.T) {
 	o.cancelAll("child", "grandchild")
 	equal(t, "the refusal before the charge", event.CodeOf(o.planReset("grandchild", 1).refusal), event.CodeCheckFailed)
 	equal(t, "the risks after the charge", len(o.planReset("grandchild", 2).Risks), 0)
+}
+
+func TestARefusedResetNamesAChargeBehindAHarmlessStep(t *testing.T) {
+	t.Parallel()
+	o := setupTimedFamily(t, runop.CloseCancel)
+	o.mustStep("child", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"label"}`))
+	o.Must(o.owingAdvance("child", ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"charge"}`)))
+	o.pass(2 * time.Minute)
+	o.ring()
+	o.cancelAll("child")
+	refusal := fmt.Sprint(o.planReset("child", 1).refusal)
+	for _, want := range []string{"forget the step label", "forget the step charge"} {
+		if !strings.Contains(refusal, want) {
+			t.Errorf("got the refusal %q, want %q in it", refusal, want)
+		}
+	}
 }
 
 func TestAResetThatStaysCanceledReportsOnlyForgottenWork(t *testing.T) {

@@ -16,7 +16,6 @@ var strictField = field{Name: "strict", Value: "1", Hidden: true}
 
 // askRisks adds the warnings of one run's repair to its dialog, and a checkbox for each kind of risk that taken lacks.
 func (d *dialog) askRisks(p client.RepairPreview, taken workflows.Risks) {
-	const most = 3
 	for _, line := range p.Warnings {
 		d.Text += " Warning: " + line + "."
 	}
@@ -25,13 +24,9 @@ func (d *dialog) askRisks(p client.RepairPreview, taken workflows.Risks) {
 	}
 	left, kinds := p.Unaccepted(taken)
 	for kind := range kinds.Kinds() {
-		alike, _ := (^kind).Left(left)
 		var reasons []string
-		for _, risk := range alike[:min(len(alike), most)] {
-			reasons = append(reasons, sentence(risk.Why)+".")
-		}
-		if len(alike) > most {
-			reasons = append(reasons, "There are more risks of this kind.")
+		for _, why := range kind.Reasons(left) {
+			reasons = append(reasons, sentence(why)+".")
 		}
 		d.askRisk(kind, strings.Join(reasons, " "))
 	}

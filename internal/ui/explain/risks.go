@@ -35,16 +35,8 @@ func (preview Previewer) WithAllRisks(accept workflows.Risks) (client.RepairPrev
 
 // SkipForRisks returns why a repair of many runs leaves one run out.
 func SkipForRisks(risks []workflows.Risk) error {
-	skipped := new(SkippedError)
-	var reasons []string
-	for _, risk := range risks {
-		if skipped.Risks&risk.Kind == 0 { // one example of each kind
-			reasons = append(reasons, Printable(risk.Why))
-		}
-		skipped.Risks |= risk.Kind
-	}
-	skipped.Why = strings.Join(reasons, "; ")
-	return skipped
+	_, kinds := workflows.Risks(0).Left(risks)
+	return &SkippedError{Risks: kinds, Why: Printable(strings.Join(kinds.Reasons(risks), "; "))}
 }
 
 // RetryOneOfMany retries a run, or skips it if that has a risk which accept lacks.

@@ -1,0 +1,26 @@
+package workflows_test
+
+import (
+	"testing"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+func TestARefusalShowsThatAKindHasSeveralRisks(t *testing.T) {
+	t.Parallel()
+	risks := []workflows.Risk{
+		{Kind: workflows.RiskUndone, Why: "a"}, {Kind: workflows.RiskRepeat, Why: "accepted"}, {Kind: workflows.RiskUndone, Why: "b"},
+		{Kind: workflows.RiskUndone, Why: "c"}, {Kind: workflows.RiskDecided, Why: "canceled"}, {Kind: workflows.RiskUndone, Why: "d"},
+	}
+	for count, want := range map[int]string{
+		1: "a. If that is right, add --accept undone",
+		4: "a; b; c. If that is right, add --accept undone",
+		6: "a; b; c; there are more risks of this kind, which a dry run lists; canceled. If that is right, add --accept undone,decided",
+	} {
+		got := event.AsError(workflows.RiskRepeat.Check(risks[:count])).Message
+		if got != want {
+			t.Errorf("%d risks: got %q, want %q", count, got, want)
+		}
+	}
+}
