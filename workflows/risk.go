@@ -106,7 +106,7 @@ func (r Risks) Reasons(risks []Risk) (reasons []string) {
 			reasons = append(reasons, risk.Why)
 		}
 		if len(alike) > most {
-			reasons = append(reasons, "there are more risks of this kind, which a dry run lists")
+			reasons = append(reasons, "there are more risks of this kind, which the command line lists with --dry-run")
 		}
 	}
 	return reasons

@@ -16,7 +16,7 @@ func TestARefusalShowsThatAKindHasSeveralRisks(t *testing.T) {
 	for count, want := range map[int]string{
 		1: "a. If that is right, add --accept undone",
 		4: "a; b; c. If that is right, add --accept undone",
-		6: "a; b; c; there are more risks of this kind, which a dry run lists; canceled. If that is right, add --accept undone,decided",
+		6: "a; b; c; there are more risks of this kind, which the command line lists with --dry-run; canceled. If that is right, add --accept undone,decided",
 	} {
 		got := event.AsError(workflows.RiskRepeat.Check(risks[:count])).Message
 		if got != want {

@@ -95,7 +95,10 @@ func PlanRetry(ctx context.Context, view func() *core.View, query Query, overlap
 		err := p.planRetry()
 		p.v.Close()
 		if len(p.trials) == 0 {
-			return p.done(), err
+			if err := cmp.Or(err, p.forbidden()); err != nil {
+				return Plan{}, err
+			}
+			return p.done(), nil
 		}
 		for _, t := range p.trials { // The view is already closed, because it must not stay open during network calls.
 			answer, refusal, err := query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
@@ -130,6 +133,7 @@ type planner struct {
 	older    bool      // the run's id has had later runs
 	wentOn   *rows.Run // an ancestor that has continued without the run, or nil
 	plan     Plan
+	refusal  refusal
 
 	// compensations has the calls that are marked as compensations, in the runs that start over. The retry does not
 	// repeat them.

@@ -111,8 +111,8 @@ func (p *planner) checkRetry(r *rows.Run) error {
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
 	default:
 		p.older = true
-		err = p.need(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
-		if err == nil && last.Status == rows.StatusRunning {
+		p.require(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
+		if last.Status == rows.StatusRunning {
 			err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id: retry it when %s has ended", r.Name(), last.Name())
 		}
 	}

@@ -293,7 +293,10 @@ func (c *cutCheck) checkRepeats() error {
 			continue
 		}
 		if !c.compensations[call{c.r.Number, o.seq}] {
-			c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+			risk := c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+			if o.sort == sortStep && slices.Contains(c.refusal.steps, o.name) {
+				c.refusal.implied = append(c.refusal.implied, risk)
+			}
 		}
 		if err := c.readStarted(c.r, o, new(begunWork)); err != nil {
 			return err

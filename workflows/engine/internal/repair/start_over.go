@@ -17,20 +17,20 @@ import (
 
 // startOver plans a retry from the beginning of the run. That is necessary if the run has reacted to its failure, and
 // so cannot continue from the failure.
-func (p *planner) startOver(r *rows.Run, refusal error) error {
+func (p *planner) startOver(r *rows.Run, cannotContinue error) error {
 	p.plan.Summary.StartsOver = true
 	work := &begunWork{forRetry: true}
 	if _, err := p.readBegun(r, work); err != nil {
 		return err
 	}
-	const why = "run %s can only start over, so %s" // explain.StartsOver looks for these words
-	risk := p.risk(workflows.RiskRepeat, r, why, r.ID, work.repeated)
-	if !r.Marked(rows.MarkRules7) { // The released suite of package workflowstest compares the refusal.
-		risk.Why = fmt.Sprintf(why, r.ID, work.steps)
+	steps := work.repeated
+	if p.ask.Accept&workflows.RiskRepeat == 0 {
+		if !r.Marked(rows.MarkRules7) { // The released suite of package workflowstest compares the refusal.
+			steps = work.steps
+		}
+		p.refusal.preface, p.refusal.steps = event.AsError(cannotContinue).Message+". In a retry, ", steps
 	}
-	if err := p.ask.Accept.Check([]workflows.Risk{risk}); err != nil {
-		return event.Errorf(event.CodeCheckFailed, "%s. In a retry, %s", event.AsError(refusal).Message, event.AsError(err).Message)
-	}
+	p.require(workflows.RiskRepeat, r, "run %s can only start over, so %s", r.ID, steps) // explain.StartsOver looks for these words
 	for _, name := range work.once {
 		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.ID, name))
 	}

@@ -120,6 +120,10 @@ func retryRun(ctx context.Context, c *client.Client, run client.RunID, with clie
 	}
 	choice, err := repeats.choose(ctx, run, preview)
 	if err != nil {
+		if repeats.dryRun { // A refusal explains only the first risks of each kind.
+			choice.preview, _ = preview(workflows.AllRisks) // it is empty if that is refused too
+			repeats.warnOfRisks(choice)
+		}
 		return "", err
 	}
 	with.Accept, with.Strict = choice.accept, choice.strict
