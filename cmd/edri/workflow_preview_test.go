@@ -36,7 +36,8 @@ func TestARefusedDryRunListsTheRisks(t *testing.T) {
 	slow.Test(t)
 	r := newRestorable(t)
 	consoletest.OpenShop(t, r.client(io.Discard)).Order("ship", 1)
-	r.says(4, "workflow retry order-1 --dry-run", "warning: risk repeat: run order-1 can only start over", "add --accept repeat")
+	r.says(4, "workflow retry order-1 --dry-run", "order-1 would repeat step charge",
+		"warning: risk repeat: run order-1 can only start over", "add --accept repeat")
 }
 
 func TestOnlyAnEndedRunOwesARefundAndItsDismissalSaysSo(t *testing.T) {

@@ -120,10 +120,7 @@ func retryRun(ctx context.Context, c *client.Client, run client.RunID, with clie
 	}
 	choice, err := repeats.choose(ctx, run, preview)
 	if err != nil {
-		if repeats.dryRun { // A refusal explains only the first risks of each kind.
-			choice.preview, _ = preview(workflows.AllRisks) // it is empty if that is refused too
-			repeats.warnOfRisks(choice)
-		}
+		repeats.listRefused(run, preview)
 		return "", err
 	}
 	with.Accept, with.Strict = choice.accept, choice.strict
@@ -151,6 +148,23 @@ func (l *repeatList) around(run client.RunID, choice riskChoice, replace func() 
 			return "", nil
 		}
 	}
+	l.list(run, choice, verb)
+	return done, nil
+}
+
+// listRefused lists, in a dry run, what a refused retry would do if its risks were accepted. The refusal itself explains
+// only the first risks of each kind.
+func (l *repeatList) listRefused(run client.RunID, preview explain.Previewer) {
+	if !l.dryRun {
+		return
+	}
+	if p, err := preview(workflows.AllRisks); err == nil {
+		l.list(run, riskChoice{preview: p, accept: l.accept}, "would repeat")
+	}
+}
+
+// list writes the repeated work, the work that needs a decision, and the risks.
+func (l *repeatList) list(run client.RunID, choice riskChoice, verb string) {
 	defer l.warnOfRisks(choice)
 	preview := choice.preview
 	var text strings.Builder
@@ -175,7 +189,6 @@ func (l *repeatList) around(run client.RunID, choice riskChoice, replace func() 
 		l.meaning = ""
 	}
 	fmt.Fprint(l.app.Stderr, text.String())
-	return done, nil
 }
 
 func (l *repeatList) warnOfRisks(choice riskChoice) {
