@@ -69,7 +69,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	if s.socket, err = listenLocally(s.cfg.DataDir); err != nil {
 		s.logger.Warn("this node is not reached over a socket", "error", err)
 	}
-	s.http = api.NewServer(api.GuardHosts(hosts, s.withConsole(api.Identify(s.rights, refusals, withAdmin(handler)))),
+	s.http = api.NewServer(s.countRequests(api.GuardHosts(hosts, s.withConsole(api.Identify(s.rights, refusals, withAdmin(handler))))),
 		api.Times{Headers: s.cfg.HeaderTimeout, Idle: s.cfg.IdleTimeout})
 	s.http.HTTP2.PingTimeout = silence.PingTimeout // serve gives it only listeners of that package
 	if s.certs != nil {
@@ -79,6 +79,15 @@ func (s *Server) openHTTP(hosts []string) error {
 	// Its messages are about clients that misbehave.
 	s.http.ErrorLog = slog.NewLogLogger(s.logger.Handler(), slog.LevelDebug)
 	return nil
+}
+
+// countRequests keeps s.requests current, so that a stop knows whether it cuts a request off.
+func (s *Server) countRequests(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.requests.Add(1)
+		defer s.requests.Add(-1)
+		h.ServeHTTP(w, r)
+	})
 }
 
 // withAdmin adds the administrator's paths to the API.

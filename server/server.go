@@ -92,6 +92,7 @@ type Server struct {
 	targets      *targets
 	http         *http.Server
 	serving      atomic.Pointer[http.Server] // http, once it serves
+	requests     atomic.Int64                // whose handlers are running
 	host         *host.Host                  // of workers in other languages
 	endStreams   context.CancelFunc          // also makes the node say that it is not ready
 	awaitStreams func()                      // that have left the HTTP server
@@ -349,7 +350,10 @@ func (s *Server) stopParts(running *runningManagers) error {
 	defer cancel()
 	err := s.http.Shutdown(ctx)
 	if err != nil {
-		s.logger.Warn("requests are cut off", "error", err)
+		// Shutdown also waits for connections without a request: new ones, and those of HTTP/2 that the client has not closed.
+		if s.requests.Load() > 0 {
+			s.logger.Warn("requests are cut off", "error", err)
+		}
 		err = ignoreClosed(s.http.Close())
 	}
 	s.host.Wait()    // the HTTP server does not wait for WebSockets,
