@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,13 +23,19 @@ func TestAStopWarnsOnlyIfItCutsARequestOff(t *testing.T) {
 			}
 			defer logFile.Close()
 			s := startWith(t, single(t), Options{Logger: NewLogger(logFile, slog.LevelWarn, "text")})
+			s.get(t, "/readyz", isOK)
 			address := strings.TrimPrefix(s.URL(), "http://")
 			conn, err := net.Dial("tcp", address)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			s.get(t, "/readyz", isOK) // the node accepts connections in order, so it now has conn
+			// The node accepts connections in order. When it has answered on a newer one, it has conn.
+			answer, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Get(s.URL() + "/readyz")
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = answer.Body.Close()
 			if sends {
 				fmt.Fprintf(conn, "POST /debug/pprof/symbol HTTP/1.1\r\nHost: %s\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n", address)
 				if line, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, "100 Continue") {
