@@ -21,7 +21,8 @@ type refusal struct {
 
 // require adds a risk to the plan, and forbids the retry unless the user has accepted its kind.
 func (p *planner) require(kind workflows.Risks, r *rows.Run, format string, args ...any) {
-	if risk := p.risk(kind, r, format, args...); p.ask.Accept&kind == 0 {
+	risk := p.risk(kind, r, format, args...)
+	if p.ask.Accept&kind == 0 {
 		p.refusal.causes = append(p.refusal.causes, risk)
 	}
 }
