@@ -51,7 +51,6 @@ func workerAt(t *testing.T, url string, cfg workflows.Config, flows ...workflows
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	cfg.StuckAfter = 3 * time.Minute // with the race detector on a busy machine, large values take long to encode
 	r, err := workflows.NewRunner(cfg, flows...)
 	if err != nil {
 		t.Fatal(err)
