@@ -60,6 +60,7 @@ func Compensate(ctx Context, undo func(Context) error) {
 // compensate calls the functions given to Compensate, the last first, and returns the run's
 // error.
 func (m *machine) compensate(err error) error {
+	m.noteFunctionFailure()
 	failed := m.undoAll()
 	if m.hasBranches() {
 		// Only now do coroutines stop waiting for child runs that were left running. A child that completes

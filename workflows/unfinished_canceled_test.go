@@ -2,6 +2,8 @@ package workflows_test
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -108,5 +110,48 @@ func TestAFailureReportsTheParallelCallsThatItInterrupts(t *testing.T) {
 				}
 			}, workflows.Define("main", 1, code, workflows.Options{ExpectedErrors: []string{"sold_out"}}))
 		})
+	}
+}
+
+func TestAFailuresInterruptedCallsStayListedIfTheRunIsStoppedInItsCleanup(t *testing.T) {
+	t.Parallel()
+	type flow = workflows.Context
+	pay := workflows.NewStep("pay", func(ctx context.Context, _ int) (int, error) { <-ctx.Done(); return 0, ctx.Err() })
+	sleep := func(ctx flow) error { return workflows.Sleep(ctx, 10*time.Minute) }
+	fail := func(ctx flow) (int, error) { // The error is edri.canceled, so a later cancel decides the run's status.
+		limited, cancel := workflows.WithTimeout(ctx, time.Second)
+		defer cancel()
+		return pay.Do(limited, 0)
+	}
+	cleanups := map[string]func(flow){
+		"compensation": func(ctx flow) { workflows.Compensate(ctx, sleep) },
+		"branch": func(ctx flow) {
+			workflows.Go(ctx, func(ctx flow) (int, error) {
+				_ = sleep(ctx)
+				return 0, sleep(workflows.WithoutCancel(ctx))
+			})
+		},
+	}
+	stops := map[string]func(*world){
+		"cancel":    func(w *world) { w.succeeds(w.Cancel("m", "enough")) },
+		"terminate": func(w *world) { w.succeeds(w.Terminate("m", "enough")) },
+	}
+	for cleanup, prepare := range cleanups {
+		for name, stop := range stops {
+			t.Run(name+" in a "+cleanup, func(t *testing.T) {
+				code := func(ctx flow, _ int) (int, error) { prepare(ctx); return fail(ctx) }
+				inWorld(t, func(w *world) {
+					report := w.watchReports()
+					w.start("main", "m", 0)
+					<-time.After(10 * time.Second)
+					stop(w)
+					<-time.After(10 * time.Second)
+					w.crash() // the next worker must make the same report from the history
+					if got, want := strings.Fields(report()), "call_interrupted:pay:1"; !slices.Contains(got, want) {
+						w.Errorf("the report is %q, want %q in it", got, want)
+					}
+				}, workflows.Define("main", 1, code))
+			})
+		}
 	}
 }

@@ -29,6 +29,7 @@ type unfinishedWork struct {
 
 	lateReceivers []*op    // coroutines that received a signal and returned after they had lost a race
 	interrupted   []string // names of the calls that the code has canceled, and that may have taken effect
+	hasFailed     bool     // the function has failed before any cancel of the run
 }
 
 type workName struct{ kind, name string }
@@ -152,6 +153,8 @@ func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 			}
 		case unfinished.ChildFailureUnread: // SDKs use this kind for steps too
 			u.setRead(u.failures[c.Seq], c.Add < 0)
+		case unfinished.FunctionFailed:
+			m.noteFunctionFailure()
 		case unfinished.ChildNotAwaited:
 			if o := m.ops[c.Seq]; o != nil {
 				o.awaited = c.Add < 0
@@ -203,10 +206,13 @@ func (r *live) reportUnfinished(a *Advance) {
 	if end == nil && r.m.hasCompensated() {
 		report.add(unfinished.Compensating, "", 1)
 	}
-	if end != nil && end.Status == Failed {
+	fails := end != nil && end.Status == Failed
+	if fails || r.m.unfinished.hasFailed {
 		for _, name := range r.m.unfinished.interrupted {
 			report.add(unfinished.CallInterrupted, name, 1)
 		}
+	}
+	if fails {
 		a.ExpectedError = r.m.expects(end.Err) && !r.m.hasOtherFailure()
 	}
 	a.Unfinished = report.items()

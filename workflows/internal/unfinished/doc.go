@@ -30,6 +30,9 @@ const (
 	CallInterrupted = "call_interrupted"
 	// CallOpen is a step or request that is open. It stays listed if the run is stopped without its code.
 	CallOpen = "call_open"
+	// FunctionFailed says that the workflow's function has failed, and that its cleanup begins. Only an SDK reports it
+	// to its host, and no list has it.
+	FunctionFailed = "function_failed"
 	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
 	CauseCompensated = "cause_compensated"
 	// SignalDropped is a signal with pass_signal that the run has neither read nor passed on. Only apply reports it.

@@ -9,6 +9,8 @@ import { onFirstUse } from "../runtime/awaited-promises.js";
 const maxChanges = 5000;
 const maxNameLength = 200;
 
+type Counted = "compensation_owed" | "compensation_failed" | "branch_failure_unread" | "function_failed";
+
 interface Change {
   kind: string;
   name?: string;
@@ -28,7 +30,7 @@ export class Unfinished {
   /** The errors with which an AbortSignal or withTimeout has canceled waits. They can have any type. */
   #cancellations?: WeakSet<Failure>;
 
-  count(kind: "compensation_owed" | "compensation_failed" | "branch_failure_unread", name: string, add: number): void {
+  count(kind: Counted, name: string, add: number): void {
     const key = `${kind} ${name}`;
     const before = this.#changes.get(key)?.add ?? 0;
     this.#changes.set(key, { kind, name: name.slice(0, maxNameLength), add: before + add });
