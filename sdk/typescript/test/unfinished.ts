@@ -27,10 +27,19 @@ const starter = workflow("starter", 1, async (ctx, how: string) => {
   await ctx.sleep(5000);
   if (how === "read step") await Promise.allSettled([call]);
 });
+const asker = workflow("asker", 1, async (ctx, how: string) => {
+  const ask = () => ctx.withTimeout(2000, (inner) => inner.request("charge"));
+  void ask()
+    .catch(() => {})
+    .then(() => ctx.withoutCancel().sleep(30_000));
+  await ctx.sleep(1000);
+  if (how === "fails") throw new Failure("sold_out", "no seat is left");
+  await ctx.receive("never");
+});
 
 let warnings = "";
 const cluster = await testCluster({
-  workflows: [order, parent, payout, starter],
+  workflows: [asker, order, parent, payout, starter],
   steps: [book],
   warn: (_, error) => void (warnings += String(error)),
 });
@@ -52,6 +61,14 @@ test("the failure of a child counts until the code reads it", async () => {
 test("a call that nobody awaits", async () => {
   for (const how of ["child", "raced child", "read step", "step"]) await client.start(starter, how, { id: `a ${how}` });
   deepEqual(await unresolved("starter"), ["a child", "a step"]);
+});
+
+test("a termination in the cleanup keeps the calls that a failure has interrupted", async () => {
+  const ways = ["fails", "gives up"];
+  for (const id of ways) await client.start(asker, id, { id });
+  await cluster.advance(10_000);
+  for (const id of ways) await client.terminate(id);
+  deepEqual(await unresolved("asker"), ["fails"]);
 });
 
 test("compensations and expected errors", async () => {

@@ -62,6 +62,23 @@ async def starter(how: str) -> None:
         await asyncio.gather(call, return_exceptions=True)
 
 
+async def ask() -> None:
+    try:
+        await flow.request("charge", timeout=3600)
+    finally:
+        await asyncio.sleep(30)
+
+
+@app.workflow()
+async def asker(how: str) -> None:
+    task = asyncio.create_task(ask())
+    await asyncio.sleep(1)
+    if how == "fails":
+        raise edri.Failure("sold_out", "no seat is left")
+    task.cancel()
+    await flow.receive("never")
+
+
 class Unfinished(unittest.TestCase):
     def unresolved(self, cluster):
         cluster.sleep(60)
@@ -79,6 +96,16 @@ class Unfinished(unittest.TestCase):
             for how in ["child", "raced child", "read step", "step"]:
                 cluster.client.start(starter, how, id=how)
             self.assertEqual(self.unresolved(cluster), ["child", "step"])
+
+    def test_a_termination_in_the_cleanup_keeps_the_calls_that_a_failure_has_interrupted(self):
+        ways = ["fails", "gives up"]
+        with testing.Cluster(app) as cluster:
+            for how in ways:
+                cluster.client.start(asker, how, id=how)
+            cluster.sleep(10)
+            for how in ways:
+                cluster.client.terminate(how)
+            self.assertEqual(self.unresolved(cluster), ["fails"])
 
     def test_compensations_and_expected_errors(self):
         with testing.Cluster(app) as cluster:
