@@ -124,3 +124,25 @@ func TestDefaultsOfATestClustersBuckets(t *testing.T) {
 		}
 	}
 }
+
+// deleting is a cluster on which somebody deletes a subscription before its creation is answered.
+type deleting struct{ *managerstest.Cluster }
+
+func (deleting) Subscribe(_ context.Context, s event.Subscription, _ managers.Start) error {
+	return event.Errorf(event.CodeNotFound, "subscription %q does not exist", s.Name)
+}
+
+func TestDefaultsOfADeletionWhileTheManagerSubscribes(t *testing.T) {
+	t.Parallel()
+	for version, isDeleted := range map[string]bool{"": false, "0.7": true} {
+		m, err := managers.New("m", managers.Config{Defaults: version})
+		if err != nil {
+			t.Fatal(err)
+		}
+		managers.Handle(m, "placed", func(context.Context, struct{}) (managers.Effects, error) { return managers.Effects{}, nil })
+		err = m.Run(t.Context(), deleting{managerstest.NewCluster()})
+		if event.CodeOf(err) != event.CodeNotFound || errors.Is(err, managers.ErrDeleted) != isDeleted {
+			t.Errorf("with the defaults %q: Run returns %v", version, err)
+		}
+	}
+}

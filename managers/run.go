@@ -83,9 +83,6 @@ func (m *Manager) runOn(ctx context.Context, c Cluster) error {
 	defer r.serving.begin(ctx, m.cfg.Grace)()
 	for {
 		err := r.consume(ctx, c, epoch)
-		if event.CodeOf(err) == event.CodeNotFound && version >= defaults.V07 && !m.cfg.Existing {
-			return fmt.Errorf("%w: %w", ErrDeleted, err)
-		}
 		if epoch.IsZero() || event.CodeOf(err) != event.CodeEpochChanged {
 			return m.ended(ctx, err)
 		}
@@ -121,6 +118,9 @@ func (m *Manager) ended(ctx context.Context, err error) error {
 	case event.CodeOf(err) == event.CodeExists:
 		m.cfg.Logger.Warn("manager is superseded", "manager", m.name, "version", m.cfg.Subscription.Version, "error", err)
 		return fmt.Errorf("%w: %w", ErrSuperseded, err)
+	case event.CodeOf(err) == event.CodeNotFound && defaults.Of(ctx) >= defaults.V07 && !m.cfg.Existing:
+		// Subscribe also fails in this way, if the deletion comes between the creation and its answer.
+		return fmt.Errorf("%w: %w", ErrDeleted, err)
 	}
 	return err
 }
