@@ -14,7 +14,7 @@ import (
 type Cluster interface {
 	// Subscribe creates a subscription that begins at start, or updates the config of the existing
 	// one. It retries as Consume does. The error is exists if the existing subscription has a newer
-	// Version than s.
+	// Version than s. It is not_found only if the subscription was deleted during the call.
 	Subscribe(ctx context.Context, s event.Subscription, start Start) error
 	// Consume joins a subscription as a member until ctx ends. It calls c.Handle for each delivery,
 	// on up to c.Concurrency goroutines. It extends the lease during the call, and then commits the

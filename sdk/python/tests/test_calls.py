@@ -1,4 +1,5 @@
 import os
+from datetime import datetime, timezone
 from pathlib import Path
 from unittest.mock import patch
 
@@ -26,6 +27,25 @@ class Targets(Case):
     def test_a_push_names_its_headers(self):
         with self.assertRaisesRegex(edri.Error, "headers: needs push"):
             self.client.subscribe(self.name, types=self.name, target=edri.Target(headers="a.headers"))
+
+
+class Deletions(Case):
+    def test_a_deletion_before_the_answer_does_not_fail_the_creation(self):
+        call, created = self.client._transport.call, []
+
+        async def deleting(procedure, request):
+            answer = await call(procedure, request)
+            if procedure != "Subscriptions/Create":
+                return answer
+            created.append(answer["name"])
+            await call("Subscriptions/Delete", {"name": self.name})
+            return await call("Subscriptions/Get", {"name": self.name})  # as the node does for its answer
+
+        with patch.object(self.client._transport, "call", deleting):
+            self.client.subscribe(self.name, types=self.name, start=datetime(2020, 1, 1, tzinfo=timezone.utc))
+        self.assertEqual(created, [self.name])
+        with self.fails("not_found"):
+            self.stored("Subscriptions/Get")
 
 
 class Events(Case):

@@ -3,6 +3,7 @@ import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventType, Failure, handler, queue, requestType, Retry, step, tunnelType, workflow } from "edri";
+import { Transport } from "../dist/src/transport.js";
 import { cluster, connect, idle, startProxy, startWorker, unique, until } from "./rig.mjs";
 
 /** `refused` expects a call to fail only with the declaration. */
@@ -226,6 +227,27 @@ row("lost events", async ({ defaults, client, name }) => {
   const { position } = await client.append(name, { type: "placed" });
   deepEqual(await call("Cluster/PurgeStream", { stream: name, before: 2 }), {});
   deepEqual(await client.waitHandled(name, position), { dead: [], held: [], lost: [position] });
+});
+
+row("a deletion before the answer to a creation", async ({ t, defaults, client, name }) => {
+  const { call } = Transport.prototype;
+  t.mock.method(Transport.prototype, "call", async function (procedure, ...rest) {
+    const answer = await call.call(this, procedure, ...rest);
+    if (procedure !== "Subscriptions/Create") return answer;
+    await client.unsubscribe(answer.name);
+    return this.call("Subscriptions/Get", { name: answer.name }); // as the node does for its answer
+  });
+  const seen = [];
+  const handlers = [
+    handler(name + "-deleted", { stream: name, start: new Date(1) }).otherwise(() => {}),
+    handler(name, { stream: name }).otherwise((data) => void seen.push(data)),
+  ];
+  const starting = startWorker(t, { defaults, handlers });
+  if (!defaults) return rejects(starting, { code: "not_found" });
+  await starting;
+  await client.append(name, { type: name, data: "later" });
+  await client.waitHandled(name);
+  deepEqual([seen, await client.unsubscribe(name + "-deleted")], [["later"], false]);
 });
 
 row("subscriptions", async ({ t, defaults, client, name }) => {

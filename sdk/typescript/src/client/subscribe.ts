@@ -104,6 +104,7 @@ export async function subscribe(
             "until its pending and held events are finished, and then deploy the new key",
         );
       }
+      if (hasCode(error, "not_found") && start instanceof Date) return; // it was created, and deleted before the answer
       if (!hasCode(error, "exists")) throw error;
       if (hidden) return advise("subscription-unreadable", "keeps its settings: the caller needs the right to read them");
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));

@@ -121,6 +121,8 @@ async def subscribe(
                     "and held events are finished, and then deploy the new key"
                 )
                 raise OrderingKeyBlocked(error.code, f"{error.message}: {advice}") from None
+            if error.code == "not_found" and "time" in start:  # it was created, and deleted before the answer
+                return
             if error.code != "exists":
                 raise
             if hidden:
