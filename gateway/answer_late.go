@@ -73,12 +73,15 @@ func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, 
 	ctx, cancel := context.WithTimeout(x.context(), wait)
 	defer cancel()
 	answer, err := x.attach(ctx, position)
+	if answer.Position != 0 {
+		x.endLateOffer(position)
+	}
 	switch {
 	case answer.Position != 0 && x.isReplaced(position, id):
 		return errNoAnswer
 	case err == nil:
 		return x.answer(rt, &answer)
-	case ctx.Err() == nil || x.context().Err() != nil:
+	case answer.Position != 0 || ctx.Err() == nil || x.context().Err() != nil:
 		return err
 	}
 	at := x.prefix + laterPath + position.String() + "/" + ticketOf(rt, id)

@@ -76,6 +76,8 @@ type Handler struct {
 	recheckInterval time.Duration
 	// unreadTime is how long the spool keeps files that no handler reads.
 	unreadTime time.Duration
+	// lateOffers has the *offer of each open request of a route with wait, by its event.Position.
+	lateOffers *sync.Map
 	credential *credentialWatch
 
 	webhookAlarms *webhookAlarms
@@ -119,7 +121,7 @@ func Open(c *client.Client, dir string, o Options) (*Handler, error) {
 	h := &Handler{
 		dir: dir, client: c, logger: o.Logger, rate: rate, logins: accounts.NewLimiter(), develops: o.Develop,
 		tasks: newTasks(), spool: newSpool(o), recheckInterval: keepAnswer, unreadTime: laterTime, secrets: secrets.Dir(o.Secrets),
-		webhookAlarms: newWebhookAlarms(o.Alarms), credential: new(credentialWatch),
+		webhookAlarms: newWebhookAlarms(o.Alarms), credential: new(credentialWatch), lateOffers: new(sync.Map),
 	}
 	if err != nil {
 		site = &Site{def: sitedef.Site{Origins: cors.New()}}

@@ -80,6 +80,7 @@ func (x *exchange) follow(rt *sitedef.Route) error {
 		}
 		return err
 	}
+	x.upload.Close() // the client can send its next upload as soon as it has the form's page
 	return x.showForm(rt.Form, err)
 }
 

@@ -5,9 +5,11 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"io"
 	"net/http"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -105,47 +107,63 @@ func (x *exchange) markFiles(stream string, e *event.Event) {
 	e.Extensions[managers.FilesAttribute] = event.String(x.upload.Key)
 }
 
+// offer is the files of a request, while handlers may read them.
+type offer struct {
+	result  chan error    // gets one value, when the offer has ended and the spool is free
+	reading chan struct{} // gets a value whenever a handler reads
+	// end withdraws the files, and returns when the spool is free. Call it before the client gets the request's
+	// answer, because its next upload may need the space.
+	end func()
+}
+
+// errOfferEnded is the cause for which an offer's context ends if nobody needs the files any more.
+var errOfferEnded = errors.New("the offer has ended")
+
 // offerFiles lets handlers read the files while await runs, and then frees the spool. That may be long
-// after the client has left, because the request stays open. The result of await goes to the channel.
+// after the client has left, because the request stays open. The offer's result is that of await.
 // The context of await ends if no handler reads for unreadTime.
-//
-// The channel reading gets a value whenever a handler reads.
-func (x *exchange) offerFiles(await func(context.Context) error) (result <-chan error, reading <-chan struct{}) {
-	ended, read := make(chan error, 1), make(chan struct{}, 1)
-	if err := x.tasks.begin(); err != nil {
-		ended <- err
-		return ended, read
-	}
+func (x *exchange) offerFiles(await func(context.Context) error) *offer {
 	u, s, id := x.upload, x.served, x.id
 	x.upload = nil
-	ctx, cancel := context.WithCancel(context.WithoutCancel(s.tasks.ctx))
-	unread := time.AfterFunc(s.unreadTime, cancel)
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(s.tasks.ctx))
+	drop := func() { cancel(nil) }
+	o := &offer{result: make(chan error, 1), reading: make(chan struct{}, 1), end: sync.OnceFunc(func() {
+		cancel(errOfferEnded)
+		u.Close()
+	})}
+	if err := s.tasks.begin(); err != nil {
+		o.end()
+		o.result <- err
+		return o
+	}
+	unread := time.AfterFunc(s.unreadTime, drop)
 	files := map[string]io.ReaderAt{}
 	for digest, content := range u.Content {
 		files[digest] = watchedFile{content, func() {
 			unread.Reset(s.unreadTime)
-			wakeup.Send(read)
+			wakeup.Send(o.reading)
 		}}
 	}
-	go func() {
-		defer cancel()
-		defer context.AfterFunc(s.tasks.ctx, func() { time.AfterFunc(drainTime, cancel) })()
+	var awaiting sync.WaitGroup
+	awaiting.Go(func() {
+		defer context.AfterFunc(s.tasks.ctx, func() { time.AfterFunc(drainTime, drop) })()
 		err := await(ctx)
-		if err != nil && ctx.Err() != nil {
+		if err != nil && errors.Is(context.Cause(ctx), context.Canceled) {
 			s.logger.Warn("dropped the files of an unanswered upload: delivery attempts fail until the client resends them with the same idempotency key", "request", id, "stream", u.Stream)
 		}
-		ended <- err
-	}()
+		o.end()
+		o.result <- err
+	})
 	go func() {
 		defer s.tasks.done()
-		defer u.Close()
+		defer awaiting.Wait()
 		defer unread.Stop()
 		if err := s.client.OfferFiles(ctx, u.Stream, u.Key, files); err != nil {
 			s.logger.Error("handlers cannot read the uploaded files", "request", id, "error", err)
-			cancel()
+			drop()
 		}
 	}()
-	return ended, read
+	return o
 }
 
 // watchedFile reports that it is being read.
@@ -168,7 +186,7 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 	waiting, leave := context.WithCancel(x.r.Context())
 	defer leave()
 	unrecorded := x.route.Request.IsUnrecorded()
-	result, reading := x.offerFiles(func(ctx context.Context) (err error) {
+	files := x.offerFiles(func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		if unrecorded { // nobody can continue it
@@ -183,9 +201,9 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 	x.restartTimer()
 	for idle := time.NewTimer(limits.AnswerTime); ; idle.Reset(limits.AnswerTime) {
 		select {
-		case err := <-result:
+		case err := <-files.result:
 			return outcome, err
-		case <-reading:
+		case <-files.reading:
 		case <-idle.C:
 			return client.Outcome{}, context.DeadlineExceeded
 		case <-x.r.Context().Done():
@@ -196,12 +214,25 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 
 // offerUntilAnswered offers the files, if any, of a request whose client may not wait.
 func (x *exchange) offerUntilAnswered(request event.Position) {
-	c := x.client
-	if x.upload.HasFiles() {
-		x.offerFiles(func(ctx context.Context) error {
-			_, err := c.Attach(ctx, request)
-			return err
-		})
+	if !x.upload.HasFiles() {
+		return
+	}
+	h := x.Handler
+	files := x.offerFiles(func(ctx context.Context) error {
+		_, err := h.client.Attach(ctx, request)
+		return err
+	})
+	h.lateOffers.Store(request, files)
+	go func() {
+		<-files.result
+		h.lateOffers.CompareAndDelete(request, files) // a retry may have taken its place
+	}()
+}
+
+// endLateOffer frees the spool of an answered request, if this gateway still holds its files.
+func (h *Handler) endLateOffer(request event.Position) {
+	if files, held := h.lateOffers.Load(request); held {
+		files.(*offer).end()
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -116,6 +117,7 @@ func TestUploads(t *testing.T) {
 		"a body that ends early":            uploadEndsEarly,
 		"limits and mistakes":               uploadMistakes,
 		"a full spool refuses uploads only": uploadFullSpool,
+		"an answer frees the spool":         uploadFreesSpool,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -259,4 +261,50 @@ func uploadFullSpool(t *testing.T, s *talk, g *shop) {
 	s.mustMeet(t, "gate-full")
 	eventually(t, "the spool is empty", func() bool { return g.handler.SpoolUsed() == 0 })
 	g.do(t, "POST", "/orders/1/photo", large, "Content-Type", "image/png").want(t, 200)
+}
+
+// spoolWatcher notes how full the spool is when the answer begins.
+type spoolWatcher struct {
+	*httptest.ResponseRecorder
+	handler *gateway.Handler
+	used    int64
+}
+
+func (w *spoolWatcher) Write(p []byte) (int, error) {
+	w.used = max(w.used, w.handler.SpoolUsed())
+	return w.ResponseRecorder.Write(p)
+}
+
+// A client that has its answer can use the space for its next upload.
+func uploadFreesSpool(t *testing.T, _ *talk, g *shop) {
+	const file = "photo; filename=a"
+	ask := func(method, path, body, accept string) *spoolWatcher {
+		w, r := &spoolWatcher{ResponseRecorder: httptest.NewRecorder(), handler: g.handler}, httptest.NewRequest(method, path, strings.NewReader(body))
+		r.Header.Set(multipartType[0], multipartType[1])
+		r.Header.Set("Accept", accept)
+		g.handler.ServeHTTP(w, r)
+		return w
+	}
+	for _, c := range []struct {
+		name, path, body, accept string
+		status                   int
+	}{
+		{"a recorded request", "/orders/1/photo", formOf(file, "abc"), "*/*", 200},
+		{"an unrecorded request", "/raw", "abc", "*/*", 200},
+		{"an answer within the wait", "/patient", formOf(file, "abc"), "*/*", 200},
+		{"a late answer", "/album", formOf("photos; filename=a", "abc"), "*/*", 200},
+		{"a refused form", "/patient", formOf(file, "abc", file, "def"), "text/html", 422},
+	} {
+		for range 30 {
+			w := ask("POST", c.path, c.body, c.accept)
+			for until := time.Now().Add(patience); w.Code == 202 && time.Now().Before(until); {
+				w = ask("GET", w.Header().Get("Location"), "", c.accept)
+			}
+			eventually(t, "the spool is empty", func() bool { return g.handler.SpoolUsed() == 0 })
+			if w.Code != c.status || w.used != 0 {
+				t.Errorf("%s: got status %d with %d bytes in the spool; want %d and none", c.name, w.Code, w.used, c.status)
+				break
+			}
+		}
+	}
 }
