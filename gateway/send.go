@@ -173,6 +173,9 @@ func (x *exchange) notify(rt *sitedef.Route, stream string, e event.Event) error
 
 func (x *exchange) request(rt *sitedef.Route, stream string, e event.Event) error {
 	if x.upload.HasFiles() {
+		if err := context.Cause(x.tasks.ctx); err != nil { // no handler could read the files
+			return err
+		}
 		x.markFiles(stream, &e)
 	}
 	switch {

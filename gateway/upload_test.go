@@ -118,6 +118,7 @@ func TestUploads(t *testing.T) {
 		"limits and mistakes":               uploadMistakes,
 		"a full spool refuses uploads only": uploadFullSpool,
 		"an answer frees the spool":         uploadFreesSpool,
+		"a closed gateway refuses files":    uploadAfterClose,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -261,6 +262,14 @@ func uploadFullSpool(t *testing.T, s *talk, g *shop) {
 	s.mustMeet(t, "gate-full")
 	eventually(t, "the spool is empty", func() bool { return g.handler.SpoolUsed() == 0 })
 	g.do(t, "POST", "/orders/1/photo", large, "Content-Type", "image/png").want(t, 200)
+}
+
+func uploadAfterClose(t *testing.T, _ *talk, g *shop) {
+	g.handler.Close()
+	for path, field := range map[string]string{"/orders/1/photo": "photo", "/raw": "photo", "/album": "photos"} {
+		g.do(t, "POST", path, formOf(field+"; filename=a", "abc"), multipartType...).want(t, 503)
+	}
+	g.do(t, "POST", "/orders", "count=1", as("ann")...).want(t, 200)
 }
 
 // spoolWatcher notes how full the spool is when the answer begins.
