@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
@@ -118,6 +119,7 @@ func TestUploads(t *testing.T) {
 		"limits and mistakes":               uploadMistakes,
 		"a full spool refuses uploads only": uploadFullSpool,
 		"an answer frees the spool":         uploadFreesSpool,
+		"an answer elsewhere makes room":    uploadAfterAnswerElsewhere,
 		"a closed gateway refuses files":    uploadAfterClose,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -270,6 +272,52 @@ func uploadAfterClose(t *testing.T, _ *talk, g *shop) {
 		g.do(t, "POST", path, formOf(field+"; filename=a", "abc"), multipartType...).want(t, 503)
 	}
 	g.do(t, "POST", "/orders", "count=1", as("ann")...).want(t, 200)
+}
+
+// hookedTransport calls before with each call to the cluster.
+type hookedTransport struct {
+	http.RoundTripper
+	before func(*http.Request)
+}
+
+func (h hookedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	h.before(r)
+	return h.RoundTripper.RoundTrip(r)
+}
+
+// hooked returns another gateway, which calls before whenever it calls a method of the cluster.
+func (s *talk) hooked(t *testing.T, method string, before func(context.Context, *shop)) (g *shop) {
+	t.Helper()
+	toNode := &http.Transport{Protocols: new(http.Protocols)}
+	toNode.Protocols.SetUnencryptedHTTP2(true)
+	t.Cleanup(toNode.CloseIdleConnections)
+	c, err := client.New(client.Config{Servers: []string{s.node}, HTTPClient: &http.Client{Transport: hookedTransport{toNode, func(r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/"+method) {
+			before(r.Context(), g)
+		}
+	}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	return (&talk{shop: &shop{cluster: c}}).another(t, s.dir, gateway.Options{SpoolQuota: 7 << 20})
+}
+
+// The client gets its answer from g, while the gateway that holds the files has not yet heard of it.
+func uploadAfterAnswerElsewhere(t *testing.T, s *talk, g *shop) {
+	large, hears := contentOf(4<<20), make(chan struct{})
+	holder := s.hooked(t, "Attach", func(ctx context.Context, _ *shop) {
+		select {
+		case <-hears:
+		case <-ctx.Done():
+		}
+	})
+	holder.handler.AwaitRoomFor(patience)
+	a := holder.do(t, "POST", "/album", formOf("photos; filename=a", large), multipartType...)
+	at := a.Header.Get("Location")
+	eventually(t, "the answer is there", func() bool { return g.do(t, "GET", at, "").StatusCode == 200 })
+	time.AfterFunc(200*time.Millisecond, func() { close(hears) })
+	holder.do(t, "POST", "/orders/1/photo", large, "Content-Type", "image/png").want(t, 200)
 }
 
 // spoolWatcher notes how full the spool is when the answer begins.

@@ -18,8 +18,8 @@ var limitCell = regexp.MustCompile(`\| ([^|]+) <!-- (\S+)\.(\w+) -->`)
 // arithmetic rewrites the units of the page and the code as numbers. Durations become seconds.
 var arithmetic = strings.NewReplacer(
 	",", "", " bytes", "", " characters", "", " KiB", "<<10", " MiB", "<<20", " GiB", "<<30",
-	" second", "", " minutes", "*60", " hour", "*3600", " days", "*86400", " years", "*365*86400",
-	"time.Second", "1", "time.Minute", "60", "time.Hour", "3600", "event.MaxDataBytes", strconv.Itoa(event.MaxDataBytes),
+	" seconds", "", " second", "", " minutes", "*60", " hour", "*3600", " days", "*86400", " years", "*365*86400",
+	"time.Millisecond", "0.001", "time.Second", "1", "time.Minute", "60", "time.Hour", "3600", "event.MaxDataBytes", strconv.Itoa(event.MaxDataBytes),
 )
 
 func TestLimitsMatchTheirConstants(t *testing.T) {

@@ -2,7 +2,10 @@
 //
 // A spool has a quota, and leaves a reserve of its disk free, because a node may share that disk. It
 // counts the bytes as they arrive, so a client cannot hold space by announcing a body that it never sends.
-// A write that does not fit fails at once with [ErrFull], and never waits.
+//
+// A client can get the answer to an upload a moment before its file is closed, for example from another
+// gateway, and then send its next upload. So a write that does not fit beside other files waits for
+// [Spool.Patience], and for as long as the system needs to free a closed file. Then it fails with [ErrFull].
 //
 // A file's name is random, and is removed as soon as the file is open. So a killed gateway leaves nothing
 // behind, and several gateways can share a folder. Nothing is synced: after a crash the client sends its

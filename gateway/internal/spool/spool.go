@@ -6,6 +6,7 @@ import (
 	"os"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/edri-io/edri/internal/base/oslimit"
 )
@@ -17,32 +18,42 @@ const (
 	reserveFraction = 10
 )
 
+const (
+	// defaultPatience is shorter than the second for which curl waits for "100 Continue" before it sends the body.
+	defaultPatience = 800 * time.Millisecond
+	checkInterval   = 10 * time.Millisecond
+)
+
 // ErrFull means that the quota is used up, or that the disk or the open files are down to their reserve.
 var ErrFull = errors.New("the spool is full")
 
 // Spool is a folder for uploads.
 type Spool struct {
+	// Patience is how long a full spool waits for other files to be closed. Set it while there are no files.
+	Patience time.Duration
+
 	dir            string
 	quota, reserve int64
 	space          func(dir string) (free, total int64, err error) // total 0: unknown
 	used           atomic.Int64
+	closing        atomic.Int64 // files whose space is being freed
 }
 
 // New returns a spool that holds up to quota bytes, and leaves at least reserve bytes of the disk free.
 // It creates the folder with its first file.
 func New(dir string, quota, reserve int64) *Spool {
-	return &Spool{dir: dir, quota: quota, reserve: reserve, space: diskSpace}
+	return &Spool{Patience: defaultPatience, dir: dir, quota: quota, reserve: reserve, space: diskSpace}
 }
 
 // Used returns the size of all open files.
 func (s *Spool) Used() int64 { return s.used.Load() }
 
-// Create returns an empty file, or ErrFull if the expected size does not fit now. Call Close when done.
+// Create returns an empty file, or ErrFull if the expected size does not fit. Call Close when done.
 func (s *Spool) Create(expected int64) (*File, error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return nil, classify(err)
 	}
-	if err := s.check(expected, s.Used()); err != nil {
+	if err := s.awaitRoom(0, expected, func() error { return s.check(expected, s.Used()) }); err != nil {
 		return nil, err
 	}
 	f, err := os.CreateTemp(s.dir, "edri-upload-*")
@@ -55,6 +66,27 @@ func (s *Spool) Create(expected int64) (*File, error) {
 		return nil, fmt.Errorf("%w: %w", ErrFull, oslimit.ErrFiles)
 	}
 	return file, nil
+}
+
+// awaitRoom repeats try while it returns ErrFull and other files may soon make room. The caller's file has
+// own bytes, and needs n more.
+func (s *Spool) awaitRoom(own, n int64, try func() error) error {
+	for until := time.Now().Add(s.Patience); ; time.Sleep(checkInterval) {
+		// Decide before the attempt, because the last other file may be closed just after it.
+		mayFit := n <= s.quota-own && (s.closing.Load() > 0 || s.Used() > own && time.Now().Before(until))
+		if err := try(); !mayFit || !errors.Is(err, ErrFull) {
+			return err
+		}
+	}
+}
+
+// take counts n more bytes as used, or returns ErrFull.
+func (s *Spool) take(n int64) error {
+	err := s.check(n, s.used.Add(n)-n)
+	if err != nil {
+		s.used.Add(-n)
+	}
+	return err
 }
 
 // check returns ErrFull unless n more bytes fit beside the used bytes.
@@ -93,8 +125,7 @@ func (f *File) Size() int64 { return f.size }
 // Write appends to the file. After an error, close the file.
 func (f *File) Write(p []byte) (int, error) {
 	size := int64(len(p))
-	if err := f.spool.check(size, f.spool.used.Add(size)-size); err != nil {
-		f.spool.used.Add(-size)
+	if err := f.spool.awaitRoom(f.size, size, func() error { return f.spool.take(size) }); err != nil {
 		return 0, err
 	}
 	f.size += size
@@ -110,6 +141,8 @@ func (f *File) ReadAt(p []byte, offset int64) (int, error) { return f.file.ReadA
 
 // Close frees the file's space. A second call does nothing.
 func (f *File) Close() {
+	f.spool.closing.Add(1)
+	defer f.spool.closing.Add(-1)
 	if err := f.file.Close(); errors.Is(err, os.ErrClosed) { // other errors lose only data that nobody needs
 		return
 	}

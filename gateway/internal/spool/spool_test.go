@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func create(t *testing.T, s *Spool) *File {
@@ -27,6 +29,7 @@ func wantWrite(t *testing.T, f *File, size int, want error) {
 func TestFilesShareTheQuotaAndLeaveNoName(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new")
 	s := New(dir, 100, 0)
+	s.Patience = 0
 	s.space = func(string) (int64, int64, error) { return 0, 0, nil }
 	first, second := create(t, s), create(t, s)
 	wantWrite(t, first, 60, nil)
@@ -42,6 +45,48 @@ func TestFilesShareTheQuotaAndLeaveNoName(t *testing.T) {
 	first.Close()
 	if got := s.Used(); got != 40 {
 		t.Errorf("%d bytes are in use, want 40", got)
+	}
+}
+
+func TestAFullSpoolWaitsForOtherFiles(t *testing.T) {
+	const soon, late = defaultPatience / 2, 5 * time.Second
+	for name, c := range map[string]struct {
+		size   int
+		freed  time.Duration // when the other file's space is free
+		isSlow bool          // it is being closed until then
+		want   error
+		waits  time.Duration
+	}{
+		"it fits":             {40, late, false, nil, 0},
+		"room comes soon":     {100, soon, false, nil, soon},
+		"room comes too late": {41, late, false, ErrFull, defaultPatience},
+		"freeing is slow":     {41, late, true, nil, late},
+		"it can never fit":    {101, soon, false, ErrFull, 0},
+	} {
+		for _, isAnnounced := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				s := New(t.TempDir(), 100, 0)
+				s.space = func(string) (int64, int64, error) { return 0, 0, nil }
+				other, start := create(t, s), time.Now()
+				wantWrite(t, other, 60, nil)
+				if c.isSlow {
+					s.closing.Add(1)
+				}
+				defer time.AfterFunc(c.freed, other.Close).Stop()
+				var err error
+				if isAnnounced {
+					var f *File
+					if f, err = s.Create(int64(c.size)); err == nil {
+						f.Close()
+					}
+				} else {
+					_, err = create(t, s).Write(make([]byte, c.size))
+				}
+				if waited := time.Since(start); !errors.Is(err, c.want) || waited < c.waits || waited > c.waits+checkInterval {
+					t.Errorf("%s, announced %v: got %v after %v, want %v after %v", name, isAnnounced, err, waited, c.want, c.waits)
+				}
+			})
+		}
 	}
 }
 
