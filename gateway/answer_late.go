@@ -51,7 +51,9 @@ func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event)
 		return err
 	}
 	position := sent.Position
-	x.offerUntilAnswered(position)
+	if err := x.offerUntilAnswered(position); err != nil {
+		return err
+	}
 	if x.once != nil { // the request may be an earlier one
 		made, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
 		if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened

@@ -121,8 +121,11 @@ var errOfferEnded = errors.New("the offer has ended")
 
 // offerFiles lets handlers read the files while await runs, and then frees the spool. That may be long
 // after the client has left, because the request stays open. The offer's result is that of await.
-// The context of await ends if no handler reads for unreadTime.
-func (x *exchange) offerFiles(await func(context.Context) error) *offer {
+// The context of await ends if no handler reads for unreadTime. The error is errStopping.
+func (x *exchange) offerFiles(await func(context.Context) error) (*offer, error) {
+	if err := x.tasks.begin(); err != nil {
+		return nil, err
+	}
 	u, s, id := x.upload, x.served, x.id
 	x.upload = nil
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(s.tasks.ctx))
@@ -131,11 +134,6 @@ func (x *exchange) offerFiles(await func(context.Context) error) *offer {
 		cancel(errOfferEnded)
 		u.Close()
 	})}
-	if err := s.tasks.begin(); err != nil {
-		o.end()
-		o.result <- err
-		return o
-	}
 	unread := time.AfterFunc(s.unreadTime, drop)
 	files := map[string]io.ReaderAt{}
 	for digest, content := range u.Content {
@@ -163,7 +161,7 @@ func (x *exchange) offerFiles(await func(context.Context) error) *offer {
 			drop()
 		}
 	}()
-	return o
+	return o, nil
 }
 
 // watchedFile reports that it is being read.
@@ -186,7 +184,7 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 	waiting, leave := context.WithCancel(x.r.Context())
 	defer leave()
 	unrecorded := x.route.Request.IsUnrecorded()
-	files := x.offerFiles(func(ctx context.Context) (err error) {
+	files, err := x.offerFiles(func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		if unrecorded { // nobody can continue it
@@ -195,6 +193,9 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 		outcome, err = c.CallOutcome(ctx, stream, e, options)
 		return err
 	})
+	if err != nil {
+		return client.Outcome{}, err
+	}
 	control := http.NewResponseController(x.w)
 	_ = control.SetWriteDeadline(time.Time{}) // not every writer has deadlines
 	defer func() { _ = control.SetWriteDeadline(time.Now().Add(limits.SendTime)) }()
@@ -213,20 +214,24 @@ func (x *exchange) callWithFiles(stream string, e event.Event) (client.Outcome, 
 }
 
 // offerUntilAnswered offers the files, if any, of a request whose client may not wait.
-func (x *exchange) offerUntilAnswered(request event.Position) {
+func (x *exchange) offerUntilAnswered(request event.Position) error {
 	if !x.upload.HasFiles() {
-		return
+		return nil
 	}
 	h := x.Handler
-	files := x.offerFiles(func(ctx context.Context) error {
+	files, err := x.offerFiles(func(ctx context.Context) error {
 		_, err := h.client.Attach(ctx, request)
 		return err
 	})
+	if err != nil {
+		return event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but its files are dropped until the client resends them with the same idempotency key: %v", request, err)
+	}
 	h.lateOffers.Store(request, files)
 	go func() {
 		<-files.result
 		h.lateOffers.CompareAndDelete(request, files) // a retry may have taken its place
 	}()
+	return nil
 }
 
 // endLateOffer frees the spool of an answered request, if this gateway still holds its files.

@@ -121,6 +121,7 @@ func TestUploads(t *testing.T) {
 		"an answer frees the spool":         uploadFreesSpool,
 		"an answer elsewhere makes room":    uploadAfterAnswerElsewhere,
 		"a closed gateway refuses files":    uploadAfterClose,
+		"a gateway closes during the send":  uploadDuringClose,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -318,6 +319,17 @@ func uploadAfterAnswerElsewhere(t *testing.T, s *talk, g *shop) {
 	eventually(t, "the answer is there", func() bool { return g.do(t, "GET", at, "").StatusCode == 200 })
 	time.AfterFunc(200*time.Millisecond, func() { close(hears) })
 	holder.do(t, "POST", "/orders/1/photo", large, "Content-Type", "image/png").want(t, 200)
+}
+
+// Status 202 would tell the client that it need not send the files again.
+func uploadDuringClose(t *testing.T, s *talk, g *shop) {
+	form := formOf("Idempotency-Key", "fedcba9876543210", "photo; filename=a", "abc")
+	first := s.hooked(t, "Send", func(_ context.Context, first *shop) { first.handler.Close() })
+	first.do(t, "POST", "/patient", form, multipartType...).want(t, 504, "outcome unknown")
+	if used := first.handler.SpoolUsed(); used != 0 {
+		t.Errorf("the closed gateway holds %d bytes", used)
+	}
+	g.do(t, "POST", "/patient", form, multipartType...).want(t, 200, toldOf("a", anyBytes, "abc"))
 }
 
 // spoolWatcher notes how full the spool is when the answer begins.
