@@ -29,7 +29,7 @@ var ErrFull = errors.New("the spool is full")
 
 // Spool is a folder for uploads.
 type Spool struct {
-	// Patience is how long a full spool waits for other files to be closed. Set it while there are no files.
+	// Patience is how long a file waits in all for other files to be closed. Set it while there are no files.
 	Patience time.Duration
 
 	dir            string
@@ -37,6 +37,7 @@ type Spool struct {
 	space          func(dir string) (free, total int64, err error) // total 0: unknown
 	used           atomic.Int64
 	closing        atomic.Int64 // files whose space is being freed
+	waiting        atomic.Int64 // files that wait for room
 }
 
 // New returns a spool that holds up to quota bytes, and leaves at least reserve bytes of the disk free.
@@ -53,31 +54,20 @@ func (s *Spool) Create(expected int64) (*File, error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return nil, classify(err)
 	}
-	if err := s.awaitRoom(0, expected, func() error { return s.check(expected, s.Used()) }); err != nil {
+	file := &File{spool: s, patience: s.Patience}
+	if err := file.awaitRoom(expected, func() error { return s.check(expected, s.Used()) }); err != nil {
 		return nil, err
 	}
 	f, err := os.CreateTemp(s.dir, "edri-upload-*")
 	if err != nil {
 		return nil, classify(err)
 	}
-	file := &File{spool: s, file: f, named: os.Remove(f.Name()) != nil}
+	file.file, file.named = f, os.Remove(f.Name()) != nil
 	if !oslimit.Visitor.MayKeep(f) {
 		file.Close()
 		return nil, fmt.Errorf("%w: %w", ErrFull, oslimit.ErrFiles)
 	}
 	return file, nil
-}
-
-// awaitRoom repeats try while it returns ErrFull and other files may soon make room. The caller's file has
-// own bytes, and needs n more.
-func (s *Spool) awaitRoom(own, n int64, try func() error) error {
-	for until := time.Now().Add(s.Patience); ; time.Sleep(checkInterval) {
-		// Decide before the attempt, because the last other file may be closed just after it.
-		mayFit := n <= s.quota-own && (s.closing.Load() > 0 || s.Used() > own && time.Now().Before(until))
-		if err := try(); !mayFit || !errors.Is(err, ErrFull) {
-			return err
-		}
-	}
 }
 
 // take counts n more bytes as used, or returns ErrFull.
@@ -117,6 +107,27 @@ type File struct {
 	file  *os.File
 	size  int64
 	named bool // the system cannot remove an open file
+
+	patience time.Duration // what is left of the spool's Patience
+}
+
+// awaitRoom repeats try while it returns ErrFull and other files may soon make room for n more bytes.
+func (f *File) awaitRoom(n int64, try func() error) error {
+	s := f.spool
+	if err := try(); !errors.Is(err, ErrFull) || n > s.quota-f.size {
+		return err
+	}
+	s.waiting.Add(1)
+	defer s.waiting.Add(-1)
+	for until := time.Now().Add(f.patience); ; time.Sleep(checkInterval) {
+		// Decide before the attempt, because the last other file may be closed just after it.
+		f.patience = time.Until(until)
+		mayFit := s.closing.Load() > 0 || s.Used() > f.size && f.patience > 0
+		isInTheWay := f.size > 0 && s.waiting.Load() > 1
+		if err := try(); !mayFit || isInTheWay || !errors.Is(err, ErrFull) {
+			return err
+		}
+	}
 }
 
 // Size returns the bytes written so far.
@@ -125,7 +136,7 @@ func (f *File) Size() int64 { return f.size }
 // Write appends to the file. After an error, close the file.
 func (f *File) Write(p []byte) (int, error) {
 	size := int64(len(p))
-	if err := f.spool.awaitRoom(f.size, size, func() error { return f.spool.take(size) }); err != nil {
+	if err := f.awaitRoom(size, func() error { return f.spool.take(size) }); err != nil {
 		return 0, err
 	}
 	f.size += size

@@ -90,6 +90,44 @@ func TestAFullSpoolWaitsForOtherFiles(t *testing.T) {
 	}
 }
 
+// fullSpool returns a spool of 100 bytes with two files of 30 bytes and one of 40.
+func fullSpool(t *testing.T) (s *Spool, first, second, growing *File) {
+	t.Helper()
+	s = New(t.TempDir(), 100, 0)
+	s.space = func(string) (int64, int64, error) { return 0, 0, nil }
+	first, second, growing = create(t, s), create(t, s), create(t, s)
+	wantWrite(t, first, 30, nil)
+	wantWrite(t, second, 30, nil)
+	wantWrite(t, growing, 40, nil)
+	return s, first, second, growing
+}
+
+func TestTheWritesOfAFileShareItsPatience(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, first, second, growing := fullSpool(t)
+		time.AfterFunc(defaultPatience*3/4, first.Close)
+		defer time.AfterFunc(defaultPatience*5/4, second.Close).Stop()
+		wantWrite(t, growing, 30, nil)
+		wantWrite(t, growing, 30, ErrFull)
+	})
+}
+
+func TestAWaitingFileMakesWayForANewOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, _, _, growing := fullSpool(t)
+		go func() {
+			wantWrite(t, growing, 1, ErrFull)
+			growing.Close()
+		}()
+		synctest.Wait()
+		start := time.Now()
+		wantWrite(t, create(t, s), 40, nil)
+		if waited := time.Since(start); waited > 2*checkInterval {
+			t.Errorf("the new file has waited %v", waited)
+		}
+	})
+}
+
 func TestTheDiskKeepsItsReserve(t *testing.T) {
 	for _, c := range []struct{ total, asked, want int64 }{{1000, 0, 100}, {1000, 300, 300}, {1 << 40, 0, 2 << 30}} {
 		s := New(t.TempDir(), 1<<40, c.asked)
