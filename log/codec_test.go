@@ -186,8 +186,25 @@ func TestASegmentOfANewerVersionIsRefused(t *testing.T) {
 	h := header{first: 1}
 	b := h.append(nil)
 	binary.LittleEndian.PutUint32(b, formatVersion+1)
-	if _, err := parseHeader(b[:8]); !errors.Is(err, store.ErrFormat) {
-		t.Errorf("got %v, want ErrFormat", err)
+	binary.LittleEndian.PutUint32(b[headerChecksum:], checksum(b[:headerChecksum]))
+	for _, newer := range [][]byte{b[:8], b, append(b, 0)} {
+		if _, err := parseHeader(newer); !errors.Is(err, store.ErrFormat) {
+			t.Errorf("%d bytes: got %v, want ErrFormat", len(newer), err)
+		}
+	}
+}
+
+// A node repairs damage, but refuses to start on a file of a newer version.
+func TestAFlippedBitInAHeaderIsNotANewerVersion(t *testing.T) {
+	t.Parallel()
+	for _, h := range []header{{first: 1}, {first: 1, fields: true}} {
+		for bit := range 8 * headerBytes {
+			b := h.append(nil)
+			b[bit/8] ^= 1 << (bit % 8)
+			if _, err := parseHeader(b); err == nil || errors.Is(err, store.ErrFormat) {
+				t.Errorf("bit %d: got %v, want damage", bit, err)
+			}
+		}
 	}
 }
 

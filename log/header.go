@@ -98,12 +98,12 @@ func (h *header) append(dst []byte) []byte {
 }
 
 // parseHeader reads a header. A version that it does not know is ErrFormat,
-// whatever follows it.
+// whatever follows it, unless the checksum shows that a known version was written.
 func parseHeader(b []byte) (header, error) {
 	if len(b) < 4 {
 		return header{}, errHeader
 	}
-	if v := binary.LittleEndian.Uint32(b); v > formatVersion {
+	if v := binary.LittleEndian.Uint32(b); v > formatVersion && !wasOfKnownVersion(b) {
 		return header{}, fmt.Errorf("segment of version %d, known is %d: %w", v, formatVersion, store.ErrFormat)
 	}
 	if len(b) != headerBytes {
@@ -127,4 +127,19 @@ func parseHeader(b []byte) (header, error) {
 		return header{}, errHeader
 	}
 	return h, nil
+}
+
+// wasOfKnownVersion reports whether a header's checksum is right for a known version in the place of its own.
+func wasOfKnownVersion(b []byte) bool {
+	if len(b) != headerBytes {
+		return false
+	}
+	fields := bytes.Clone(b[:headerChecksum])
+	for version := uint32(1); version <= formatVersion; version++ {
+		binary.LittleEndian.PutUint32(fields, version)
+		if checksum(fields) == binary.LittleEndian.Uint32(b[headerChecksum:]) {
+			return true
+		}
+	}
+	return false
 }
