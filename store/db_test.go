@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -384,6 +385,36 @@ func TestOpenRefusesOtherFormats(t *testing.T) {
 	}
 	if _, err = Open(foreign, testConfig(nil)); !errors.Is(err, ErrFormat) {
 		t.Errorf("foreign: got %v, want ErrFormat", err)
+	}
+}
+
+// A node repairs damage, but refuses to start on a file of another format.
+func TestADamagedListOfTablesIsNotAnotherFormat(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "state.db")
+	db, err := Open(path, testConfig(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	closeTest(t, db)
+	intact, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := bytes.Index(intact, []byte(formatBucket))
+	count := name - name%os.Getpagesize() + 10 // in the header of the root page
+	for what, damage := range map[string]func([]byte) []byte{
+		"a flipped name": func(b []byte) []byte { b[name+1] ^= 1; return b },
+		"a lost table":   func(b []byte) []byte { b[count]--; return b },
+		"no tables":      func(b []byte) []byte { b[count] = 0; return b },
+		"no bytes":       func([]byte) []byte { return nil },
+	} {
+		if err := os.WriteFile(path, damage(bytes.Clone(intact)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Open(path, testConfig(nil)); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("%s: got %v, want ErrCorrupt", what, err)
+		}
 	}
 }
 

@@ -65,7 +65,7 @@ func (db *DB) prepareFile() (err error) {
 		for _, t := range db.tables {
 			missing = missing || tx.Bucket([]byte(t.name)) == nil
 		}
-		return checkFormat(db.path, tx)
+		return db.checkFormat(tx)
 	})
 	if err != nil || !missing {
 		return err
@@ -82,10 +82,13 @@ func (db *DB) prepareFile() (err error) {
 
 // checkFormat refuses a file that was written by a newer version, or by
 // something else.
-func checkFormat(path string, tx *bbolt.Tx) error {
-	b := tx.Bucket([]byte(formatBucket))
-	if b == nil {
+func (db *DB) checkFormat(tx *bbolt.Tx) error {
+	path, b := db.path, tx.Bucket([]byte(formatBucket))
+	if b == nil && db.isForeign(tx) {
 		return fmt.Errorf("open %s: %w: not a state file", path, ErrFormat)
+	}
+	if b == nil {
+		return &CorruptError{Path: path, Table: formatBucket, Detail: "the table is missing"}
 	}
 	version, ok := openRow(tableSeed(formatBucket), versionKey, b.Get(versionKey))
 	if !ok || len(version) != 4 {
@@ -95,6 +98,12 @@ func checkFormat(path string, tx *bbolt.Tx) error {
 		return fmt.Errorf("open %s: %w: version %d, this program knows %d", path, ErrFormat, v, formatVersion)
 	}
 	return nil
+}
+
+// isForeign reports whether a file has buckets, but none of the tables. A file that was cut to nothing has no buckets.
+func (db *DB) isForeign(tx *bbolt.Tx) bool {
+	first, _ := tx.Cursor().First()
+	return first != nil && !slices.ContainsFunc(db.tables, func(t table) bool { return tx.Bucket([]byte(t.name)) != nil })
 }
 
 // openFile opens the state file. The freelist is kept in the file:
