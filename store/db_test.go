@@ -418,6 +418,33 @@ func TestADamagedListOfTablesIsNotAnotherFormat(t *testing.T) {
 	}
 }
 
+// Open adds missing tables, so a table with a damaged name could read as empty.
+func TestATableWithADamagedNameIsNotAddedAgain(t *testing.T) {
+	t.Parallel()
+	path, _ := writeDamageable(t)
+	intact, lost := readFile(t, path), testTables[0]
+	for bit := range 8 * len(lost) {
+		name := []byte(lost)
+		name[bit/8] ^= 1 << (bit % 8)
+		if err := os.WriteFile(path, bytes.ReplaceAll(intact, []byte(lost), name), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Open(path, testConfig(nil)); !errors.Is(err, ErrCorrupt) {
+			t.Fatalf("table %q: got %v, want ErrCorrupt", name, err)
+		}
+	}
+
+	// A program may drop one table from its configuration and add another.
+	if err := os.WriteFile(path, intact, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	db, err := Open(path, Config{Tables: append([]string{"new"}, testTables[1:]...), InitialMmap: testMmap})
+	if err != nil {
+		t.Fatal(err)
+	}
+	closeTest(t, db)
+}
+
 func TestOpenRefusesASecondOpener(t *testing.T) {
 	t.Parallel()
 	db := openTest(t)

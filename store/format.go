@@ -65,7 +65,10 @@ func (db *DB) prepareFile() (err error) {
 		for _, t := range db.tables {
 			missing = missing || tx.Bucket([]byte(t.name)) == nil
 		}
-		return db.checkFormat(tx)
+		if err := db.checkFormat(tx); err != nil || !missing {
+			return err
+		}
+		return db.checkOtherNames(tx)
 	})
 	if err != nil || !missing {
 		return err
@@ -104,6 +107,21 @@ func (db *DB) checkFormat(tx *bbolt.Tx) error {
 func (db *DB) isForeign(tx *bbolt.Tx) bool {
 	first, _ := tx.Cursor().First()
 	return first != nil && !slices.ContainsFunc(db.tables, func(t table) bool { return tx.Bucket([]byte(t.name)) != nil })
+}
+
+// checkOtherNames returns ErrCorrupt if a bucket that is not in the configuration may be a missing table whose name
+// is damaged. The checksum of a row covers the name of its table.
+func (db *DB) checkOtherNames(tx *bbolt.Tx) error {
+	return tx.ForEach(func(name []byte, b *bbolt.Bucket) error {
+		if slices.Contains(db.cfg.Tables, string(name)) {
+			return nil
+		}
+		key, raw := b.Cursor().First()
+		if _, ok := openRow(tableSeed(string(name)), key, raw); key != nil && !ok {
+			return &CorruptError{Path: db.path, Table: string(name), Detail: "the rows do not belong to a table of this name"}
+		}
+		return nil
+	})
 }
 
 // openFile opens the state file. The freelist is kept in the file:
