@@ -74,7 +74,7 @@ func TestCheckSegmentFindsFlips(t *testing.T) {
 			switch {
 			case err == nil && got != want:
 				t.Fatalf("%s: a flip at %d changed %+v to %+v", path, at, want, got)
-			case err != nil && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, store.ErrFormat):
+			case err != nil && !errors.Is(err, store.ErrCorrupt):
 				t.Fatalf("%s: a flip at %d: %v", path, at, err)
 			case err != nil:
 				found++

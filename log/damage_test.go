@@ -35,7 +35,7 @@ func segmentFiles(t testing.TB, dir string) []string {
 func (p *play) requireRightOrCorrupt(t *testing.T, name string) (found bool) {
 	t.Helper()
 	fail := func(err error) bool {
-		if !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, store.ErrFormat) {
+		if !errors.Is(err, store.ErrCorrupt) {
 			t.Fatalf("got %v, want ErrCorrupt", err)
 		}
 		if !strings.Contains(err.Error(), name) {

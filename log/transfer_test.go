@@ -126,7 +126,7 @@ func TestDamageOfACopyIsFoundOrDoesNotMatter(t *testing.T) {
 		}
 		path := writeCopy(t, damaged)
 		if _, err := CheckSealed(t.Context(), path, s.First, s.Digest); err != nil {
-			if !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, store.ErrFormat) {
+			if !errors.Is(err, store.ErrCorrupt) {
 				t.Fatalf("got %v, want ErrCorrupt", err)
 			}
 			found++
