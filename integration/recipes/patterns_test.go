@@ -135,8 +135,11 @@ func chargesEachMonthOnce(t *testing.T, r *Recipe) {
 		r.Service.Hold(func(path, body string) bool { return path == "/charges/ann" && body == month })
 	}
 	hold("3")
+	r.Service.HoldRepeats(true) // the deploy may take longer than the step waits for its answer
 	r.TypeUntil("workflow check")
 	r.Await("the third charge is being sent", func() bool { return r.Service.Held() == 1 })
+	r.TypeUntil("release2.py &")
+	r.Service.HoldRepeats(false)
 	hold("5")
 	r.TypeAll()
 	r.Await("the fifth charge is being sent", func() bool { return r.Service.Held() == 2 })

@@ -20,6 +20,8 @@ type Service struct {
 	repeats int
 	hold    func(path, body string) bool
 	held    int
+
+	holdsRepeats bool
 }
 
 func newService(t *testing.T) *Service {
@@ -43,7 +45,7 @@ func (s *Service) apply(key, path, body string) (hold bool) {
 		if body != first {
 			s.t.Errorf("the idempotency key %q came with %.80q and with %.80q", key, first, body)
 		}
-		return false
+		return s.holdsRepeats
 	}
 	s.bodies[key] = body
 	s.applied[path] = append(s.applied[path], body)
@@ -61,7 +63,14 @@ func (s *Service) Hold(matches func(path, body string) bool) {
 	s.hold = matches
 }
 
-// Held returns the number of requests that got no answer.
+// HoldRepeats sets whether repeated requests get no answer either, so that a step cannot end by its own retry.
+func (s *Service) HoldRepeats(hold bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.holdsRepeats = hold
+}
+
+// Held returns the number of requests that got no answer, without repeats.
 func (s *Service) Held() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
