@@ -90,8 +90,8 @@ func (w *world) open(name string, history []func(*core.State)) *cluster {
 }
 
 func (w *world) start(c *cluster) *cluster {
+	c.elect() // first, because whoever finds the cluster needs its leader
 	w.clusters.Store(c.name, c)
-	c.elect()
 	return c
 }
 
