@@ -57,7 +57,8 @@ type FileDamage struct {
 }
 
 // Inspect reads and checks the whole data directory, without changing anything. It returns store.ErrLocked if a node is
-// running there. Damaged files are listed in Inspection.Damage, and do not cause an error.
+// running there. Damaged files are listed in Inspection.Damage, and do not cause an error. A file of a newer format
+// is store.ErrFormat, because this version cannot judge it.
 func Inspect(ctx context.Context, dir string) (_ *Inspection, err error) {
 	lock, err := store.LockDirForReading(dir)
 	if err != nil {
@@ -88,7 +89,7 @@ type inspector struct {
 
 // note adds the error to i.Damage if the error means that the file is corrupt. It returns any other error.
 func (i *inspector) note(path string, err error) error {
-	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrFormat) {
+	if errors.Is(err, store.ErrCorrupt) {
 		i.Damage = append(i.Damage, FileDamage{i.relative(path), err})
 		return nil
 	}

@@ -61,14 +61,20 @@ func CheckFile(ctx context.Context, path string) error {
 
 // CheckStateIn checks a state file that is the size bytes of r, as a part of a
 // larger file, and hands each row to row with its value as it was put. Errors
-// call it name.
+// call it name. A file of a newer version is ErrFormat.
 func CheckStateIn(ctx context.Context, r io.ReaderAt, size int64, name string, row RowFunc) error {
 	check := checkStateRow(name)
 	return CheckBoltIn(ctx, r, size, name, func(table string, key, raw []byte) error {
 		if err := check(table, key, raw); err != nil {
 			return err
 		}
-		return row(table, key, raw[:len(raw)-crcSize])
+		value := raw[:len(raw)-crcSize]
+		if table == formatBucket && bytes.Equal(key, versionKey) {
+			if err := checkVersion(name, value); err != nil {
+				return err
+			}
+		}
+		return row(table, key, value)
 	})
 }
 

@@ -94,7 +94,15 @@ func (db *DB) checkFormat(tx *bbolt.Tx) error {
 		return &CorruptError{Path: path, Table: formatBucket, Detail: "the table is missing"}
 	}
 	version, ok := openRow(tableSeed(formatBucket), versionKey, b.Get(versionKey))
-	if !ok || len(version) != 4 {
+	if !ok {
+		version = nil
+	}
+	return checkVersion(path, version)
+}
+
+// checkVersion refuses a value of the version row other than this version's.
+func checkVersion(path string, version []byte) error {
+	if len(version) != 4 {
 		return &CorruptError{Path: path, Table: formatBucket, Key: versionKey, Detail: "bad version row"}
 	}
 	if v := binary.LittleEndian.Uint32(version); v != formatVersion {
