@@ -100,6 +100,30 @@ func TestAttemptsOutliveTheirHost(t *testing.T) {
 	}
 }
 
+// A worker that stops together with its last host would otherwise wait to hand over a result that is committed.
+func TestAStoppingHostConfirmsOnlyTheCommittedResults(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		s := h.dial(ctx, script{code: onceThenAgain}).greet()
+		synctest.Wait()
+		h.start("r", "")
+		committed, _ := twoSteps(s)
+		s.say(`{"result":{"id":%d,"value":1}}`, committed.ID)
+		time.Sleep(100 * time.Millisecond) // less than a tick
+		equal(t, h.kinds("r"), "started step.started step.completed")
+		stop()
+		s.next("bye")
+		var forgotten []string
+		for _, b := range s.skipped {
+			if b.kind == "forget" {
+				forgotten = append(forgotten, b.Key)
+			}
+		}
+		equal(t, strings.Join(forgotten, " "), committed.Key)
+	})
+}
+
 func TestAnAttachedAttemptKeepsItsAge(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		old := h.connect(script{code: onceThenAgain})

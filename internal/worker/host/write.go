@@ -33,8 +33,12 @@ type outbox struct {
 
 func (o *outbox) init() { o.wake, o.room.L = make(chan struct{}, 1), &o.mu }
 
-// queue adds a line, which is given in pieces. It goes out with the next flush.
+// queue adds a line, which is given in pieces. It goes out with the next flush. After the connection's end the line is
+// dropped: the runner then gives up its attempts, but the SDK must keep them for the next host.
 func (c *conn) queue(pieces ...[]byte) {
+	if c.life.Err() != nil {
+		return
+	}
 	o := &c.out
 	o.mu.Lock()
 	before := len(o.lines)
@@ -143,7 +147,8 @@ func (c *conn) write() {
 	}
 	cause := context.Cause(c.life)
 	lines = c.out.take(nil)
-	if cause != errDone {
+	// A planned end delivers the waiting lines. Without its forget, a stopping SDK would wait for another host.
+	if _, planned := cause.(stopped); !planned && cause != errDone {
 		lines = nil
 	}
 	last := byeOf(cause)
