@@ -204,6 +204,10 @@ func TestAFlippedBitInAHeaderIsNotANewerVersion(t *testing.T) {
 			if _, err := parseHeader(b); err == nil || errors.Is(err, store.ErrFormat) {
 				t.Errorf("bit %d: got %v, want damage", bit, err)
 			}
+			b[3] = 0xa5
+			if _, err := parseHeader(b); err == nil || errors.Is(err, store.ErrFormat) {
+				t.Errorf("bit %d and the version: got %v, want damage", bit, err)
+			}
 		}
 	}
 }

@@ -97,20 +97,21 @@ func (h *header) append(dst []byte) []byte {
 	return binary.LittleEndian.AppendUint32(dst, checksum(dst[start:]))
 }
 
-// parseHeader reads a header. A version that it does not know is ErrFormat,
-// whatever follows it, unless the checksum shows that a known version was written.
+// parseHeader reads a header. A version that it does not know is ErrFormat, whatever follows it. But the
+// version itself may be damaged, so the checksum comes first: in a header of this size, every version
+// keeps it in its place.
 func parseHeader(b []byte) (header, error) {
 	if len(b) < 4 {
 		return header{}, errHeader
 	}
-	if v := binary.LittleEndian.Uint32(b); v > formatVersion && !wasOfKnownVersion(b) {
+	if len(b) == headerBytes && checksum(b[:headerChecksum]) != binary.LittleEndian.Uint32(b[headerChecksum:]) {
+		return header{}, errChecksum
+	}
+	if v := binary.LittleEndian.Uint32(b); v > formatVersion {
 		return header{}, fmt.Errorf("segment of version %d, known is %d: %w", v, formatVersion, store.ErrFormat)
 	}
 	if len(b) != headerBytes {
 		return header{}, errHeader
-	}
-	if checksum(b[:headerChecksum]) != binary.LittleEndian.Uint32(b[headerChecksum:]) {
-		return header{}, errChecksum
 	}
 	field := func(offset int) uint64 { return binary.LittleEndian.Uint64(b[offset:]) }
 	h := header{
@@ -127,19 +128,4 @@ func parseHeader(b []byte) (header, error) {
 		return header{}, errHeader
 	}
 	return h, nil
-}
-
-// wasOfKnownVersion reports whether a header's checksum is right for a known version in the place of its own.
-func wasOfKnownVersion(b []byte) bool {
-	if len(b) != headerBytes {
-		return false
-	}
-	fields := bytes.Clone(b[:headerChecksum])
-	for version := uint32(1); version <= formatVersion; version++ {
-		binary.LittleEndian.PutUint32(fields, version)
-		if checksum(fields) == binary.LittleEndian.Uint32(b[headerChecksum:]) {
-			return true
-		}
-	}
-	return false
 }
