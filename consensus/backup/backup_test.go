@@ -2,8 +2,10 @@ package backup
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"strings"
@@ -218,10 +220,35 @@ func TestCutFileIsNotABackup(t *testing.T) {
 			t.Errorf("%d of %d bytes: %v", n, len(whole), err)
 		}
 	}
-	newer := bytes.Clone(whole)
-	newer[7] = 2
-	if _, err := parse(bytes.NewReader(newer), int64(len(newer))); !errors.Is(err, store.ErrFormat) {
-		t.Errorf("newer version: %v", err)
+}
+
+func TestANewerVersionIsNotTakenForDamageNorDamageForIt(t *testing.T) {
+	t.Parallel()
+	d := makeData(t)
+	whole := d.write(t, ancestor(1, "").ID, nil)
+	for _, c := range []struct {
+		head, tail byte
+		want       error
+	}{{2, 2, store.ErrFormat}, {3, 1, store.ErrCorrupt}, {1, 3, store.ErrCorrupt}} {
+		whole[len(magic)-1], whole[len(whole)-1] = c.head, c.tail
+		if _, err := parse(bytes.NewReader(whole), int64(len(whole))); !errors.Is(err, c.want) {
+			t.Errorf("versions %d and %d: got %v, want %v", c.head, c.tail, err, c.want)
+		}
+	}
+
+	versionRow := func(version byte) []byte {
+		table, row := crc32.MakeTable(crc32.Castagnoli), append([]byte("version"), version, 0, 0, 0)
+		seed := crc32.Checksum([]byte("~format"), table) ^ uint32(len("version"))
+		return binary.LittleEndian.AppendUint32(row, crc32.Update(seed, table, row))
+	}
+	d.state = bytes.ReplaceAll(d.state, versionRow(1), versionRow(2))
+	whole = d.write(t, ancestor(1, "").ID, nil)
+	f, err := parse(bytes.NewReader(whole), int64(len(whole)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if damage, err := f.Verify(t.Context(), nil); !errors.Is(err, store.ErrFormat) {
+		t.Errorf("a newer state: got %v and %v, want ErrFormat", damage, err)
 	}
 }
 

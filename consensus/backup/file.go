@@ -102,10 +102,7 @@ func parse(r io.ReaderAt, size int64) (*File, error) {
 	if _, err := r.ReadAt(tail[:], size-tailBytes); err != nil {
 		return nil, fmt.Errorf("read: %w", err)
 	}
-	if err := checkMagic(string(head[:]), magic, "begins"); err != nil {
-		return nil, err
-	}
-	if err := checkMagic(string(tail[tailBytes-len(trailer):]), trailer, "ends"); err != nil {
+	if err := checkMagic(string(head[:]), string(tail[tailBytes-len(trailer):])); err != nil {
 		return nil, err
 	}
 	n := binary.BigEndian.Uint64(tail[:])
@@ -121,13 +118,18 @@ func parse(r io.ReaderAt, size int64) (*File, error) {
 	return f, f.locate(start)
 }
 
-func checkMagic(got, want, verb string) error {
-	last := len(want) - 1
+// checkMagic checks the first and the last bytes of a file. Both end with the format's version.
+func checkMagic(head, tail string) error {
+	const version = len(magic) - 1
 	switch {
-	case got[:last] != want[:last]:
-		return fmt.Errorf("%w: it %s with %q", ErrNotBackup, verb, got)
-	case got[last] != want[last]:
-		return fmt.Errorf("%w: it is of version %d, this program knows %d", store.ErrFormat, got[last], want[last])
+	case head[:version] != magic[:version]:
+		return fmt.Errorf("%w: it begins with %q", ErrNotBackup, head)
+	case tail[:version] == trailer[:version] && head[version] != tail[version]:
+		return damaged("it begins as version %d, but ends as version %d", head[version], tail[version])
+	case head != magic:
+		return fmt.Errorf("%w: it is of version %d, this program knows %d", store.ErrFormat, head[version], magic[version])
+	case tail != trailer:
+		return fmt.Errorf("%w: it ends with %q", ErrNotBackup, tail)
 	}
 	return nil
 }

@@ -32,7 +32,8 @@ func SegmentName(s *Segment) string { return fmt.Sprintf("journal/%020d.seg", ui
 // Verify reads the whole file and returns the damaged parts, or nil if there are none.
 //
 // The optional progress callback gets the size of each read. Each byte is read twice: once for the digests and once to
-// check the stored records. Verify returns an error only if a read fails or ctx ends.
+// check the stored records. Verify returns an error only if a read fails, if ctx ends, or if a part of an intact file
+// has a newer format (store.ErrFormat).
 func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	v := verifier{f: f, ctx: ctx, read: read, whole: sha256.New()}
 	if err := v.digests(); err != nil {
@@ -41,7 +42,7 @@ func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	check := func(name string, err error) error {
 		switch {
 		case err == nil:
-		case errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrFormat):
+		case errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrFormat) && len(v.damage) > 0:
 			v.damage = append(v.damage, Damage{name, err})
 		default:
 			return fmt.Errorf("verify %s: %w", f.path, err)
