@@ -1,6 +1,7 @@
 package consensus_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
@@ -18,14 +19,17 @@ import (
 func TestInspectRefusesANewerFormat(t *testing.T) {
 	t.Parallel()
 	table, newer := crc32.MakeTable(crc32.Castagnoli), []byte{99, 0, 0, 0}
-	seed := crc32.Checksum([]byte("~format"), table) ^ uint32(len("version"))
-	sum := crc32.Update(seed, table, append([]byte("version"), newer...))
+	row := func(bucket, key string) []byte {
+		seed := crc32.Checksum([]byte(bucket), table) ^ uint32(len(key))
+		return binary.LittleEndian.AppendUint32(newer, crc32.Update(seed, table, append([]byte(key), newer...)))
+	}
 	for _, c := range []struct {
 		files, bucket, key string
 		value              []byte
+		changed            string // a bucket before the version's, which gets a row that this version cannot read
 	}{
-		{"data-*/state.db", "~format", "version", binary.LittleEndian.AppendUint32(newer, sum)},
-		{"data-*/journal/*.seg", "header", "segment", newer},
+		{"data-*/state.db", "~format", "version", row("~format", "version"), "meta"},
+		{"data-*/journal/*.seg", "header", "segment", newer, "added"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			dir, _ := inspectable(t, false)
@@ -37,7 +41,18 @@ func TestInspectRefusesANewerFormat(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = db.Update(func(tx *bbolt.Tx) error { return tx.Bucket([]byte(c.bucket)).Put([]byte(c.key), c.value) })
+			err = db.Update(func(tx *bbolt.Tx) error {
+				changed, err := tx.CreateBucketIfNotExists([]byte(c.changed))
+				if err != nil {
+					return err
+				}
+				key, _ := changed.Cursor().First()
+				if key == nil {
+					key = []byte("new")
+				}
+				key = bytes.Clone(key)
+				return errors.Join(changed.Put(key, row(c.changed, string(key))), tx.Bucket([]byte(c.bucket)).Put([]byte(c.key), c.value))
+			})
 			if err := errors.Join(err, db.Close()); err != nil {
 				t.Fatal(err)
 			}

@@ -3,6 +3,7 @@ package log
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -17,7 +18,21 @@ import (
 // version store.ErrFormat.
 func CheckSegment(ctx context.Context, r io.ReaderAt, size int64, name string) (SegmentInfo, error) {
 	c := segmentCheck{name: name}
-	if err := store.CheckBoltIn(ctx, r, size, name, c.row); err != nil {
+	// A newer version may have other buckets before its header, so a bad row there waits for the version.
+	var early error
+	err := store.CheckBoltIn(ctx, r, size, name, func(bucket string, key, value []byte) error {
+		if bucket >= string(bucketHeader) {
+			return c.row(bucket, key, value)
+		}
+		if early == nil {
+			early = c.row(bucket, key, value)
+		}
+		return nil
+	})
+	if early != nil && !errors.Is(err, store.ErrFormat) {
+		err = early
+	}
+	if err != nil {
 		return SegmentInfo{}, err
 	}
 	if err := c.compare(); err != nil {

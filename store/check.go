@@ -64,7 +64,8 @@ func CheckFile(ctx context.Context, path string) error {
 // call it name. A file of a newer version is ErrFormat.
 func CheckStateIn(ctx context.Context, r io.ReaderAt, size int64, name string, row RowFunc) error {
 	check := checkStateRow(name)
-	return CheckBoltIn(ctx, r, size, name, func(table string, key, raw []byte) error {
+	var refused error // by row; it waits for the version, which comes after the other tables
+	err := CheckBoltIn(ctx, r, size, name, func(table string, key, raw []byte) error {
 		if err := check(table, key, raw); err != nil {
 			return err
 		}
@@ -74,8 +75,15 @@ func CheckStateIn(ctx context.Context, r io.ReaderAt, size int64, name string, r
 				return err
 			}
 		}
-		return row(table, key, value)
+		if refused == nil {
+			refused = row(table, key, value)
+		}
+		return nil
 	})
+	if refused != nil && !errors.Is(err, ErrFormat) {
+		return refused
+	}
+	return err
 }
 
 // checkStateRow checks the checksum of each row of a state file.
