@@ -34,7 +34,7 @@ import (
 // that safe.)
 const (
 	stopWithin     = 4800 * time.Millisecond
-	finishManagers = 800 * time.Millisecond  // handlers that run, and their settlements
+	finishManagers = 800 * time.Millisecond  // handlers that run, their settlements, and the starts of at-most-once steps
 	finishRequests = 1200 * time.Millisecond // requests under way, and streams that were told to end
 	finishWorkers  = 1000 * time.Millisecond // the last commits for hosted workers, during finishRequests
 	handOver       = 2000 * time.Millisecond // leadership
@@ -339,10 +339,15 @@ func (s *Server) stop(running *runningManagers) error {
 // written. Leadership goes first, so that the cluster accepts writes while the
 // rest ends.
 func (s *Server) stopParts(running *runningManagers) error {
+	ctx, cancel := context.WithTimeout(context.Background(), finishManagers)
+	var starts sync.WaitGroup
+	starts.Go(func() { s.host.FinishStarts(ctx) })
 	if err := running.end(finishManagers); err != nil {
 		s.logger.Warn("managers are cut off", "error", err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), handOver)
+	starts.Wait()
+	cancel()
+	ctx, cancel = context.WithTimeout(context.Background(), handOver)
 	s.node.HandOver(ctx)
 	cancel()
 	s.endStreams()

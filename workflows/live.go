@@ -79,8 +79,11 @@ type live struct {
 	refusedOnce bool
 	draining    bool // the run is leaving this worker: start no step that another worker could start
 	announced   bool // the start of a step is committed, but the step has not begun yet
+	withheld    bool // the pending commit is never sent; see live.beginStarts
 	evicted     bool
 	admitted    bool // live.fits has already checked the run's memory
+	// starting ends the run's count among the open starts of the SDK's host. It is nil unless the run is counted.
+	starting func()
 	// panicTrial is the outcome of the dry runs since the last commit; see machine_panic_dry_run.go.
 	panicTrial panicTrial
 	// caughtOversize is true if a dry run (see machine_oversize.go) has shown that the run does not end because of an
@@ -177,7 +180,7 @@ func (r *live) goOn() {
 			return
 		}
 		if a != nil {
-			r.sent = a
+			r.sent, r.withheld = a, !r.beginStarts(a)
 			r.traceAdvance(a)
 			r.resend()
 			return
@@ -186,6 +189,7 @@ func (r *live) goOn() {
 			continue
 		}
 		if r.foreign != nil {
+			r.endStarts()
 			r.foreign.ForgetUnclaimed()
 			r.evicted = r.evicted || r.m.underway == 0 && r.def.worker.Full()
 		}
@@ -373,6 +377,7 @@ func (r *live) end() bool {
 		r.h.closeMachine(r.m)
 	}
 	if r.foreign != nil {
+		r.endStarts()
 		r.foreign.Close()
 	}
 	r.updateLoad()

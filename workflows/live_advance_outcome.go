@@ -18,7 +18,7 @@ const upgradePause = 10 * time.Second
 // cluster detects duplicates by Advance.Nonce.
 func (r *live) resend() {
 	switch {
-	case r.sent == nil:
+	case r.sent == nil, r.withheld:
 	case r.sent.level() > max(feature.First, r.run.Feature):
 		r.h.cfg.Logger.Warn("run waits until all nodes of the cluster are upgraded", "run", r.run.ID, "feature_level", r.sent.level())
 		r.later(upgradePause, func() { r.release("it asks for the cluster's feature level") })

@@ -135,6 +135,7 @@ func (r *live) start(t *task) {
 		t.goHoldingInput()
 		return
 	}
+	t.joinStarts()
 	r.h.tasks.Go(t.run)
 }
 
@@ -143,6 +144,9 @@ func (t *task) run() {
 	goroutines.GrowStack()
 	defer close(t.returned)
 	defer t.cancel(nil)
+	if t.foreign != nil && t.foreign.Sent != nil {
+		defer t.foreign.Sent()
+	}
 	if gate := t.r.h.gate; gate != nil {
 		defer t.passGate(gate)()
 	}

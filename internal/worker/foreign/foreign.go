@@ -59,6 +59,8 @@ type Run interface {
 	Claim(*Attempt) (age time.Duration, ok bool)
 	// ForgetUnclaimed forgets the other attempts that began at another host.
 	ForgetUnclaimed()
+	// Starts returns the open starts of the run's host.
+	Starts() *Starts
 	// Attempt has the SDK make or continue an attempt. When ctx ends, it asks the SDK to stop, for the
 	// reason that a.Why returns, and waits on. The error is that of ctx.
 	Attempt(ctx context.Context, a *Attempt) (*Result, error)
@@ -94,6 +96,8 @@ type Attempt struct {
 	Forgotten bool
 	// Beat takes a heartbeat. It does not wait.
 	Beat func(details json.RawMessage)
+	// Sent is called once the attempt is queued for the SDK, and may be called again. It may be nil.
+	Sent func()
 	// Why returns one of the reasons below, once the attempt's context has ended.
 	Why func() string
 }

@@ -153,6 +153,9 @@ func (r *run) Fits() bool {
 	return len(r.claims) > 0 || r.c.budget.kept.Load() <= r.c.host.limit()*5/8
 }
 
+// Starts implements foreign.Run.
+func (r *run) Starts() *foreign.Starts { return &r.c.host.starts }
+
 // Claim implements foreign.Run.
 func (r *run) Claim(a *foreign.Attempt) (age time.Duration, ok bool) {
 	r.c.mu.Lock()
@@ -228,6 +231,9 @@ func (r *run) Attempt(ctx context.Context, a *foreign.Attempt) (*foreign.Result,
 	c := r.c
 	c.out.awaitRoom()
 	id, k := r.begin(ctx, a)
+	if a.Sent != nil {
+		a.Sent()
+	}
 	for ended := ctx.Done(); k != nil; {
 		select {
 		case result := <-k.result:

@@ -3,10 +3,15 @@ package host_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/edri-io/edri/internal/worker/host"
+	"github.com/edri-io/edri/workflows"
 )
 
 func onceThenAgain(f *flow) {
@@ -121,6 +126,42 @@ func TestAStoppingHostConfirmsOnlyTheCommittedResults(t *testing.T) {
 			}
 		}
 		equal(t, strings.Join(forgotten, " "), committed.Key)
+	})
+}
+
+func TestAPlannedStopFailsNoStepWithOneAttempt(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		cluster := slowCommits{h.Cluster, workflows.KindStepStarted, make(chan struct{})}
+		near, far := net.Pipe()
+		h.conns.Go(func() { _ = h.host.Serve(ctx, far, cluster) })
+		old := newSDK(t, near, script{code: onceThenAgain}).greet()
+		synctest.Wait()
+		h.start("early", "") // its start is being committed when the stop begins
+		synctest.Wait()
+		h.conns.Go(func() {
+			h.host.FinishStarts(ctx)
+			stop()
+		})
+		synctest.Wait()
+		h.start("late", "")
+		synctest.Wait()
+		close(cluster.release)
+		old.next("bye")
+		var held []body
+		for _, b := range old.skipped {
+			if b.kind == "step" {
+				equal(t, b.Run, "early")
+				held = append(held, b)
+			}
+		}
+		equal(t, h.kinds("late"), "started")
+
+		h.host = host.New(slog.New(slog.DiscardHandler))
+		h.connect(script{hello: holding(workflowW, 0, held...), code: onceThenAgain, step: func(body) string { return `"value":1` }})
+		h.returns("early", "[1,1]")
+		h.returns("late", "[1,1]")
 	})
 }
 

@@ -29,6 +29,7 @@ type Host struct {
 	limits limits
 	// conns counts the connections, and bytes what they kept at their last ticks.
 	conns, bytes atomic.Int64
+	starts       foreign.Starts
 
 	mu      sync.Mutex
 	closed  bool
@@ -44,6 +45,10 @@ func New(logger *slog.Logger) *Host {
 
 // Load returns the number of connections, and about the bytes that they keep.
 func (h *Host) Load() (conns, bytes int64) { return h.conns.Load(), h.bytes.Load() }
+
+// FinishStarts prepares a planned stop. The host records no further start of an at-most-once step, and waits
+// until the SDKs have been sent the steps that are recorded, or until ctx ends. Call it once.
+func (h *Host) FinishStarts(ctx context.Context) { h.starts.Finish(ctx) }
 
 // Wait refuses further connections, and waits for the calls of Serve. End their contexts first.
 func (h *Host) Wait() {
