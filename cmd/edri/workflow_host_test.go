@@ -122,14 +122,25 @@ func TestAHostOutsideTheNodesPassesOnlyTheWorkersTokenOn(t *testing.T) {
 		return ""
 	}
 	say := func(text string) { _, _ = fmt.Fprintln(socket, text) }
-	say(`{"hello":{"protocol":1,"workflows":[{"name":"w","version":1}]}}` + "\n" + `{"ping":{"debug":true}}`)
+	say(`{"hello":{"protocol":1,"steps":1,"workflows":[{"name":"w","version":1}]}}` + "\n" + `{"ping":{"debug":true}}`)
 	await("turn")
 	say(`{"did":{"copy":1,"do":[{"op":"return","value":"through the host"}]}}`)
 	if got := edri(exitOK, "workflow", "wait", "r"); !strings.Contains(got, "through the host") {
 		t.Errorf("got %s", got)
 	}
+
+	// The stop waits for an at-most-once step whose start is recorded. This one never gets the worker's only slot.
+	edri(exitOK, "workflow", "start", "w", "--id", "once")
+	await("turn")
+	const once = `{"op":"step","name":"s","retry":{"attempts":1}}`
+	say(`{"did":{"copy":2,"do":[` + once + `,` + once + `]}}`)
+	await("step")
+	began := time.Now()
 	stop()
 	if got := await("bye"); !strings.Contains(got, `"retry":true`) {
 		t.Errorf("got %s", got)
+	}
+	if took := time.Since(began); took < 800*time.Millisecond {
+		t.Errorf("the host has waited only %v for the second step", took)
 	}
 }

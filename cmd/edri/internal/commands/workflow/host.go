@@ -30,6 +30,9 @@ import (
 // admitWithin is how long the cluster may take to accept a worker's token. The worker then tries another host.
 const admitWithin = 3 * time.Second
 
+// finishStarts is how long a stop waits for the at-most-once steps whose start is recorded.
+const finishStarts = 800 * time.Millisecond
+
 // maxHostConnections bounds the workers of one host, and those who only connect to it.
 const maxHostConnections = 10_000
 
@@ -142,15 +145,20 @@ func newWorkerHost(a *app.App, exposed bool) (*workerHost, error) {
 
 // serve serves workers until ctx ends.
 func (h *workerHost) serve(ctx context.Context, listener net.Listener) error {
-	ctx, stop := context.WithCancel(ctx)
+	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+host.Path, h.serveWorker)
 	s := &http.Server{
 		Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 64 << 10,
-		BaseContext: func(net.Listener) context.Context { return ctx },
+		BaseContext: func(net.Listener) context.Context { return serving },
 		ErrorLog:    slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug),
 	}
-	context.AfterFunc(ctx, func() { _ = s.Close() }) // Serve reports a failure
+	defer context.AfterFunc(ctx, func() {
+		finishing, cancel := context.WithTimeout(serving, finishStarts)
+		defer cancel()
+		h.FinishStarts(finishing)
+		_ = s.Close() // Serve reports a failure
+	})()
 	err := s.Serve(listener)
 	stop()
 	h.Wait()
