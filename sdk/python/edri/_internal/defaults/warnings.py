@@ -10,6 +10,7 @@ import logging
 import os
 import weakref
 from collections.abc import Hashable, Sequence
+from functools import partial
 from typing import Any, SupportsIndex
 
 from ..runtime.interpreter import frame_at
@@ -22,7 +23,8 @@ _MAX_WARNINGS = 1000
 
 _warned: set[Hashable] = set()
 # The mistakes of living values, by id. They are no attributes, because programs pass vars(value) to constructors.
-_mistakes: dict[int, Mistake] = {}
+# PyPy can reuse an id before it reports the value's death, so each entry also refers to its value.
+_mistakes: dict[int, tuple[weakref.ref[object], Mistake]] = {}
 
 
 def warn(code: Code, text: str, *args: object, once: Hashable = False, with_line: bool = False) -> None:
@@ -68,13 +70,17 @@ def is_strict() -> bool:
 
 def keep_mistake(value: object, mistake: Mistake | None) -> None:
     if mistake and hasattr(value, "__dict__"):
-        if id(value) not in _mistakes:
-            weakref.finalize(value, _mistakes.pop, id(value), None)
-        _mistakes[id(value)] = mistake
+        _mistakes[id(value)] = weakref.ref(value, partial(_forget_mistake, id(value))), mistake
+
+
+def _forget_mistake(key: int, dead: weakref.ref[object]) -> None:
+    if (entry := _mistakes.get(key)) and entry[0] is dead:
+        _mistakes.pop(key, None)
 
 
 def mistake_in(value: object) -> Mistake | None:
-    return _mistakes.get(id(value))
+    entry = _mistakes.get(id(value))
+    return entry[1] if entry and entry[0]() is value else None
 
 
 def reduce_with_mistake(value: object, protocol: SupportsIndex) -> str | tuple[Any, ...]:
