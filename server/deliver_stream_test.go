@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -15,7 +14,9 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
@@ -170,25 +171,22 @@ func (p *peer) acks(d *edriv1.Delivery) {
 
 // ends returns the code with which the stream ends.
 func (p *peer) ends() string {
-	p.Helper()
 	for {
-		_, err := p.stream.Receive()
-		if err == nil {
-			continue
+		if _, err := p.stream.Receive(); err != nil {
+			return codeOf(err)
 		}
-		var failed *connect.Error
-		if !errors.As(err, &failed) {
-			p.Fatalf("it ends with %v", err)
-		}
-		for _, detail := range failed.Details() {
-			if v, err := detail.Value(); err == nil {
-				if e, ok := v.(*edriv1.Error); ok {
-					return e.Code
-				}
-			}
-		}
-		return err.Error()
 	}
+}
+
+// codeOf returns the code of a call's error, or the error's text if no node has answered. It returns "" for nil.
+func codeOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	if answered, malformed := event.DecodeError(wire.ErrorDetail(err)); malformed == nil && answered.Code != "" {
+		return string(answered.Code)
+	}
+	return err.Error()
 }
 
 func TestAStreamThatIsNoMembersIsRefused(t *testing.T) {
@@ -371,5 +369,41 @@ func TestANewLeaderTakesAMemberBeforeItsRouterHasBegun(t *testing.T) {
 	p.send(&edriv1.DeliverRequest{Subscription: "none"})
 	if got := p.ends(); got != "not_found" {
 		t.Errorf("%s, want the router's not_found", got)
+	}
+}
+
+// The leader loads a change of a subscription a moment after its commit. A peer that does not retry must not notice.
+func TestCallsWaitUntilTheLeaderHasLoadedNewSubscriptions(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	shared := newDesk(t)
+	for creator := range 4 {
+		t.Run(fmt.Sprint("creator ", creator), func(t *testing.T) {
+			t.Parallel()
+			d := *shared
+			d.T = t
+			for i := range 100 {
+				name := fmt.Sprintf("s-%d-%d", creator, i)
+				d.subscribe(name, &edriv1.SubscriptionConfig{})
+				d.wantsFromEachCall(name, "")
+				d.wantsFromEachCall("missing", "not_found")
+			}
+		})
+	}
+}
+
+// wantsFromEachCall checks the error code of Fetch, Wait and Deliver for a subscription.
+func (d *desk) wantsFromEachCall(name, want string) {
+	d.Helper()
+	_, fetched := d.subscriptions.Fetch(d.ctx, connect.NewRequest(&edriv1.FetchRequest{Subscription: name, Wait: 1}))
+	_, waited := d.subscriptions.Wait(d.ctx, connect.NewRequest(&edriv1.WaitSubscriptionRequest{Name: name, Wait: 1}))
+	p := d.open()
+	defer p.end()
+	p.send(&edriv1.DeliverRequest{Subscription: name, Settlements: []*edriv1.Settlement{{Id: 1, Settle: &edriv1.Settle{}}}})
+	_, joined := p.stream.Receive()
+	for call, err := range map[string]error{"Fetch": fetched, "Wait": waited, "Deliver": joined} {
+		if got := codeOf(err); got != want {
+			d.Fatalf("%s of %s: got %v, want the code %q", call, name, err, want)
+		}
 	}
 }

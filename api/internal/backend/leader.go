@@ -84,7 +84,7 @@ func (s *Service) LeaderElsewhere(header http.Header) (url string, err error) {
 }
 
 // A new leader takes commits, and says that it is ready, a moment before its router and its engine
-// have loaded their state.
+// have loaded their state. The router also loads each change of a subscription a moment after its commit.
 const (
 	loopsWithin = 2 * time.Second
 	loopsLook   = 2 * time.Millisecond
@@ -101,6 +101,23 @@ func (s *Service) AwaitLoops(ctx context.Context) {
 		}
 		if timing.Sleep(ctx, loopsLook) != nil {
 			return
+		}
+	}
+}
+
+// OnceLoaded calls ask, and repeats the call while it fails with unavailable. The router answers so until it has loaded
+// a change of a subscription, although the client may already know that the change is committed.
+//
+// It does not wait on a node that is stopping, or for a new leader, because AwaitLoops has done that.
+func OnceLoaded[T any](ctx context.Context, s *Service, ask func() (T, error)) (T, error) {
+	giveUp := time.Now().Add(loopsWithin)
+	for {
+		answer, err := ask()
+		if event.CodeOf(err) != event.CodeUnavailable || s.Config.Lifetime.Err() != nil || !s.Config.Router.Leads() {
+			return answer, err
+		}
+		if time.Now().After(giveUp) || timing.Sleep(ctx, loopsLook) != nil {
+			return answer, err
 		}
 	}
 }

@@ -210,12 +210,12 @@ func nanoseconds(list []time.Duration) []int64 {
 // ofSubscription calls find, which needs a subscription at the leader. If there is none, it catches up
 // and calls find again, because a follower may acknowledge a commit before the leader has applied it.
 func ofSubscription[T any](ctx context.Context, s *backend.Service, find func() (T, error)) (T, error) {
-	found, err := find()
+	found, err := backend.OnceLoaded(ctx, s, find)
 	if event.CodeOf(err) != event.CodeNotFound {
 		return found, err
 	}
 	if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
 		return found, err
 	}
-	return find()
+	return backend.OnceLoaded(ctx, s, find)
 }
