@@ -28,6 +28,8 @@ func (g *gate) waitingCalls(as string) (answers func() map[string]string) {
 	g.do(access.Admin, `{"defineWorkflow":{"name":"w","version":1}}`, startOp("w", "r", ""), `{"putKey":{"bucket":"default","key":"k"}}`)
 	g.must(access.Admin, "Subscriptions/Create", `{"name":"idle","start":{"now":true},"config":{"stream":"idle"}}`)
 	g.must(access.Admin, "Subscriptions/Create", `{"name":"asked","start":{"now":true},"config":{"stream":"asked"}}`)
+	// The call below is not retried, so the leader must have loaded its subscription. A fetch waits for that.
+	g.must(access.Admin, "Subscriptions/Fetch", `{"subscription":"asked"}`)
 	request := func(id string) string { return `{"stream":"asked","event":` + eventJSON(id, "request") + `}` }
 	sent := regexp.MustCompile(`\d+`).FindString(g.must(access.Admin, "Requests/Send", request("first")))
 	const far = `"minPosition":60`
