@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -377,9 +378,11 @@ func TestCallsWaitUntilTheLeaderHasLoadedNewSubscriptions(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	shared := newDesk(t)
+	// With t.Parallel, a subtest could wait for the package's other tests until the desk's time is up.
+	var creators sync.WaitGroup
+	defer creators.Wait()
 	for creator := range 4 {
-		t.Run(fmt.Sprint("creator ", creator), func(t *testing.T) {
-			t.Parallel()
+		creates := func(t *testing.T) {
 			d := *shared
 			d.T = t
 			for i := range 100 {
@@ -388,7 +391,8 @@ func TestCallsWaitUntilTheLeaderHasLoadedNewSubscriptions(t *testing.T) {
 				d.wantsFromEachCall(name, "")
 				d.wantsFromEachCall("missing", "not_found")
 			}
-		})
+		}
+		creators.Go(func() { t.Run(fmt.Sprint("creator ", creator), creates) })
 	}
 }
 
