@@ -24,9 +24,9 @@ type flowTest struct {
 	api *client.Client
 }
 
-func newFlowTest(t *testing.T, nodes int) *flowTest {
+func newFlowTest(t *testing.T, nodes int, args ...string) *flowTest {
 	t.Helper()
-	c := harness.Start(t, nodes)
+	c := harness.Start(t, nodes, args...)
 	f := &flowTest{T: t, ctx: harness.Within(t, time.Minute), c: c, api: harness.Connect(t, c.URLs()...)}
 	_, err := f.api.EnsureBucket(f.ctx, flowCounts, client.BucketConfig{})
 	harness.Must(t, err)

@@ -186,7 +186,7 @@ func TestHowTwoWayStreamsEnd(t *testing.T) {
 	if got, want := slices.Sorted(maps.Keys(streamCases)), slices.Sorted(maps.Keys(twoWayProcedures())); !slices.Equal(got, want) {
 		t.Fatalf("streamCases has %v, but the schema's two-way procedures are %v", got, want)
 	}
-	f := newFlowTest(t, 3)
+	f := newFlowTest(t, 3, harness.PatientRaft...) // the floods take all processors, and a new leader would end the streams
 	_, err := f.api.CreateSubscription(f.ctx, event.Subscription{Name: "s"}, managers.Start{})
 	harness.Must(t, err)
 	harness.Must(t, f.api.Define(f.ctx, workflows.Definition{Name: "idle", Version: 1}))
