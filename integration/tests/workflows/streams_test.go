@@ -203,8 +203,8 @@ func TestHowTwoWayStreamsEnd(t *testing.T) {
 			for i := range 8 {
 				s := s
 				s.resets = i >= 4
-				aborts.Go(func() { s.countsAnAbortedWorkerAsLost(fmt.Sprint("w", node, codec, i), i%2 == 0) })
-				aborts.Go(func() { s.countsAnAbortedMemberAsLost(fmt.Sprint("m", node, codec, i), i%2 == 0) })
+				aborts.Go(func() { s.countsAsLost(rawStreams.abortWorker, fmt.Sprint("w", node, codec, i), i%2 == 0) })
+				aborts.Go(func() { s.countsAsLost(rawStreams.abortMember, fmt.Sprint("m", node, codec, i), i%2 == 0) })
 			}
 		}
 	}
@@ -349,7 +349,29 @@ func (s rawStreams) endsWhenTheNodeStops(n *cluster.Node) {
 	}
 }
 
-func (s rawStreams) countsAnAbortedWorkerAsLost(name string, endFirst bool) {
+// countsAsLost checks that the node counts a caller as lost after it has aborted its stream.
+//
+// If a caller ends its side first and has not sent abort.Header, the node waits only 50 ms for the reset.
+// A busy machine can take longer, so that case gets a second try. Package rpc tests the limit itself.
+func (s rawStreams) countsAsLost(abortCaller func(s rawStreams, name string, endFirst bool) error, name string, endFirst bool) {
+	if endFirst && !s.resets {
+		ctx, cancel := context.WithTimeout(s.ctx, 15*time.Second)
+		defer cancel()
+		first := s
+		first.flowTest = &flowTest{T: s.T, ctx: ctx, c: s.c, api: s.api}
+		err := abortCaller(first, name+"-first", endFirst)
+		if err == nil {
+			return
+		}
+		s.Logf("the first try of %s has failed: %v", name, err)
+	}
+	if err := abortCaller(s, name, endFirst); err != nil {
+		s.Errorf("%s is not counted as lost: %v", name, err)
+	}
+}
+
+// abortWorker aborts a worker that holds a task, and waits until the run has a note of the loss.
+func (s rawStreams) abortWorker(name string, endFirst bool) error {
 	err := s.api.Define(s.ctx, workflows.Definition{Name: name, Version: 1})
 	if err == nil {
 		_, _, err = s.api.StartRun(s.ctx, workflows.Start{ID: name, Type: name})
@@ -359,15 +381,16 @@ func (s rawStreams) countsAnAbortedWorkerAsLost(name string, endFirst bool) {
 	}
 	for err == nil {
 		var r client.Run
-		if r, err = s.api.Run(s.ctx, client.RunID{ID: name}, client.Linearizable); r.Unread == 1 { // the note of the loss
-			return
+		if r, err = s.api.Run(s.ctx, client.RunID{ID: name}, client.Linearizable); r.Unread == 1 {
+			return nil
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
-	s.Errorf("the worker of %s is not counted as lost: %v", name, err)
+	return err
 }
 
-func (s rawStreams) countsAnAbortedMemberAsLost(name string, endFirst bool) {
+// abortMember aborts a member that holds an event, and checks that the next delivery is the second attempt.
+func (s rawStreams) abortMember(name string, endFirst bool) error {
 	member := func(s rawStreams) []byte {
 		return s.frame(fmt.Sprintf(`{"subscription":%q,"credits":1}`, name), field(1, name)+"\x18\x01")
 	}
@@ -386,8 +409,9 @@ func (s rawStreams) countsAnAbortedMemberAsLost(name string, endFirst bool) {
 		again, err = s.takeAndAbort("Subscriptions/Deliver", member(s), `"attempt"`, false)
 	}
 	if !bytes.Contains(bytes.ReplaceAll(again, []byte(" "), nil), []byte(`"attempt":2`)) {
-		s.Errorf("the member of %s is not counted as lost: %q, %v", name, again, err)
+		return fmt.Errorf("the next member gets %q, %v", again, err)
 	}
+	return nil
 }
 
 // takeAndAbort sends a first frame, reads until the answer has a text, and resets the stream. With
@@ -412,6 +436,10 @@ func (s rawStreams) takeAndAbort(procedure string, first []byte, text string, en
 		got = append(got, buffer[:n]...)
 	}
 	if endFirst {
+		if !s.resets { // pause, so that the node sees the end before the reset
+			_ = more.Close()
+			time.Sleep(5 * time.Millisecond)
+		}
 		cancel()
 		_ = more.Close()
 		_, _ = io.Copy(io.Discard, body) // until the reset
