@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -145,6 +146,7 @@ func FuzzParseCursor(f *testing.F) {
 	f.Add(EncodeCursor(Cursor{Epoch: epoch, Position: 9, Reverse: true}))
 	f.Add("")
 	f.Add("not a cursor")
+	f.Add(EncodeCursor(Cursor{Epoch: epoch, Position: 9}) + "\r\n")
 	f.Fuzz(func(t *testing.T, s string) {
 		c, err := ParseCursor(s, epoch)
 		if err != nil {
@@ -153,7 +155,7 @@ func FuzzParseCursor(f *testing.F) {
 			}
 			return
 		}
-		if got := EncodeCursor(c); got != s {
+		if got := EncodeCursor(c); got != strings.NewReplacer("\r", "", "\n", "").Replace(s) {
 			t.Fatalf("%+v is %s, not %s", c, got, s)
 		}
 	})

@@ -56,8 +56,8 @@ func EncodeCursor(c Cursor) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// ParseCursor reads the text of EncodeCursor. Any other text is an *event.Error
-// invalid, a cursor of another epoch than the given one epoch_changed.
+// ParseCursor reads the text of EncodeCursor, and ignores line breaks in it. Any other text
+// fails with the code invalid, and a cursor of another epoch fails with epoch_changed.
 func ParseCursor(s string, epoch event.Epoch) (Cursor, error) {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(s)
 	plain := len(b) == cursorBytes && b[0] == cursorVersion
