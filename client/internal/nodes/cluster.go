@@ -110,6 +110,9 @@ func (c *Cluster) Launch(f func()) bool {
 // function to release the context.
 func (c *Cluster) Until(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
+	if c.Life.Err() != nil {
+		cancel(context.Cause(c.Life)) // AfterFunc would do so in a goroutine, and a call could succeed before that runs
+	}
 	stop := context.AfterFunc(c.Life, func() { cancel(context.Cause(c.Life)) })
 	return ctx, func() { stop(); cancel(nil) }
 }
