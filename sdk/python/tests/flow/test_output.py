@@ -4,7 +4,6 @@ import asyncio
 import logging
 import threading
 import unittest
-from collections import defaultdict
 from contextlib import suppress
 from unittest.mock import patch
 
@@ -14,7 +13,7 @@ from edri._internal.client.output_parts import Collector, is_output
 from edri._internal.steps.output_writer import OutputSender
 
 app = edri.App()
-was_read = defaultdict(threading.Event)
+was_read = threading.Event()
 attempts = {}
 actions = {}
 logging.getLogger("edri").addHandler(logging.NullHandler())
@@ -25,7 +24,7 @@ def answer():
     attempt = edri.attempt()
     attempt.output(f"try {attempt.number}")
     if attempt.number == 1:
-        was_read[attempt.run].wait(60)
+        was_read.wait(60)
         raise ConnectionError("the model hung up")
     attempt.output("end")
 
@@ -100,7 +99,7 @@ class Output(unittest.TestCase):
         reading = self.client.output(run)
         parts = [next(reading)]
         self.assertEqual((parts[0].step, parts[0].items, parts[0].done), ("answer", ["try 1"], False))
-        was_read[run.id].set()
+        was_read.set()
         self.cluster.result(run)
         parts += reading
         self.assertEqual(shown(parts), ["try 2", "end"])
