@@ -65,7 +65,8 @@ func New(cfg Config) (*Client, error) {
 }
 
 // Close ends all calls and releases the connections. A commit that is in progress fails with
-// outcome_unknown. Closing twice is fine.
+// outcome_unknown. Closing twice is fine. Close does not stop a workflow worker, which tries to
+// connect until its own context ends.
 func (c *Client) Close() error {
 	c.pool.close()
 	c.cluster.Close()

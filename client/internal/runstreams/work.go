@@ -52,6 +52,9 @@ type workSession struct {
 
 // OpenWork connects a worker to the leader. Client.Work states the contract.
 func OpenWork(ctx context.Context, c *nodes.Cluster, w workflows.Worker) (workflows.Session, error) {
+	if c.Life.Err() != nil {
+		return nil, rpcerr.WithCause(event.Errorf(event.CodeUnavailable, "worker not connected"), rpcerr.ErrClosed)
+	}
 	if err := c.CheckLevel(ctx); err != nil {
 		return nil, err
 	}
