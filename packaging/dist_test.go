@@ -44,7 +44,7 @@ func TestTheArchiveInstallsWithManualAndCompletions(t *testing.T) {
 	run(t, inCheckout("."), "export HOME="+t.TempDir()+"\n"+installBlocks("Archives")[0]+`
 		[ "$(ls dist | wc -l)" = $(($(wc -l <dist/SHA256SUMS) + 1)) ]
 		cd ~/.local
-		ls share/doc/edri/{manual/index.html,manual/docs/incidents/restore.html,examples/events.ndjson}
+		ls share/doc/edri/{manual/index.html,manual/CHANGELOG.html,manual/docs/incidents/restore.html,examples/events.ndjson}
 		for program in edri edri-server; do
 			bin/$program --version | grep -F "$program v`+checkout().version+` (revision `+checkout().revision+` of 2"
 			(. share/bash-completion/completions/$program; complete -p $program)

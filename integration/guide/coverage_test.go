@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-// blocks are the blocks of the README, or of one page under docs/, that have the same kind, see kindOf.
+// blocks are the blocks of the README, the changelog or one page under docs/, that have the same kind, see kindOf.
 type blocks struct{ page, kind string }
 
 // runBy names the test that reads such blocks from their page and runs them.
@@ -45,7 +45,7 @@ var runBy = map[blocks]string{
 	{"guides/events/history.md", "text"}:             "TestCommandsOfTheHistoryPageRun",
 	{"reference/data/where.md", "sh"}:                "TestCommandsOfTheHistoryPageRun",
 	{"operate/data/export.md", "sh"}:                 "TestCommandsOfTheHistoryPageRun",
-	{"operate/upgrades/repair-parquet.md", "sh"}:     "TestCommandsOfTheHistoryPageRun",
+	{"CHANGELOG.md", "sh"}:                           "TestCommandsOfTheHistoryPageRun",
 	{"operate/data/export.md", "text"}:               "TestCommandsOfTheHistoryPageRun",
 	{"guides/events/read-models.md", "sh"}:           "TestCommandsOfTheHistoryPageRun",
 	{"guides/events/read-models.md", "text"}:         "TestCommandsOfTheHistoryPageRun",
@@ -179,7 +179,7 @@ func rowsOfLaterPages(t *testing.T) map[blocks]blocks {
 	const docs = "../../docs/"
 	rows := map[blocks]blocks{}
 	for row := range runBy {
-		if path.Ext(row.page) != ".md" {
+		if path.Ext(row.page) != ".md" || row.page == changelog {
 			continue
 		}
 		pages, _, err := series(docs + row.page)
@@ -207,7 +207,7 @@ func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
 	continued := rowsOfLaterPages(t)
 	for name, text := range readFiles(t, repository, ".md") {
 		page, ok := strings.CutPrefix(name, "docs/")
-		if !ok && name != "README.md" {
+		if !ok && name != "README.md" && name != changelog {
 			continue
 		}
 		if folder := path.Dir(page); folder == "recipes" || folder == "incidents" {

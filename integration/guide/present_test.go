@@ -13,7 +13,7 @@ var (
 		`older\s+(client|host|worker|SDK)|without\s+the\s+\[?(defaults|declaration)|declares?\s+no\s+defaults|compatibility/defaults\.md`)
 	// mayDescribeThePast matches the pages for upgrades and compatibility, the generated reference, the definitions of the
 	// code's terms, and the index, which names all of these.
-	mayDescribeThePast = regexp.MustCompile(`^docs/(operate/upgrades|reference/compatibility/|internals/terms\.md|README\.md|` +
+	mayDescribeThePast = regexp.MustCompile(`^docs/(operate/upgrades\.md|reference/compatibility/|internals/terms\.md|README\.md|` +
 		`reference/(alarms|commands|defaults|errors|metrics|settings|site-file|warnings)\.md)`)
 	// allowedLine matches the line with which the known issues send the reader to the faults that are already fixed.
 	allowedLine = regexp.MustCompile(`(?m)^.*#faults-of-earlier-releases\).*$`)
@@ -22,7 +22,7 @@ var (
 func TestTheGuidesDescribeOnlyTheNewestRelease(t *testing.T) {
 	t.Parallel()
 	for name, text := range readFiles(t, repository, ".md") {
-		if !isManual(name) || mayDescribeThePast.MatchString(name) {
+		if !isManual(name) || name == changelog || mayDescribeThePast.MatchString(name) {
 			continue
 		}
 		text = allowedLine.ReplaceAllString(text, "")

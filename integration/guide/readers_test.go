@@ -23,7 +23,7 @@ func TestTheIndexListsEveryPageOnce(t *testing.T) {
 }
 
 func isManual(name string) bool {
-	return strings.HasPrefix(name, "docs/") && !strings.HasPrefix(name, "docs/adr/")
+	return name == changelog || strings.HasPrefix(name, "docs/") && !strings.HasPrefix(name, "docs/adr/")
 }
 
 func TestEachPageOnTheWayToADeployedWorkflowLeadsToTheNext(t *testing.T) {

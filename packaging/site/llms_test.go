@@ -37,7 +37,7 @@ func TestTheMarkdownManualIsCompleteByItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	manual := mustRead(t, out)
-	if manual["llms.txt"] == "" || manual["docs/start/new.md"] == "" {
+	if manual["llms.txt"] == "" || manual["docs/start/new.md"] == "" || manual["CHANGELOG.md"] == "" {
 		t.Error("llms.txt or a page is missing")
 	}
 	for name, page := range manual {

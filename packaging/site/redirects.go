@@ -34,7 +34,7 @@ func readRedirects(table string, pages files) (redirects, error) {
 		if len(row) != 2 {
 			return nil, fmt.Errorf("moved.txt: the line %q needs an old and a new address", line)
 		}
-		from, to := "docs/"+row[0], "docs/"+row[1]
+		from, to := path.Join("docs", row[0]), path.Join("docs", row[1])
 		listed[htmlAddress(from)] = htmlAddress(to)
 		if strings.Contains(from, "#") {
 			continue

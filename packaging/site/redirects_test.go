@@ -44,7 +44,7 @@ func TestTheSiteKeepsTheAddressesOfReleasedPages(t *testing.T) {
 	if want := "../docs/start/install-source.html#build-from-source"; !strings.Contains(site["docs/install.html"], want) {
 		t.Errorf("docs/install.html does not redirect to %s", want)
 	}
-	for _, release := range []string{"a431d614", "2b6359f3"} {
+	for _, release := range []string{"a431d614", "2b6359f3", "20d0eb45"} {
 		names, err := exec.CommandContext(t.Context(), "git", "-C", root, "ls-tree", "-r", "--name-only", release, "docs").Output()
 		if err != nil {
 			t.Skipf("needs git and the commit %s: %v", release, err)

@@ -19,7 +19,7 @@
 
   // Pages for edri's developers, and lists that name everything, rank behind the guides.
   const INNER_PAGES = /^(ARCHITECTURE|PACKAGES|CONTRIBUTING|sdk\/conformance|docs\/(README|internals))/;
-  const LIST_PAGES = /^(GLOSSARY|docs\/reference\/(alarms|commands|defaults|errors|metrics|settings|site-file|warnings)\.)/;
+  const LIST_PAGES = /^(CHANGELOG|GLOSSARY|docs\/reference\/(alarms|commands|defaults|errors|metrics|settings|site-file|warnings)\.)/;
   const FILLERS = new Set(
     `actually against anything best certain doing far give happen happens make many mean much need now particular possible
     really someone something specific support supported sure tell use using want way whether`.split(/\s+/),

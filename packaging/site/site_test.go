@@ -47,6 +47,9 @@ func TestTheSiteHasEveryPageAndNoBrokenLink(t *testing.T) {
 			t.Errorf("%s is missing, has no search, or has a hidden command", name)
 		}
 	}
+	if !strings.Contains(site["CHANGELOG.html"], "searchindex") {
+		t.Error("the changelog is missing, or has no search")
+	}
 }
 
 func TestBrokenLinksAreFound(t *testing.T) {

@@ -75,7 +75,7 @@ func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 	var found [][]string
 	pages, err := guide.Pages("../docs")
 	harness.Must(t, err)
-	for _, page := range pages {
+	for _, page := range append(pages, changelogPage) {
 		if filepath.Base(page) == "commands.md" {
 			continue // the page is generated from the help
 		}

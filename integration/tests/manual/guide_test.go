@@ -23,6 +23,7 @@ const (
 	referencePage   = "../docs/reference/configuration.md"
 	exitCodesPage   = "../docs/reference/exit-codes.md"
 	upgradesPage    = "../docs/operate/upgrades.md"
+	changelogPage   = "../CHANGELOG.md"
 )
 
 // operatorsPages returns the pages whose commands need the three nodes of the page on production.

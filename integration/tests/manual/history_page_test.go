@@ -31,7 +31,7 @@ func TestCommandsOfTheHistoryPageRun(t *testing.T) {
 		s.Env = append(s.Env, outside.S3(t).Env()...)
 		s.Setenv("DUCKDB", outside.Program(t, "duckdb"))
 		duckDB := `duckdb() { "$DUCKDB" '` + strings.Join(outside.DuckDBFlags(), "' '") + `' "$@"; }`
-		export := harness.ChaptersOfPages(t, "../docs/operate/data/export.md", "../docs/operate/upgrades/repair-parquet.md")
+		export := harness.ChaptersOfPages(t, "../docs/operate/data/export.md", changelogPage)
 		s.Run(t, slices.Insert(checkedCommands(t, export), 0, duckDB))
 	})
 }
