@@ -5,7 +5,7 @@
 name: edri
 
 x-program: &program
-  image: ${EDRI_IMAGE:-edri:0.7.0}
+  image: ${EDRI_IMAGE:-edri:0.8.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -6,8 +6,8 @@
 //
 // A level that has been released is closed: its names and their effects never change, because
 // old entries must replay to the same state. To change an effect or to add an operation, add a
-// name to the open level, and keep the old effect below that name. The first such change after a
-// release opens the next level and raises Newest.
+// name to the open level, and keep the old effect below that name. After a release, the next level
+// opens and Newest rises.
 //
 // Code compares levels with these names only; internal/project/levels_test.go checks that.
 package feature
@@ -16,7 +16,7 @@ const (
 	// First is the level of a new state, and of all that has no name below.
 	First = 1
 	// Newest is the highest level that this binary supports.
-	Newest = 7
+	Newest = 8
 )
 
 // Level 2, closed.
@@ -282,7 +282,7 @@ const (
 	ArchiveKeepUndo = 6
 )
 
-// Level 7, open.
+// Level 7, closed.
 const (
 	// Defaults07 is the level that a program needs if it declares the defaults of 0.7. It lets a run have the
 	// replay rules for these defaults.
@@ -323,3 +323,5 @@ const (
 	// worker sets the other limits.
 	DeclaredLimits = 7
 )
+
+// Level 8 is open, and has no names yet.

@@ -1,3 +1,3 @@
 """The version of this SDK. `make version` writes it."""
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"

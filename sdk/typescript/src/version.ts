@@ -1,4 +1,4 @@
 // `make version` writes this number.
 
 /** The version of this SDK. */
-export const VERSION: string = "0.7.0";
+export const VERSION: string = "0.8.0";
