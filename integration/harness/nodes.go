@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // Start starts nodes and waits until they are ready. Whatever happens they are
@@ -75,7 +76,7 @@ func Restart(t *testing.T, ctx context.Context, n *cluster.Node) {
 }
 
 // Level is the feature level of edri-server.
-const Level = 7
+const Level = feature.Newest
 
 // RestartAs stops a node in good order and starts another program in its place.
 func RestartAs(t *testing.T, ctx context.Context, n *cluster.Node, program string, args ...string) {

@@ -1,7 +1,7 @@
 // Command trial is edri-server with a deliberate fault or a future feature level, for tests.
 //
 //	trial run [flags of edri-server run] [--trial-clock-ahead 2s]
-//	          [--trial-level 8 [--trial-wrong]] [--trial-hash-interval 500] [--trial-deadly]
+//	          [--trial-level N [--trial-wrong]] [--trial-hash-interval 500] [--trial-deadly]
 //
 // Its clock may be wrong. It may be of a version that is to come, with a command
 // that edri-server does not know and that every such node sends again and again.
