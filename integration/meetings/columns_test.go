@@ -34,11 +34,11 @@ var upgrade = column{"upgrade", func(s *site) {
 	s.goOn("new")
 }}
 
-// upgrades begin at the last three releases.
-var upgrades = []column{upgrade, {"later upgrade", upgrade.happen}, {"last upgrade", upgrade.happen}}
+// upgrades begin at the last four releases.
+var upgrades = []column{upgrade, {"upgrade from 5", upgrade.happen}, {"upgrade from 6", upgrade.happen}, {"upgrade from 7", upgrade.happen}}
 
 // firstLevels has the feature level at which each upgrade begins.
-var firstLevels = map[string]uint32{upgrade.name: 4, "later upgrade": 5, "last upgrade": 6}
+var firstLevels = map[string]uint32{upgrade.name: 4, "upgrade from 5": 5, "upgrade from 6": 6, "upgrade from 7": 7}
 
 var columns = []column{
 	{"restore", func(s *site) {

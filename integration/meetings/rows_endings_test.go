@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -24,7 +25,9 @@ func openWork() row {
 	r.retry = cleanups().retry
 	r.senseless = map[string]string{}
 	for _, c := range upgrades {
-		r.senseless[c.name] = "the defaults of 0.7 need feature level 7"
+		if firstLevels[c.name] < feature.Defaults07 {
+			r.senseless[c.name] = "the defaults of 0.7 need feature level 7"
+		}
 	}
 	return r
 }

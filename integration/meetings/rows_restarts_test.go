@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -32,7 +33,9 @@ func restartedAnswers() row {
 		s.stops = append(s.stops, s.background(func(ctx context.Context) error { return m.Run(ctx, c) }))
 	}
 	for _, c := range upgrades {
-		r.senseless[c.name] = "the defaults of 0.7 need feature level 7"
+		if firstLevels[c.name] < feature.Defaults07 {
+			r.senseless[c.name] = "the defaults of 0.7 need feature level 7"
+		}
 	}
 	return r
 }
