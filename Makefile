@@ -12,8 +12,6 @@ FUZZTIME ?= 20s
 ARGS    ?=
 # The platforms of `make dist`, such as TARGETS=linux/amd64. Default: Linux and macOS, amd64 and arm64.
 TARGETS ?=
-# The releases whose programs `make compat` runs: last or all.
-RELEASES ?= last
 
 BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
@@ -191,8 +189,8 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 	done
 
 .PHONY: compat
-compat: ## Run the last release's programs and tests with today's code, and upgrade a cluster (needs git's history, Python and npm)
-	@EDRI_COMPAT=$(RELEASES) $(SUITE) -parallel 4 -timeout 1h -run '^TestCompat' ./integration/tests/compat $(ARGS)
+compat: ## Open each release's stored data, upgrade the last release's cluster, and type its guides (needs git's history, Python and npm)
+	@EDRI_COMPAT=1 $(SUITE) -parallel 4 -timeout 1h -run '^TestCompat' ./integration/tests/compat $(ARGS)
 
 .PHONY: bench
 bench: build ## Measure appends and scans on three local nodes beside the disk's own limit
@@ -237,7 +235,7 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 .PHONY: soak $(SOAK)
 soak: ## Run the long campaigns: the race detector, older releases, and each soak- target below (hours)
 	$(MAKE) race-short
-	$(MAKE) compat RELEASES=all ARGS=
+	$(MAKE) compat ARGS=
 	$(MAKE) --jobs=1 --keep-going $(SOAK)
 
 CAMPAIGN = $(GO) test -vet=off -count=1 -timeout 3h

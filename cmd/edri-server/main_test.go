@@ -25,8 +25,6 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:  filepath.Join("testdata", "script"),
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"ready": ready, "free": free},
-		// make compat judges each failed line of a released script.
-		ContinueOnError: os.Getenv("EDRI_COMPAT") != "",
 	})
 }
 

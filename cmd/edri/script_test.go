@@ -48,8 +48,6 @@ func TestScripts(t *testing.T) {
 	}
 	testscript.Run(t, testscript.Params{
 		Files: files,
-		// make compat judges each failed line of a released script.
-		ContinueOnError: os.Getenv("EDRI_COMPAT") != "",
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"mask": mask, "code": code, "codeuntil": codeUntil, "says": says, "until": until, "define": defineWorkflow, "workflows": workflowWorker, "checkhistories": checkHistories, "securenode": secureNode,
 			"everylist": everyList, "inraftlogonly": inRaftLogOnly, "parkall": parkAll, "archivingnode": archivingNode,

@@ -15,11 +15,6 @@ func InCheckout(t *testing.T, path ...string) string {
 	return abs
 }
 
-func IsPresent(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
 // ReadMatching returns the texts of the files that match any of the patterns, by their paths below dir.
 func ReadMatching(t *testing.T, dir string, patterns ...string) map[string]string {
 	t.Helper()

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 )
 
-// LockReleases guards the making of folders in bin/.releases, which several test binaries share.
-func LockReleases(t *testing.T) (unlock func()) {
+// lockReleases guards the making of folders in bin/.releases, which several test binaries share.
+func lockReleases(t *testing.T) (unlock func()) {
 	t.Helper()
 	unlock, err := cluster.LockFolder(InCheckout(t, "bin", ".releases"))
 	Must(t, err)
@@ -22,9 +22,9 @@ func LockReleases(t *testing.T) (unlock func()) {
 // ReleasedTree returns a folder with the files of a commit. Its path never changes, so Go caches what it compiles there.
 func ReleasedTree(t *testing.T, commit string) string {
 	t.Helper()
-	defer LockReleases(t)()
+	defer lockReleases(t)()
 	tree := InCheckout(t, "bin", ".releases", commit)
-	if IsPresent(tree) {
+	if _, err := os.Stat(tree); err == nil {
 		return tree
 	}
 	files, err := exec.Command("git", "-C", "..", "archive", commit).Output()
@@ -49,7 +49,7 @@ func BuildReleased(t *testing.T, ctx context.Context, commit string) (program st
 	unlock, err := cluster.LockFolder(tree)
 	Must(t, err)
 	defer unlock()
-	RunGo(t, ctx, tree, "build", "-buildvcs=false", "-ldflags=-w", "-o", "bin/", "./cmd/edri-server")
+	RunGo(t, ctx, tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", "bin/", "./cmd/edri-server")
 	program = "edri-server-" + commit
 	if err := os.Symlink(filepath.Join(tree, "bin", "edri-server"), filepath.Join(Binaries, program)); !os.IsExist(err) {
 		Must(t, err)

@@ -12,8 +12,8 @@ import (
 )
 
 // This release cannot see encrypted objects. It must not restore the last unencrypted write as the latest state.
-func TestCompatRestoreRefusesAnEncryptedArchive(t *testing.T) {
-	needsAllReleases(t)
+func TestAnOlderRestoreRefusesAnEncryptedArchive(t *testing.T) {
+	needsSoak(t)
 	const release = "a431d614"
 	ctx, cancel := context.WithTimeout(t.Context(), compileTime)
 	defer cancel()

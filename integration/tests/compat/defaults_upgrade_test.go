@@ -16,8 +16,8 @@ import (
 )
 
 // Beside nodes of 0.6.0, a worker that declares 0.7 says why it waits, and begins by itself after the upgrade.
-func TestCompatADeclaredWorkerWaitsForTheUpgrade(t *testing.T) {
-	needsCompat(t)
+func TestADeclaredWorkerWaitsForTheUpgrade(t *testing.T) {
+	needsSoak(t)
 	ctx := harness.Within(t, compileTime)
 	c := startReleased(t, ctx, "2b6359f3")
 	harness.RestartAs(t, ctx, c.Nodes()[0], "edri-server")

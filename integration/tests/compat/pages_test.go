@@ -1,154 +1,133 @@
 package compat_test
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/harness"
-	"github.com/edri-io/edri/integration/outside"
 )
 
-// releasedPage says how to type a page of a release's manual.
-type releasedPage struct {
-	file          string
-	until         string // the first chapter that is left out; "Stop it all" always is
-	program       string // the file of a program that names none
-	excerpts      bool   // a block of text has only the ends of some lines of the output
-	before, after []string
+// typist is a test of the last release that types pages of its manual. It runs on a stage, which has the release's pages
+// and today's binaries and SDKs. So today's pages and their tests can change freely.
+type typist struct {
+	name  string // of its subtest here
+	pkg   string // the test's package in the release
+	tests string // patterns as in go test -run, separated by spaces
+	// pages has patterns for the typed pages, separated by spaces. A page stands for itself and the pages that
+	// continue it. All but README.md are in docs.
+	pages string
 }
 
-var (
-	startNode   = []string{"edri-server dev &", "until edri cluster ready; do sleep 0.2; done"}
-	awaitPacked = []string{"until curl -fs http://127.0.0.1:8080/ | grep '>packed<'; do sleep 0.2; done"}
-
-	// installs matches the commands that fetch or build what the page's folder already has.
-	installs = regexp.MustCompile(`^(make build|go (build -o bin/|install|get|mod)|npm |export PYTHONPATH=)`)
+const (
+	manualTests   = "integration/tests/manual"
+	sdkTests      = "integration/tests/sdk"
+	deliveryTests = "integration/tests/delivery"
+	usersPages    = "TestCommandsOfTheUsersPagesRun/"
+	newProject    = "TestThreeCommandsLeadToPassingTestsAndAFinishedRun/"
 )
 
-// billsOfWorkers asks the process workers that no page starts for a bill.
-func billsOfWorkers() (commands []string) {
-	for name, worker := range map[string]string{"node": "node examples/workers/node/worker.mjs", "jq": "sh examples/workers/shell/worker.sh"} {
-		if _, err := exec.LookPath(name); err == nil {
-			commands = append(commands,
-				"edri subscriptions create "+name+" --type "+name,
-				"edri worker run --subscription "+name+" -- "+worker+" &",
-				"edri request call --type "+name+` --data '{"total":10}' | grep '"tax": *2'`)
-		}
-	}
-	return commands
+// compatTypists type the README, the quickstarts and the guides. The slowest come first.
+var compatTypists = []typist{
+	{"both-sdks", sdkTests, "TestPagesOfBothSDKs", "typescript/quickstart.md typescript/events.md guides/workflows/output.md " +
+		"guides/workflows/other-workers.md guides/workflows/run-events.md guides/workflows/queues.md guides/events/event-sourcing.md"},
+	{"python-workflows", sdkTests, "TestPythonWorkflowsPageRuns", "python/quickstart.md"},
+	{"python-events", sdkTests, "TestPythonEventsPage", "python/events.md"},
+	{"read-models", sdkTests, "TestProgramsOfTheReadModelsPage", "guides/events/read-models.md"},
+	{"new-python", sdkTests, newProject + "python/checkout", "README.md start/new.md"},
+	{"first-steps", manualTests, "TestFirstStepsRun", "start/install.md start/three-nodes.md go/quickstart.md go/events.md"},
+	{"tour", manualTests, "TestCommandsOfTheTourRun", "start/tour.md"},
+	{"readme-workflow", manualTests, "TestWorkflowOfTheReadmeRuns", "README.md"},
+	{"readme-cluster", manualTests, "TestClusterOfTheReadmeDeliversAfterACrash", "README.md"},
+	{"http", manualTests, "TestCommandsOfTheHTTPPageGetTheAnswersShown", "guides/protocols/http.md"},
+	{"history", manualTests, "TestCommandsOfTheHistoryPageRun", "guides/events/history.md guides/events/read-models.md " +
+		"reference/data/where.md operate/data/export.md operate/upgrades/repair-parquet.md"},
+	{"go-workflows", manualTests, usersPages + "go/workflows", "go/workflows.md operate/workflows/inspect.md"},
+	{"subscriptions", manualTests, usersPages + "guides/delivery/subscriptions", "guides/delivery/subscriptions.md"},
+	{"push", manualTests, usersPages + "guides/delivery/push", "guides/delivery/push.md"},
+	{"event-sourcing", manualTests, usersPages + "guides/events/event-sourcing", "guides/events/event-sourcing.md"},
+	{"types", manualTests, usersPages + "guides/events/types", "guides/events/types.md"},
+	{"keys", manualTests, usersPages + "guides/keys", "guides/keys.md"},
+	{"schedules", manualTests, usersPages + "guides/schedules", "guides/schedules.md"},
+	{"queues", manualTests, usersPages + "guides/workflows/queues", "guides/workflows/queues.md"},
+	{"tunnels", deliveryTests, "TestCommandsOfTheTunnelsPageRun", "guides/delivery/tunnels.md"},
+
+	// These packages hold the pages' Go code, so they are compiled on the stage, with today's packages.
+	{"go-code-workflows", "workflows", "TestGuide.* TestAnOrderIsApproved TestADebounce.* TestATenant.*", "go/workflows.md"},
+	{"go-code-bank", "examples/bank", "Test.*", "guides/events/event-sourcing.md"},
+	{"go-code-requests", "client", "TestTypedProgramsOnANode", "guides/delivery/subscriptions.md"},
 }
 
-func (p oldPrograms) typePage(t *testing.T, page releasedPage) {
-	typed, excerpts := page.read(t, p.tree)
-	commands := slices.Concat([]string{
-		"export EDRI_LISTEN=127.0.0.1:7420 EDRI_RAFT_LISTEN=127.0.0.1:7421 EDRI_GATEWAY_LISTEN=127.0.0.1:8080 EDRI_URL=http://127.0.0.1:7420",
-		`export PYTHONPATH="$PWD/sdk/python:$PWD/sdk/python/examples" PATH="$PWD/sdk/typescript/node_modules/.bin:$PATH"`,
-		`npx() { "$@"; }`,
-		`go() { CGO_ENABLED=0 command go build -C "$TODAY" -ldflags='-s -w' -o "$PWD/$3" "$PWD/main.go"; }`, // for "go build -o NAME ."
-	}, page.before, typed, page.after)
-	free := harness.FreeAddressesFor(t, commands...)
-	for i := range commands {
-		commands[i] = free.Replace(commands[i])
-	}
-	s := p.newShell(t)
-	s.Run(t, commands)
-	printed := harness.ReadMatching(t, s.Dir, "commands.log")["commands.log"]
-	for _, want := range excerpts {
-		if !strings.Contains(printed, want+"\n") {
-			t.Errorf("no command printed %s", want)
-		}
-	}
+// soakTypists type the other pages.
+var soakTypists = []typist{
+	{"operations", manualTests, "TestCommandsOfTheOperationsGuideRun", "incidents/*.md operate/nodes/start-stop.md operate/upgrades.md " +
+		"operate/backup/files.md operate/data/retention.md operate/subscriptions/monitor.md reference/exit-codes.md"},
+	{"production", manualTests, "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets", "operate/production.md"},
+	{"production-worker", manualTests, "TestTheFirstWorkflowIsDeployed", "operate/production.md"},
+	{"archive", manualTests, "TestRehearsalsOfTheArchivePageRun", "operate/backup/archive.md"},
+	{"encryption", manualTests, "TestCommandsOfTheEncryptionPageRun", "operate/security/encryption.md"},
+	{"security", manualTests, "TestCommandsOfTheSecurityPageRun", "operate/security/tls.md"},
+	{"teams", manualTests, "TestTwoTeamsShareAClusterAndSeeOnlyTheirOwnData", "operate/security/teams.md"},
+	{"import", manualTests, usersPages + "operate/data/import", "operate/data/import.md"},
+	{"gateway", manualTests, usersPages + "web/gateway", "web/gateway.md"},
+	{"shop", manualTests, "TestWebPageOfTheShopIsServed", "web/gateway.md"},
+	{"webhooks", manualTests, usersPages + "web/webhooks", "web/webhooks.md"},
+	{"new-typescript-go", sdkTests, newProject + "typescript " + newProject + "go", "start/new.md"},
+	{"uploads-traces", sdkTests, "TestTypeScriptWorkers/uploads TestTypeScriptWorkers/traces", "web/sdk-uploads.md operate/traces.md"},
+	{"traces", sdkTests, "TestCommandsOfTheTracesPageRun TestPythonMakesSpans", "operate/traces.md"},
+	{"links", "integration/tests/links", "TestCommandsOfTheLinksPageRun TestSitesLinkToASwitchAcrossMachines", "operate/links/replicate.md"},
+	{"repairs", "integration/tests/workflows", "TestCommandsThatRepairARunWork", "operate/workflows/failures.md"},
+	{"recipes", "integration/recipes", "TestRecipesSurviveAKilledWorker", "recipes/*.md"},
 }
 
-// newShell returns a shell in a folder that looks like the release's checkout, but has today's SDKs and binaries.
-func (p oldPrograms) newShell(t *testing.T) *harness.Shell {
-	s := harness.NewShell(t)
-	s.Dir = t.TempDir()
-	s.Setenv("TODAY", harness.InCheckout(t))
-	s.Write(t, "package.json", `{"type": "module"}`)
-	links := map[string]string{
-		"bin/edri":            filepath.Join(harness.Binaries, "edri"),
-		"bin/edri-server":     filepath.Join(harness.Binaries, "edri-server"),
-		"examples":            p.path("examples"),
-		"sdk/python/edri":     harness.PythonSDK(t, "edri"),
-		"sdk/python/examples": p.path("sdk/python/examples"),
-	}
-	if p.typeScript != "" {
-		links["sdk/typescript"] = string(p.typeScript)
-		links["node_modules/edri"] = string(p.typeScript)
-	}
-	for name, binary := range p.binaries {
-		links["bin/"+name] = binary
-	}
-	for link, target := range links {
-		harness.Must(t, os.MkdirAll(filepath.Join(s.Dir, filepath.Dir(link)), 0o755))
-		harness.Must(t, os.Symlink(target, filepath.Join(s.Dir, link)))
-	}
-	return s
+const siteFragments = "its blocks are parts of a site, whose test needs private names; make soak serves the release's shop instead"
+
+// notTyped has the reason why nothing types a page that has blocks. It overrides the patterns of typists.
+var notTyped = map[string]string{
+	"start/concepts.md":                   "its block is a picture",
+	"start/install-server.md":             "it installs the release's own packages, and needs root",
+	"guides/protocols/worker-protocol.md": "it shows messages, and the README and the tour run the release's workers that send them",
+	"guides/protocols/worker-tunnels.md":  "it shows messages, and the guide to tunnels runs the release's worker that sends them",
+	"guides/protocols/http-proxy.md":      "its block configures nginx",
+	"internals/host-protocol.md":          "it shows messages, which the release's SDKs send in the rolling upgrade",
+	"operate/deploy/*.md":                 "they deploy the release's own image and chart, and need root",
+	"performance.md":                      "it measures other systems for minutes",
+	"recipes/agent-*.md":                  "they need a browser and a mock of a language model",
+	"reference/commands.md":               "its examples are those of --help, and need data that the page does not create",
+	"reference/workflows/filters.md":      "its block is a filter, and no command",
+	"web/sockets.md":                      siteFragments,
+	"web/uploads.md":                      siteFragments,
+	"web/tunnels.md":                      siteFragments,
 }
 
-// read returns the commands that save the page's programs, run them and compare their output.
-func (page releasedPage) read(t *testing.T, tree string) (commands, excerpts []string) {
-	chapters, err := guide.Read(filepath.Join(tree, page.file))
-	harness.Must(t, err)
-	for _, chapter := range chapters {
-		if chapter.Title == "Stop it all" || page.until != "" && chapter.Title == page.until {
-			break
-		}
-		if chapter.Title == "In a web service" && !hasFastAPI(t) {
-			continue
-		}
-		for _, b := range chapter.Blocks {
-			text := " <<'END'\n" + strings.Join(b.Lines, "\n") + "\nEND"
-			switch file := fileOf(b, page.program); {
-			case b.Language == "sh":
-				commands = append(commands, slices.DeleteFunc(b.Commands(), installs.MatchString)...)
-			case b.Language == "text" && page.excerpts:
-				excerpts = append(excerpts, b.Lines...)
-			case b.Language == "text":
-				commands[len(commands)-1] += " >printed && diff - printed" + text
-			case b.Language == "go" && file == page.program: // an excerpt
-			case file != "":
-				commands = append(commands, "cat >"+file+text)
+func TestCompatPages(t *testing.T) {
+	needsCompat(t)
+	typePages(t, compatTypists)
+}
+
+func TestOtherPagesOfTheLastReleaseWork(t *testing.T) {
+	needsSoak(t)
+	typePages(t, soakTypists)
+}
+
+// typePages runs each typist with the upgrade steps of all exceptions. It also runs a typist without each exception for
+// its pages, and expects the exception's failure.
+func typePages(t *testing.T, typists []typist) {
+	needsInterpreters(t)
+	upgraded := newStage(t, exceptions, compileTypists(t, typists))
+	harness.Must(t, upgraded.buildExamples(t))
+	for _, each := range typists {
+		t.Run(each.name, func(t *testing.T) {
+			t.Parallel()
+			if err := upgraded.run(t, each); err != nil {
+				t.Fatalf("the release's pages fail with today's code. Fix edri, or add an exception to exceptions_test.go.\n%v", err)
 			}
-		}
+			for _, e := range exceptions {
+				if e.typist == each.name {
+					harness.Must(t, e.checkNeeded(exceptions, func(others []exception) error { return upgraded.runWith(t, others, e, each) }))
+				}
+			}
+		})
 	}
-	if len(commands) < 3 {
-		t.Fatalf("found only the commands %q", commands)
-	}
-	return commands, excerpts
 }
 
-// hasFastAPI reports a skipped test if the answer is no.
-func hasFastAPI(t *testing.T) (found bool) {
-	t.Run("web service", func(t *testing.T) {
-		harness.SkipUnless(t, "Python with fastapi and uvicorn", "python3", "-c", "import fastapi, uvicorn")
-		found = true
-	})
-	return found
-}
-
-// fileOf returns the name in a block's first line.
-func fileOf(b guide.Block, otherwise string) string {
-	if match := harness.NamesFile.FindStringSubmatch(b.Lines[0]); match != nil {
-		return match[1]
-	}
-	return otherwise
-}
-
-func (p oldPrograms) runRecipes(t *testing.T) {
-	r := &harness.ReadModels{T: t, Dir: t.TempDir(), Database: outside.Postgres(t), Server: harness.Start(t, 1).URLs()[0]}
-	page := "docs/read-models.md"
-	if !p.has(page) {
-		page = "docs/history.md"
-	}
-	r.Install(p.path(page))
-	r.SQL(harness.NewOrder)
-	r.AwaitExact(r.Start("relay.py"), r.Start("model.py"))
-}
+func allTypists() []typist { return slices.Concat(compatTypists, soakTypists) }

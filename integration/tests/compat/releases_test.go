@@ -1,67 +1,51 @@
 package compat_test
 
 import (
+	"path/filepath"
+	"slices"
+	"testing"
 	"time"
 
+	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/harness"
 )
 
-// released is a version whose nodes and programs must get along with those of today.
+// released is a version whose stored data must open in every later version.
 type released struct {
 	commit string
 	level  uint32
-	pages  []releasedPage // that make compat types
+	// histories has patterns for the release's recorded histories. Each must match a file.
+	histories []string
 }
 
-// releases has the newest first. A page that only starts examples is left out where a later release has the same examples.
+// releases has the newest first. Python and TypeScript have had workflows since 20dfe90b.
 var releases = []released{
-	{"2b6359f3", 6, []releasedPage{
-		{file: "README.md", program: "shop.py"},
-		{file: "docs/python.md"},
-		{file: "docs/python-workflows.md", after: harness.PipelineCommands(":", "python3 sdk/python/examples/documents.py", `{"by": "desk 1"}`)},
-		{file: "docs/typescript.md"},
-		{file: "docs/typescript-workflows.md",
-			after: harness.PipelineCommands(":", "node sdk/typescript/dist/examples/documents.js", `{"by": "desk 1", "approved": true}`)},
-		{file: "docs/sdk-uploads.md"},
-		{file: "docs/workflows-elsewhere.md"},
-		{file: "docs/output.md"},
-		{file: "docs/go.md", excerpts: true},
-		{file: "docs/tour.md", after: billsOfWorkers()},
-		{file: "docs/event-sourcing.md", before: startNode},
-		{file: "docs/push.md", before: startNode},
-		{file: "docs/queues.md", before: startNode},
-		{file: "docs/tunnels.md", before: startNode},
-		{file: "examples/shop/README.md", after: awaitPacked},
-	}},
-	{"a431d614", 5, []releasedPage{
-		{file: "README.md", program: "shop.py"},
-		{file: "docs/python.md"},
-		{file: "docs/python-workflows.md", after: harness.PipelineCommands(":", "python3 sdk/python/examples/documents.py", `{"by": "desk 1"}`)},
-		{file: "docs/typescript.md"},
-		{file: "docs/typescript-workflows.md",
-			after: harness.PipelineCommands(":", "node sdk/typescript/dist/examples/documents.js", `{"by": "desk 1", "approved": true}`)},
-		{file: "docs/sdk-uploads.md"},
-		{file: "docs/workflows-elsewhere.md"},
-		{file: "docs/go.md", excerpts: true},
-	}},
-	{"20dfe90b", 4, []releasedPage{
-		{file: "README.md", program: "shop.py"},
-		{file: "docs/python.md"},
-		{file: "docs/python-workflows.md"},
-		{file: "docs/typescript.md"},
-		{file: "docs/typescript-workflows.md"},
-		{file: "docs/install.md", until: "Archives", excerpts: true},
-	}},
-	{"7da67d52", 3, []releasedPage{
-		{file: "README.md", after: awaitPacked},
-		{file: "docs/python.md"},
-		{file: "docs/typescript.md"},
-		{file: "docs/install.md", excerpts: true},
-	}},
-	{"f55ea19", 1, []releasedPage{
-		{file: "README.md", until: "Three nodes", after: billsOfWorkers()},
-	}},
+	{"20d0eb45", 7, slices.Concat(goHistories("20d0eb45"), recordedRuns("20d0eb45", 5), recordedRuns("20d0eb45", 7))},
+	{"2b6359f3", 6, slices.Concat(goHistories("2b6359f3"), suiteHistories("3", languages...))},
+	{"a431d614", 5, slices.Concat(goHistories("a431d614"), suiteHistories("2", "python", "typescript"))},
+	{"20dfe90b", 4, suiteHistories("1", languages...)},
+	{"7da67d52", 3, goHistories("rules2")},
+	{"f55ea19", 1, goHistories(".")},
 }
+
+// lastRelease is the release whose programs and pages must work with today's code.
+var lastRelease = releases[0]
 
 // compileTime is enough to compile a tree from nothing on a busy machine.
 const compileTime = 20 * time.Minute
+
+// goInLastRelease runs go in the last release's tree. The commands take turns, so that no package is compiled twice.
+func goInLastRelease(t *testing.T, args ...string) {
+	t.Helper()
+	tree := harness.ReleasedTree(t, lastRelease.commit)
+	unlock, err := cluster.LockFolder(tree)
+	harness.Must(t, err)
+	defer unlock()
+	harness.RunGo(t, harness.Within(t, compileTime), tree, args...)
+}
+
+// testdata returns the absolute path of a file in this package's folder testdata.
+func testdata(t *testing.T, path string) string {
+	t.Helper()
+	return filepath.Join(harness.InCheckout(t, "integration/tests/compat/testdata"), path)
+}

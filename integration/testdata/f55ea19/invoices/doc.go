@@ -1,2 +1,0 @@
-// Invoices makes an invoice for each order, once, whatever crashes.
-package main
