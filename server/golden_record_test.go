@@ -24,7 +24,7 @@ import (
 var recordTo = flag.String("golden.to", "", "write golden files of this version into the folder")
 
 // TestRecordData makes the files of a released version. In a checkout of that version, with
-// the two files golden*_test.go of today:
+// the files golden*_test.go of today:
 //
 //	go test ./server -run TestRecordData -golden.to testdata/VERSION
 func TestRecordData(t *testing.T) {
@@ -123,6 +123,7 @@ func (s story) tell() {
 	p.Close()
 	s.runs()
 	s.rightsAndTypes()
+	s.level7()
 	s.erase()
 }
 
@@ -215,6 +216,7 @@ func (s story) goOn() {
 	s.ok(err)
 	_, err = s.c.PauseSchedule(ctx, "nightly", "again")
 	s.ok(err)
+	s.goOnAtLevel7()
 }
 
 func writeFile(t *testing.T, name string, b []byte) {

@@ -28,7 +28,7 @@ import (
 // eachVersion runs a test for each of the folders.
 func eachVersion(t *testing.T, test func(t *testing.T, dir string)) {
 	dirs, err := filepath.Glob("testdata/[0-9a-f]*") // named by commit
-	if err != nil || len(dirs) < 2 {
+	if err != nil || len(dirs) < 7 {
 		t.Fatalf("found the versions %q, error %v", dirs, err)
 	}
 	for _, dir := range dirs {
@@ -62,6 +62,7 @@ func dataOpensWhole(t *testing.T, dir string) {
 	s.get(t, "/readyz", isOK)
 	hasContents(t, s, want)
 	finishPacking(t, s)
+	finishLevel7(t, s, want)
 }
 
 func TestBackupOfAReleaseIsRestored(t *testing.T) {
@@ -80,8 +81,10 @@ func backupIsRestored(t *testing.T, dir string) {
 	}
 	s := start(t, cfg)
 	s.get(t, "/readyz", isOK)
-	hasContents(t, s, string(readTestFile(t, dir+"/backup.txt")))
+	want := string(readTestFile(t, dir+"/backup.txt"))
+	hasContents(t, s, want)
 	finishPacking(t, s)
+	finishLevel7(t, s, want)
 }
 
 // Nothing ends the runs of a copy that is paused: who waits for one is told so.
@@ -182,6 +185,7 @@ func contents(t *testing.T, s running) string {
 	for _, r := range rules {
 		fmt.Fprintf(&b, "rule for %s: %v\n", r.StreamPrefix, r.Age)
 	}
+	story{t, c}.listLevel7(&b)
 	p, err := c.Producer(ctx, "import")
 	ok(err)
 	fmt.Fprintf(&b, "producer import at %d\n", p.Last())
@@ -213,7 +217,13 @@ func untilAddress() workflows.Defined {
 // work runs the workflow on a worker until stop.
 func work(t *testing.T, c *client.Client) (stop func()) {
 	t.Helper()
-	r, err := workflows.NewRunner(workflows.Config{Name: "w"}, untilAddress())
+	return workWith(t, c, untilAddress())
+}
+
+// workWith runs some workflows on a worker until stop.
+func workWith(t *testing.T, c *client.Client, flows ...workflows.Defined) (stop func()) {
+	t.Helper()
+	r, err := workflows.NewRunner(workflows.Config{Name: "w"}, flows...)
 	if err != nil {
 		t.Fatal(err)
 	}
