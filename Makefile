@@ -15,7 +15,6 @@ TARGETS ?=
 
 BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
-GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1 mypy=2.3.0
 OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 kubernetes-helm=4.2 minio-server=2025.01.20.14.49.07
@@ -28,7 +27,7 @@ export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
 SPHINX  := $(BIN)/.sphinx/bin/sphinx-build
 TYPEDOC := $(BIN)/.typedoc/node_modules/.bin/typedoc
 
-GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
+GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go
 GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
 
 # Modules of their own, so that heavy test dependencies stay out of ours.
@@ -292,9 +291,6 @@ $(BIN)/buf: Makefile
 	@touch $@
 $(BIN)/protoc-gen-go: Makefile
 	GOBIN=$(BIN) $(GO) install $(GEN_GO)
-	@touch $@
-$(BIN)/protoc-gen-connect-go: Makefile
-	GOBIN=$(BIN) $(GO) install $(GEN_CONNECT)
 	@touch $@
 $(BIN)/staticcheck: Makefile
 	GOBIN=$(BIN) $(GO) install $(STATICCHECK)

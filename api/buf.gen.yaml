@@ -4,6 +4,3 @@ plugins:
   - local: bin/protoc-gen-go
     out: api
     opt: paths=source_relative
-  - local: bin/protoc-gen-connect-go
-    out: api
-    opt: paths=source_relative

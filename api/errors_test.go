@@ -11,13 +11,13 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Each code is provoked in each protocol. The table of docs/guides/protocols/http-errors.md must have the statuses that arrive.
@@ -36,7 +36,7 @@ func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 	for _, code := range event.Codes() {
 		f.node.with(func() { f.node.refuse = func([]byte) *event.Error { return event.Errorf(code, "no") } })
 		route, problemBody := f.postEvent(cloudevents.MediaEvent, "", ceEvent)
-		call, callBody := f.do(http.MethodPost, edriv1connect.EventsCommitProcedure, map[string]string{"Content-Type": "application/json"}, "{}")
+		call, callBody := f.do(http.MethodPost, rpcnames.EventsCommitProcedure, map[string]string{"Content-Type": "application/json"}, "{}")
 		failure := decodeJSON[struct {
 			Code    string
 			Details [1]struct{ Debug struct{ Code string } }
@@ -46,7 +46,8 @@ func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
 			"Connect's header": call.Header.Get(apierror.CodeHeader), "Connect's detail": failure.Details[0].Debug.Code,
 		}
 		for name, protocol := range map[string]connect.ClientOption{"gRPC": connect.WithGRPC(), "gRPC-Web": connect.WithGRPCWeb()} {
-			_, err := edriv1connect.NewEventsClient(http2, f.url, protocol).Commit(testContext(t), connect.NewRequest(&edriv1.Commit{}))
+			commits := connect.NewClient[edriv1.Commit, edriv1.CommitResult](http2, f.url+rpcnames.EventsCommitProcedure, protocol)
+			_, err := commits.CallUnary(testContext(t), connect.NewRequest(&edriv1.Commit{}))
 			var e *connect.Error
 			if !errors.As(err, &e) {
 				t.Fatalf("%s over %s: got %v", code, name, err)

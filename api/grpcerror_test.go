@@ -9,9 +9,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // clientTrailers is how many bytes of trailers a client of gRPC in Python or Java takes for
@@ -38,8 +38,8 @@ func TestTheErrorsOfALargeBatchFitIntoTrailers(t *testing.T) {
 		"connect": {nil, true}, "gRPC": {[]connect.ClientOption{connect.WithGRPC()}, false},
 	} {
 		sizes := &trailerSizes{next: http2Client(t).Transport}
-		c := edriv1connect.NewEventsClient(&http.Client{Transport: sizes}, f.url, tc.options...)
-		_, err := c.Commit(testContext(t), connect.NewRequest(commit))
+		c := connect.NewClient[edriv1.Commit, edriv1.CommitResult](&http.Client{Transport: sizes}, f.url+rpcnames.EventsCommitProcedure, tc.options...)
+		_, err := c.CallUnary(testContext(t), connect.NewRequest(commit))
 		own, failed := event.DecodeError(wire.ErrorDetail(err))
 		if failed != nil || own.Code != event.CodeCheckFailed || len(own.Violations) == 0 {
 			t.Fatalf("%s: got %v, want a check_failed with details", name, err)

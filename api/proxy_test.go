@@ -16,11 +16,11 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/router"
 )
 
@@ -36,7 +36,7 @@ func (f follower) Leader() (serverID, apiURL string) { return "n2-1", f.leader }
 func leaderThat(t *testing.T, serve func(*connect.BidiStream[edriv1.DeliverRequest, edriv1.DeliverResponse]) error) string {
 	t.Helper()
 	mux := http.NewServeMux()
-	mux.Handle(edriv1connect.SubscriptionsDeliverProcedure, connect.NewBidiStreamHandler(edriv1connect.SubscriptionsDeliverProcedure,
+	mux.Handle(rpcnames.SubscriptionsDeliverProcedure, connect.NewBidiStreamHandler(rpcnames.SubscriptionsDeliverProcedure,
 		func(_ context.Context, stream *connect.BidiStream[edriv1.DeliverRequest, edriv1.DeliverResponse]) error {
 			return serve(stream)
 		}))
@@ -80,10 +80,10 @@ func memberOf(t *testing.T, server string, options ...connect.ClientOption) *con
 	protocols.SetUnencryptedHTTP2(true)
 	transport := &http.Transport{Protocols: protocols}
 	t.Cleanup(transport.CloseIdleConnections)
-	client := edriv1connect.NewSubscriptionsClient(&http.Client{Transport: transport}, server, options...)
+	client := connect.NewClient[edriv1.DeliverRequest, edriv1.DeliverResponse](&http.Client{Transport: transport}, server+rpcnames.SubscriptionsDeliverProcedure, options...)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	t.Cleanup(cancel)
-	return client.Deliver(ctx)
+	return client.CallBidiStream(ctx)
 }
 
 // A leader that steps down ends the streams of members that wait for it, and have
@@ -239,7 +239,8 @@ func TestACallThatComesToAnotherClusterIsNotServed(t *testing.T) {
 		t.Errorf("a stream: got %v", err)
 	}
 	_ = stream.CloseResponse() // the error is known
-	_, err = edriv1connect.NewSubscriptionsClient(http.DefaultClient, url).Get(t.Context(), connect.NewRequest(&edriv1.GetSubscriptionRequest{Name: "s"}))
+	get := connect.NewClient[edriv1.GetSubscriptionRequest, edriv1.Subscription](http.DefaultClient, url+rpcnames.SubscriptionsGetProcedure)
+	_, err = get.CallUnary(t.Context(), connect.NewRequest(&edriv1.GetSubscriptionRequest{Name: "s"}))
 	if err == nil || err.Error() != want {
 		t.Errorf("a call: got %v", err)
 	}
@@ -251,7 +252,7 @@ func TestACallToTheLeaderLeavesTheConnectionAsItWas(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	mux := http.NewServeMux()
-	mux.Handle(edriv1connect.SubscriptionsGetProcedure, connect.NewUnaryHandler(edriv1connect.SubscriptionsGetProcedure,
+	mux.Handle(rpcnames.SubscriptionsGetProcedure, connect.NewUnaryHandler(rpcnames.SubscriptionsGetProcedure,
 		func(_ context.Context, r *connect.Request[edriv1.GetSubscriptionRequest]) (*connect.Response[edriv1.Subscription], error) {
 			if r.Header().Get(backend.ProxiedHeader) == "" {
 				t.Error("the leader does not learn that the call was passed on")
@@ -262,8 +263,8 @@ func TestACallToTheLeaderLeavesTheConnectionAsItWas(t *testing.T) {
 	client := &http.Client{Transport: &http.Transport{}}
 	t.Cleanup(client.CloseIdleConnections)
 	for i, request := range []struct{ path, body, want string }{
-		{edriv1connect.SubscriptionsGetProcedure, `{"name":"s"}`, `"name":"s"`},
-		{edriv1connect.EventsCommitProcedure, `{"ops":[{"append":{"event":{"id":"1","source":"/s","specVersion":"1.0","type":"t"}}}]}`, `"position":"1"`},
+		{rpcnames.SubscriptionsGetProcedure, `{"name":"s"}`, `"name":"s"`},
+		{rpcnames.EventsCommitProcedure, `{"ops":[{"append":{"event":{"id":"1","source":"/s","specVersion":"1.0","type":"t"}}}]}`, `"position":"1"`},
 	} {
 		reused := false
 		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused }})

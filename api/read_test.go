@@ -15,13 +15,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -475,8 +475,8 @@ func TestTailSaysHowFarItLookedWhileOthersAreBusy(t *testing.T) {
 	f.busy()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	raw := edriv1connect.NewEventsClient(http2Client(t), f.url)
-	tail, err := raw.Tail(ctx, connect.NewRequest(&edriv1.ReadRequest{Stream: "other"}))
+	raw := connect.NewClient[edriv1.ReadRequest, edriv1.ReadResponse](http2Client(t), f.url+rpcnames.EventsTailProcedure)
+	tail, err := raw.CallServerStream(ctx, connect.NewRequest(&edriv1.ReadRequest{Stream: "other"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -529,7 +529,7 @@ func TestStreamsEndWhenTheNodeStops(t *testing.T) {
 // rawTail is one call of Tail, which nobody repeats.
 func rawTail(t *testing.T, f *fixture) *connect.ServerStreamForClient[wire.Frame[edriv1.ReadResponse]] {
 	t.Helper()
-	c := connect.NewClient[wire.Frame[edriv1.ReadRequest], wire.Frame[edriv1.ReadResponse]](http2Client(t), f.url+edriv1connect.EventsTailProcedure,
+	c := connect.NewClient[wire.Frame[edriv1.ReadRequest], wire.Frame[edriv1.ReadResponse]](http2Client(t), f.url+rpcnames.EventsTailProcedure,
 		connect.WithCodec(wire.Binary{}))
 	tail, err := c.CallServerStream(testContext(t), connect.NewRequest(&wire.Frame[edriv1.ReadRequest]{}))
 	if err != nil {
@@ -556,7 +556,7 @@ func TestReadsSayWhereTheyEnd(t *testing.T) {
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(30)
-	raw := edriv1connect.NewEventsClient(http2Client(t), f.url)
+	raw := connect.NewClient[edriv1.ReadRequest, edriv1.ReadResponse](http2Client(t), f.url+rpcnames.EventsReadProcedure)
 	for name, tc := range map[string]struct {
 		request *edriv1.ReadRequest
 		want    uint64
@@ -566,7 +566,7 @@ func TestReadsSayWhereTheyEnd(t *testing.T) {
 		"beyond":  {&edriv1.ReadRequest{To: 99}, 30},
 		"reverse": {&edriv1.ReadRequest{Reverse: true}, 0},
 	} {
-		stream, err := raw.Read(testContext(t), connect.NewRequest(tc.request))
+		stream, err := raw.CallServerStream(testContext(t), connect.NewRequest(tc.request))
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -584,8 +584,8 @@ func TestReadsDoNotWaitAtANodeThatIsCutOff(t *testing.T) {
 	f := serve(t, Config{})
 	f.fill(1)
 	f.node.with(func() { f.node.notReady = errors.New("no leader is known") })
-	raw := edriv1connect.NewEventsClient(http2Client(t), f.url)
-	_, err := raw.Get(testContext(t), connect.NewRequest(&edriv1.GetRequest{Position: 2, MinPosition: 2}))
+	raw := connect.NewClient[edriv1.GetRequest, edriv1.RecordedEvent](http2Client(t), f.url+rpcnames.EventsGetProcedure)
+	_, err := raw.CallUnary(testContext(t), connect.NewRequest(&edriv1.GetRequest{Position: 2, MinPosition: 2}))
 	if connect.CodeOf(err) != connect.CodeUnavailable || !strings.Contains(err.Error(), "cut off") {
 		t.Errorf("got %v", err)
 	}

@@ -11,12 +11,12 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/log"
 )
 
@@ -100,9 +100,9 @@ func TestEachFormOfAReadWarns(t *testing.T) {
 
 func TestTheExportOfAnOlderCommandLineStaysStrict(t *testing.T) {
 	f := serveData(t, feature.WhereConverts, `"7"`)
-	events := edriv1connect.NewEventsClient(http.DefaultClient, f.url)
+	events := connect.NewClient[edriv1.ReadRequest, edriv1.ReadResponse](http.DefaultClient, f.url+rpcnames.EventsReadProcedure)
 	for isExport, want := range map[bool]int{true: 0, false: 1} {
-		stream, err := events.Read(testContext(t), connect.NewRequest(&edriv1.ReadRequest{
+		stream, err := events.CallServerStream(testContext(t), connect.NewRequest(&edriv1.ReadRequest{
 			Where: "data > 1", From: 1, Epoch: testEpoch[:], Consistency: edriv1.Consistency_CONSISTENCY_LINEARIZABLE, Progress: isExport,
 		}))
 		if err != nil || !stream.Receive() {

@@ -14,11 +14,11 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Tests of a member's stream without the Go client: a peer that has misunderstood the
@@ -28,11 +28,9 @@ import (
 type desk struct {
 	*testing.T
 	running
-	ctx           context.Context
-	http          *http.Client
-	subscriptions edriv1connect.SubscriptionsClient
-	events        edriv1connect.EventsClient
-	appended      int
+	ctx      context.Context
+	http     *http.Client
+	appended int
 }
 
 func newDesk(t *testing.T) *desk {
@@ -45,10 +43,12 @@ func deskAt(t *testing.T, s running) *desk {
 	s.get(t, "/readyz", isOK)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
-	d := &desk{T: t, running: s, ctx: ctx, http: plainHTTP2(t)}
-	d.subscriptions = edriv1connect.NewSubscriptionsClient(d.http, s.URL())
-	d.events = edriv1connect.NewEventsClient(d.http, s.URL())
-	return d
+	return &desk{T: t, running: s, ctx: ctx, http: plainHTTP2(t)}
+}
+
+// ask calls a procedure at the desk's node.
+func ask[Res, Req any](d *desk, procedure string, request *Req) (*connect.Response[Res], error) {
+	return connect.NewClient[Req, Res](d.http, d.URL()+procedure).CallUnary(d.ctx, connect.NewRequest(request))
 }
 
 func plainHTTP2(t *testing.T) *http.Client {
@@ -63,9 +63,9 @@ func plainHTTP2(t *testing.T) *http.Client {
 func (d *desk) subscribe(name string, config *edriv1.SubscriptionConfig) {
 	d.Helper()
 	config.Filter = fmt.Sprintf(`{"exact":{"type":%q}}`, name)
-	_, err := d.subscriptions.Create(d.ctx, connect.NewRequest(&edriv1.CreateSubscription{
+	_, err := ask[edriv1.Subscription](d, rpcnames.SubscriptionsCreateProcedure, &edriv1.CreateSubscription{
 		Name: name, Config: config, Start: &edriv1.Start{Start: &edriv1.Start_Now{Now: true}},
-	}))
+	})
 	if err != nil {
 		d.Fatal(err)
 	}
@@ -75,10 +75,10 @@ func (d *desk) append(typ string, n int, data string) {
 	d.Helper()
 	for range n {
 		d.appended++
-		_, err := d.events.Commit(d.ctx, connect.NewRequest(&edriv1.Commit{Ops: []*edriv1.Op{{Op: &edriv1.Op_Append{Append: &edriv1.Append{
+		_, err := ask[edriv1.CommitResult](d, rpcnames.EventsCommitProcedure, &edriv1.Commit{Ops: []*edriv1.Op{{Op: &edriv1.Op_Append{Append: &edriv1.Append{
 			Event: &edriv1.CloudEvent{Id: fmt.Sprint(d.appended), Source: "/desk", SpecVersion: "1.0", Type: typ,
 				Data: &edriv1.CloudEvent_TextData{TextData: data}},
-		}}}}}))
+		}}}}})
 		if err != nil {
 			d.Fatal(err)
 		}
@@ -88,7 +88,7 @@ func (d *desk) append(typ string, n int, data string) {
 // how returns how a subscription is.
 func (d *desk) how(name string) *edriv1.Subscription {
 	d.Helper()
-	r, err := d.subscriptions.Get(d.ctx, connect.NewRequest(&edriv1.GetSubscriptionRequest{Name: name}))
+	r, err := ask[edriv1.Subscription](d, rpcnames.SubscriptionsGetProcedure, &edriv1.GetSubscriptionRequest{Name: name})
 	if err != nil {
 		d.Fatal(err)
 	}
@@ -110,7 +110,8 @@ type peer struct {
 func (d *desk) open() *peer {
 	ctx, cancel := context.WithCancel(d.ctx)
 	d.Cleanup(cancel)
-	return &peer{desk: d, stream: d.subscriptions.Deliver(ctx), end: cancel, results: map[uint64]string{}}
+	deliver := connect.NewClient[edriv1.DeliverRequest, edriv1.DeliverResponse](d.http, d.URL()+rpcnames.SubscriptionsDeliverProcedure)
+	return &peer{desk: d, stream: deliver.CallBidiStream(ctx), end: cancel, results: map[uint64]string{}}
 }
 
 func (d *desk) join(subscription string, credits uint32) *peer {
@@ -399,8 +400,8 @@ func TestCallsWaitUntilTheLeaderHasLoadedNewSubscriptions(t *testing.T) {
 // wantsFromEachCall checks the error code of Fetch, Wait and Deliver for a subscription.
 func (d *desk) wantsFromEachCall(name, want string) {
 	d.Helper()
-	_, fetched := d.subscriptions.Fetch(d.ctx, connect.NewRequest(&edriv1.FetchRequest{Subscription: name, Wait: 1}))
-	_, waited := d.subscriptions.Wait(d.ctx, connect.NewRequest(&edriv1.WaitSubscriptionRequest{Name: name, Wait: 1}))
+	_, fetched := ask[edriv1.FetchResponse](d, rpcnames.SubscriptionsFetchProcedure, &edriv1.FetchRequest{Subscription: name, Wait: 1})
+	_, waited := ask[edriv1.SubscriptionHandled](d, rpcnames.SubscriptionsWaitProcedure, &edriv1.WaitSubscriptionRequest{Name: name, Wait: 1})
 	p := d.open()
 	defer p.end()
 	p.send(&edriv1.DeliverRequest{Subscription: name, Settlements: []*edriv1.Settlement{{Id: 1, Settle: &edriv1.Settle{}}}})

@@ -12,11 +12,11 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -330,7 +330,7 @@ func testWorkerHeader(t *testing.T, g *gate) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	work := edriv1connect.NewWorkflowsClient(g.http, g.URL()).Work(g.ctx)
+	work := connect.NewClient[edriv1.WorkRequest, edriv1.WorkResponse](g.http, g.URL()+rpcnames.WorkflowsWorkProcedure).CallBidiStream(g.ctx)
 	work.RequestHeader().Set("Authorization", "Bearer "+g.tokens["ann"])
 	work.RequestHeader().Set(wire.WorkerHeader, connect.EncodeBinaryHeader(header))
 	if err := work.Send(&edriv1.WorkRequest{Worker: "ann", Credits: 1}); err != nil {

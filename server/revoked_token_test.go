@@ -10,10 +10,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
 // Whoever has a lost token has commits under way, which were checked before it was deleted.
@@ -105,14 +105,13 @@ var lostToken = regexp.MustCompile(`unauthenticated: the token|^denied: |the rig
 // insist appends to a stream in one call, without a look at the answers, and returns its end. The
 // client does not do that: it opens another call when a commit is to be sent again.
 func (g *gate) insist(as, stream string) error {
-	events := edriv1connect.NewEventsClient(g.http, g.URL())
 	open := connect.NewRequest(&edriv1.Commit{Ops: []*edriv1.Op{{Op: &edriv1.Op_OpenSession{OpenSession: &edriv1.OpenSession{}}}}})
 	open.Header().Set("Authorization", "Bearer "+g.tokens[as])
-	opened, err := events.Commit(g.ctx, open)
+	opened, err := connect.NewClient[edriv1.Commit, edriv1.CommitResult](g.http, g.URL()+rpcnames.EventsCommitProcedure).CallUnary(g.ctx, open)
 	if err != nil {
 		return err
 	}
-	call := events.CommitStream(g.ctx)
+	call := connect.NewClient[edriv1.CommitFrame, edriv1.CommitResultFrame](g.http, g.URL()+rpcnames.EventsCommitStreamProcedure).CallBidiStream(g.ctx)
 	call.RequestHeader().Set("Authorization", "Bearer "+g.tokens[as])
 	for sequence := uint64(1); ; {
 		err := call.Send(&edriv1.CommitFrame{Commits: []*edriv1.Commit{{

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -48,7 +48,8 @@ func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 		return err == nil && r.Paused
 	}
 	await(ctx, t, "the step pauses the run", isPaused)
-	_, overHTTP := edriv1connect.NewWorkflowsClient(http.DefaultClient, s.URL()).Pause(ctx, connect.NewRequest(&edriv1.PauseRun{Id: run.ID}))
+	pause := connect.NewClient[edriv1.PauseRun, edriv1.RunChanged](http.DefaultClient, s.URL()+rpcnames.WorkflowsPauseProcedure)
+	_, overHTTP := pause.CallUnary(ctx, connect.NewRequest(&edriv1.PauseRun{Id: run.ID}))
 	for call, err := range map[string]error{"Pause": overHTTP, "ResumeRun": c.ResumeRun(ctx, run, ""), "RetryRun": c.RetryRun(ctx, run, "")} {
 		if err == nil || !strings.Contains(err.Error(), "step wire runs at most once") {
 			t.Errorf("%s: got %v, want a refusal", call, err)
@@ -62,14 +63,14 @@ func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 	}
 
 	// Older Go clients commit the operation without asking first. The node logs each repeat, but not a pause.
-	events := edriv1connect.NewEventsClient(http.DefaultClient, s.URL())
+	commits := connect.NewClient[edriv1.Commit, edriv1.CommitResult](http.DefaultClient, s.URL()+rpcnames.EventsCommitProcedure)
 	for i, op := range []string{`"pauseRun":{"id":"p","paused":true}`, `"pauseRun":{"id":"p"}`, `"retryRun":{"id":"p"}`} {
 		await(ctx, t, "the step pauses the run again", isPaused)
 		var commit edriv1.Commit
 		if err := protojson.Unmarshal([]byte(`{"ops":[{`+op+`}]}`), &commit); err != nil {
 			t.Fatal(err)
 		}
-		_, err := events.Commit(ctx, connect.NewRequest(&commit))
+		_, err := commits.CallUnary(ctx, connect.NewRequest(&commit))
 		if got := strings.Count(logged.String(), "asks to repeat an at-most-once step"); err != nil || got != i+1 {
 			t.Errorf("%s: got %d warnings and %v, want %d warnings", op, got, err, i+1)
 		}

@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -26,19 +26,16 @@ var loopScript = workflows.Define("fulfil", 2, func(ctx workflows.Context, left 
 // fulfilNext is a program that has dropped the version of the scripts' runs.
 var fulfilNext = workflows.Define("fulfil", 3, func(workflows.Context, int) (int, error) { return 0, nil })
 
-// unlistedRuns is a node that counts the runs of each version, but fails to list them.
-type unlistedRuns struct {
-	edriv1connect.UnimplementedWorkflowsHandler
-}
-
-func (unlistedRuns) ListVersions(context.Context, *connect.Request[edriv1.ListVersionsRequest]) (*connect.Response[edriv1.ListVersionsResponse], error) {
+// countVersions is the only procedure of a node that counts the runs of each version, but fails to list them.
+func countVersions(context.Context, *connect.Request[edriv1.ListVersionsRequest]) (*connect.Response[edriv1.ListVersionsResponse], error) {
 	bill := &edriv1.WorkflowVersions{Name: "bill", NewRuns: 2, Versions: []*edriv1.VersionUse{{Version: 1, Workers: 1, Running: 3}}}
 	return connect.NewResponse(&edriv1.ListVersionsResponse{Workflows: []*edriv1.WorkflowVersions{bill}}), nil
 }
 
 func TestVersionsAreListedEvenIfTheirRunsCannotBeExamined(t *testing.T) {
 	t.Parallel()
-	_, handler := edriv1connect.NewWorkflowsHandler(unlistedRuns{})
+	handler := http.NewServeMux()
+	handler.Handle(rpcnames.WorkflowsListVersionsProcedure, connect.NewUnaryHandler(rpcnames.WorkflowsListVersionsProcedure, countVersions))
 	node := httptest.NewUnstartedServer(handler)
 	node.Config.Protocols = new(http.Protocols)
 	node.Config.Protocols.SetUnencryptedHTTP2(true)

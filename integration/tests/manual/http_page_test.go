@@ -116,7 +116,7 @@ func TestTheHTTPPageHasAnExampleOfEveryRouteAndProcedure(t *testing.T) {
 			t.Errorf("%s: %d matches too few: are they found?", globs, least)
 		}
 	}
-	each("../api/edriv1/edriv1connect/*.go", `"/edri\.v1\.(\w+/\w+)"`, 80, func(match []string, command string) bool {
+	each("../internal/format/rpcnames/names.go", `"/edri\.v1\.(\w+/\w+)"`, 80, func(match []string, command string) bool {
 		return strings.Contains(command, " "+match[1]+" ")
 	})
 	each("../api/*.go ../api/internal/*/*.go ../api/internal/services/*/*.go", `"([A-Z]+) (/[^"{]*)[^"]*"`, 6, func(match []string, command string) bool {
