@@ -200,11 +200,13 @@ func TestHowTwoWayStreamsEnd(t *testing.T) {
 			s := f.rawStreams(url, codec)
 			s.refusesBadFrames()
 			s.answersAfterAHalfClose()
-			for i := range 8 {
+			// If a caller ends its side first and has not sent abort.Header, the result depends on the clock.
+			// Package api tests that case with a fake clock.
+			for i, way := range slices.Repeat([]struct{ resets, endFirst bool }{{false, false}, {true, false}, {true, true}}, 2) {
 				s := s
-				s.resets = i >= 4
-				aborts.Go(func() { s.countsAsLost(rawStreams.abortWorker, fmt.Sprint("w", node, codec, i), i%2 == 0) })
-				aborts.Go(func() { s.countsAsLost(rawStreams.abortMember, fmt.Sprint("m", node, codec, i), i%2 == 0) })
+				s.resets = way.resets
+				aborts.Go(func() { s.countsAsLost(rawStreams.abortWorker, fmt.Sprint("w", node, codec, i), way.endFirst) })
+				aborts.Go(func() { s.countsAsLost(rawStreams.abortMember, fmt.Sprint("m", node, codec, i), way.endFirst) })
 			}
 		}
 	}
@@ -350,21 +352,7 @@ func (s rawStreams) endsWhenTheNodeStops(n *cluster.Node) {
 }
 
 // countsAsLost checks that the node counts a caller as lost after it has aborted its stream.
-//
-// If a caller ends its side first and has not sent abort.Header, the node waits only 50 ms for the reset.
-// A busy machine can take longer, so that case gets a second try. Package rpc tests the limit itself.
 func (s rawStreams) countsAsLost(abortCaller func(s rawStreams, name string, endFirst bool) error, name string, endFirst bool) {
-	if endFirst && !s.resets {
-		ctx, cancel := context.WithTimeout(s.ctx, 15*time.Second)
-		defer cancel()
-		first := s
-		first.flowTest = &flowTest{T: s.T, ctx: ctx, c: s.c, api: s.api}
-		err := abortCaller(first, name+"-first", endFirst)
-		if err == nil {
-			return
-		}
-		s.Logf("the first try of %s has failed: %v", name, err)
-	}
 	if err := abortCaller(s, name, endFirst); err != nil {
 		s.Errorf("%s is not counted as lost: %v", name, err)
 	}
@@ -415,7 +403,7 @@ func (s rawStreams) abortMember(name string, endFirst bool) error {
 }
 
 // takeAndAbort sends a first frame, reads until the answer has a text, and resets the stream. With
-// endFirst, it sends the regular end of the request right before, as Go's HTTP/2 client does.
+// endFirst, it also closes the request's body, which must not reach the node as a regular end.
 func (s rawStreams) takeAndAbort(procedure string, first []byte, text string, endFirst bool) (got []byte, err error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
@@ -436,10 +424,6 @@ func (s rawStreams) takeAndAbort(procedure string, first []byte, text string, en
 		got = append(got, buffer[:n]...)
 	}
 	if endFirst {
-		if !s.resets { // pause, so that the node sees the end before the reset
-			_ = more.Close()
-			time.Sleep(5 * time.Millisecond)
-		}
 		cancel()
 		_ = more.Close()
 		_, _ = io.Copy(io.Discard, body) // until the reset
