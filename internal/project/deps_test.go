@@ -245,6 +245,7 @@ var layers = map[string]string{
 	"server/servertest":         "BASE server",
 	"integration/...":           "BASE SDK internal/ui/console server bench integration/...",
 	"integration/harness":       "FORMATS PROTO SDK integration/...",
+	"integration/openruns":      "FORMATS SDK server consensus internal/virtual", // to set a node's clock
 	"integration/bench/replay":  "BASE SDK core consensus/raftlog internal/node/machines",
 	"integration/trial":         "event managers server core consensus",
 }
@@ -270,7 +271,7 @@ var testLayers = map[string]string{
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
-var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "internal/node/machinetest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/guide", "integration/harness", "integration/nginx", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
+var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "internal/node/machinetest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/guide", "integration/harness", "integration/nginx", "integration/openruns", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
 
 // external says which folders may import a third-party module, the standard
 // library aside. Other modules are open to every folder.

@@ -32,6 +32,9 @@ type Clock struct {
 	stopped time.Time     // the real time of the call of Freeze; zero while the clock runs
 }
 
+// At returns a clock that begins at a time, for a node whose data was stored at that time.
+func At(t time.Time) *Clock { return &Clock{ahead: time.Until(t)} }
+
 // leader is the node as the loop that gives runs to workers sees it.
 type leader struct {
 	*consensus.Node

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
@@ -12,10 +13,14 @@ from edri import flow
 
 def declare(workflow: Callable[..., Any], record: Any, flaky: Any) -> None:
     deployed: set[str] = set()
+    all_deployed = bool(os.environ.get("EDRI_CONFORM_DEPLOYED"))
+
+    def is_deployed() -> bool:
+        return all_deployed or flow.info().id in deployed
 
     @workflow("payroll")
     async def payroll(lists: Any) -> Any:
-        first, second = lists["new" if flow.info().id in deployed else "old"]
+        first, second = lists["new" if is_deployed() else "old"]
         await record.with_(record_input=True)(first)
         flow.on_query("deploy", lambda: deployed.add(flow.info().id))
         await flow.receive("go")
@@ -24,7 +29,7 @@ def declare(workflow: Callable[..., Any], record: Any, flaky: Any) -> None:
     @workflow("retyped", record_inputs=True)
     async def retyped(_: None) -> None:
         with suppress(edri.Failure):
-            await flow.receive("item", str if flow.info().id in deployed else int)
+            await flow.receive("item", str if is_deployed() else int)
         await record("got it")
         flow.on_query("deploy", lambda: deployed.add(flow.info().id))
         await flow.receive("go")
@@ -58,7 +63,7 @@ def declare(workflow: Callable[..., Any], record: Any, flaky: Any) -> None:
     @workflow("edited")
     async def edited(code: Any) -> None:
         flow.on_query("deploy", lambda: deployed.add(flow.info().id))
-        for line in code["new" if flow.info().id in deployed else "old"]:
+        for line in code["new" if is_deployed() else "old"]:
             value = await execute(line["do"], line.get("n", 0))
             if value is not None:
                 await record(value)

@@ -1,8 +1,14 @@
 // The part of the suite's program that replays.yaml and deploys.yaml need.
+import { env } from "node:process";
 import { type Schema, type Step, type Workflow, workflow } from "edri";
 
 /** The ids of the runs whose replays get new code. */
 const deployed = new Set<string>();
+const allDeployed = Boolean(env.EDRI_CONFORM_DEPLOYED);
+
+function isDeployed(id: string): boolean {
+  return allDeployed || deployed.has(id);
+}
 
 function schemaOf(type: "string" | "number"): Schema {
   const validate = (value: unknown) => (typeof value === type ? { value } : { issues: [{ message: `is no ${type}` }] });
@@ -19,7 +25,7 @@ export function replayFlows(record: Step<unknown, unknown>, flaky: Step<number, 
   return [
     workflow("edited", 1, async (ctx, code: { old: Line[]; new: Line[] }) => {
       ctx.onQuery("deploy", () => void deployed.add(ctx.info.id));
-      for (const { do: what, n } of deployed.has(ctx.info.id) ? code.new : code.old) {
+      for (const { do: what, n } of isDeployed(ctx.info.id) ? code.new : code.old) {
         if (what === "record") await ctx.run(record, n);
         if (what === "flaky") await ctx.run(flaky, n);
         if (what === "go") await ctx.receive("go");
@@ -32,14 +38,14 @@ export function replayFlows(record: Step<unknown, unknown>, flaky: Step<number, 
       return null;
     }),
     workflow("payroll", 1, async (ctx, lists: { old: string[]; new: string[] }) => {
-      const [first, second] = deployed.has(ctx.info.id) ? lists.new : lists.old;
+      const [first, second] = isDeployed(ctx.info.id) ? lists.new : lists.old;
       await ctx.run(record, first, { recordInput: true });
       ctx.onQuery("deploy", () => void deployed.add(ctx.info.id));
       await ctx.receive("go");
       return ctx.run(record, second);
     }),
     workflow("retyped", 1, { recordInputs: true }, async (ctx) => {
-      const schema = schemaOf(deployed.has(ctx.info.id) ? "string" : "number");
+      const schema = schemaOf(isDeployed(ctx.info.id) ? "string" : "number");
       await ctx.receive("item", { schema }).catch(() => undefined);
       await ctx.run(record, "got it");
       ctx.onQuery("deploy", () => void deployed.add(ctx.info.id));
