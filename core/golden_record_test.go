@@ -30,7 +30,7 @@ const (
 )
 
 // onlyLogs matches the logs that are kept at any size, because no small log has their operations.
-var onlyLogs = regexp.MustCompile(`^server |ABulkRepairOutlives|RetentionCountsTheFailures|FindingsOutlastALeader`)
+var onlyLogs = regexp.MustCompile(`^server |^openruns |^connector |^workflows |ABulkRepairOutlives|RetentionCountsTheFailures|FindingsOutlastALeader`)
 
 var recordFrom = flag.String("golden.from", "", "write testdata/entries-new.gz from the logs in this folder")
 
@@ -52,16 +52,21 @@ func TestRecordEntries(t *testing.T) {
 		}
 		logs[string(raw)] = logName(file)
 	}
-	var cores []goldenCore
+	var cores, large []goldenCore
 	for raw, name := range logs {
 		g := goldenCore{Name: name}
 		if err := g.record(t, []byte(raw)); err != nil {
 			t.Logf("%s ends at entry %d: %v", g.Name, len(g.Entries)+1, err)
 		}
-		if len(g.Entries) > 1 && (onlyLogs.MatchString(name) || len(packGolden(t, []goldenCore{g})) < maxGoldenBytes) {
+		switch {
+		case len(g.Entries) <= 1:
+		case onlyLogs.MatchString(name) || len(packGolden(t, []goldenCore{g})) < maxGoldenBytes:
 			cores = append(cores, g)
+		default:
+			large = append(large, g)
 		}
 	}
+	cores = completeOptions(t, cores, large)
 	slices.SortFunc(cores, func(a, b goldenCore) int { return strings.Compare(a.Name, b.Name) })
 	if err := os.WriteFile("testdata/entries-new.gz", packGolden(t, cores), 0o644); err != nil {
 		t.Fatal(err)
