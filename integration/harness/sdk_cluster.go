@@ -50,13 +50,13 @@ func StartSDKCluster(t *testing.T, ctx context.Context) (*cluster.Cluster, []str
 		"EDRI_TEST_CLI=" + filepath.Join(Binaries, "edri")}
 }
 
-// StartWithTLS makes certificates in a folder, and starts three nodes with them.
-func StartWithTLS(t *testing.T, ctx context.Context, certs string) *cluster.Cluster {
+// StartWithTLS makes certificates in a folder, and starts three nodes with them and with further arguments.
+func StartWithTLS(t *testing.T, ctx context.Context, certs string, args ...string) *cluster.Cluster {
 	t.Helper()
 	MakeCerts(t, "create", "--out", certs, "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1")
 	admin, err := client.TLSFolder(filepath.Join(certs, "admin"))
 	Must(t, err)
-	c := Prepare(t, 3)
+	c := Prepare(t, 3, args...)
 	for _, n := range c.Nodes() {
 		n.TLS = admin
 		n.SetArgs(func(args []string) []string { return append(args, "--tls", filepath.Join(certs, n.Name)) })

@@ -62,9 +62,11 @@ func checkHistories(t *testing.T, folder string, env []string, program ...string
 	return string(out), err
 }
 
-// replayRecorded replays the recorded histories of an SDK with its program.
+// replayRecorded replays the recorded histories of an SDK with its program. The runs that a person has answered need
+// the code after the deploy.
 func replayRecorded(t *testing.T, sdk string, env []string, program ...string) {
 	t.Helper()
+	env = append(slices.Clone(env), "EDRI_CONFORM_DEPLOYED=1")
 	out, err := checkHistories(t, filepath.Join("..", "sdk", "conformance", "histories", sdk), env, program...)
 	if err != nil || !strings.Contains(out, " runs can go on") || strings.Contains("\n"+out, "\n0 runs") {
 		t.Errorf("%v: %v\n%s", program, err, out)
@@ -75,6 +77,11 @@ func TestGoConforms(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	conform(t, nil, filepath.Join(harness.Binaries, "conformer"))
+}
+
+func TestRecordedHistoriesReplayInGo(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
 	replayRecorded(t, "go", nil, filepath.Join(harness.Binaries, "conformer"))
 }
 

@@ -148,7 +148,7 @@ func TestAPythonStepOutlivesItsHost(t *testing.T) {
 	harness.PythonSDK(t)
 	certs, own := filepath.Join(t.TempDir(), "certs"), t.TempDir()
 	admin := filepath.Join(certs, "admin")
-	c := harness.StartWithTLS(t, harness.Within(t, 5*time.Minute), certs)
+	c := harness.StartWithTLS(t, harness.Within(t, 5*time.Minute), certs, harness.PatientRaft...)
 	servers := strings.Join(c.URLs(), ",")
 	call := func(args ...string) harness.Output {
 		return harness.Edri(t, servers, nil, append([]string{"--tls", admin, "--timeout", "50s"}, args...)...)
@@ -161,37 +161,25 @@ func TestAPythonStepOutlivesItsHost(t *testing.T) {
 		harness.MustEdriWithTLS(t, n, admin, "kv", "ls") // the node has applied the role
 	}
 
-	// A busy machine may hold an election, or miss the 2 s in which the worker must be back. So there are several trials.
-	for trial := range 5 {
-		first := harness.Leader(t, c)
-		followers := c.Followers(first)
-		worker := startPythonWorker(t, append(env, "EDRI_URL="+first.URL()+","+followers[0].URL()+","+followers[1].URL())...)
-		awaitText(t, worker.LogPath, "worker: connected", 1)
-		name := filepath.Join(t.TempDir(), "p")
-		id := "p" + strconv.Itoa(trial)
-		call("workflow", "start", "payment", "--id", id, "--input", strconv.Quote(name))
-		awaitText(t, name+".began", "\n", 1)
-		choseFollower := bytes.Contains(harness.Tail(worker.LogPath), []byte("connected to "+followers[0].URL()))
-		if choseFollower {
-			harness.Must(t, followers[0].Kill())
-			awaitText(t, worker.LogPath, "worker: connected", 2)
-		}
-		harness.Must(t, os.WriteFile(name+".go", nil, 0o600))
-		result := call("workflow", "wait", id)
-		if began := strings.Fields(string(harness.Tail(name + ".began"))); len(began) != 1 {
-			t.Fatalf("the step began in the processes %v", began)
-		}
-		if choseFollower && result.Code == 0 {
-			return
-		}
-		t.Logf("chose a follower: %v; %+v\n%s", choseFollower, result, harness.Tail(worker.LogPath))
-		harness.Must(t, worker.Kill())
-		if choseFollower {
-			harness.Must(t, followers[0].Start())
-		}
-		harness.Must(t, c.WaitReady(harness.Within(t, time.Minute)))
+	first := harness.Leader(t, c)
+	followers := c.Followers(first)
+	worker := startPythonWorker(t, append(env, "EDRI_URL="+first.URL()+","+followers[0].URL()+","+followers[1].URL())...)
+	awaitText(t, worker.LogPath, "worker: connected", 1)
+	if log := harness.Tail(worker.LogPath); !bytes.Contains(log, []byte("connected to "+followers[0].URL())) {
+		t.Fatalf("the worker has not chosen the first follower, %s:\n%s", followers[0].URL(), log)
 	}
-	t.Error("no trial kept the step")
+	name := filepath.Join(t.TempDir(), "p")
+	call("workflow", "start", "payment", "--id", "p", "--input", strconv.Quote(name))
+	awaitText(t, name+".began", "\n", 1)
+	harness.Must(t, followers[0].Kill())
+	awaitText(t, worker.LogPath, "worker: connected", 2)
+	harness.Must(t, os.WriteFile(name+".go", nil, 0o600))
+	if result := call("workflow", "wait", "p"); result.Code != 0 {
+		t.Errorf("the step was not kept: %+v\n%s", result, harness.Tail(worker.LogPath))
+	}
+	if began := strings.Fields(string(harness.Tail(name + ".began"))); len(began) != 1 {
+		t.Errorf("the step began in the processes %v", began)
+	}
 }
 
 func TestAPythonWorkerBehindNginx(t *testing.T) {

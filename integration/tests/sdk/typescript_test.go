@@ -32,6 +32,8 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"node documents.js", `{"by": "desk 1", "approved": true}`)
 	for name, test := range map[string]typeScriptTest{
 		"conformance":  conforms,
+		"histories":    replaysHistories,
+		"open runs":    continuesOpenRuns,
 		"virtual time": runsOnVirtualTime,
 		"guide": func(t *testing.T, _ harness.TypeScriptSDK) {
 			typeSDKPage(t, s, "typescript/quickstart", "", pipeline...)
@@ -116,9 +118,11 @@ func runsOnVirtualTime(t *testing.T, sdk harness.TypeScriptSDK) {
 }
 
 func conforms(t *testing.T, sdk harness.TypeScriptSDK) {
-	program := filepath.Join(string(sdk), "dist/test/conformance.js")
-	conform(t, nil, "node", program)
-	replayRecorded(t, "typescript", nil, "node", program)
+	conform(t, nil, "node", sdk.SuiteProgram())
+}
+
+func replaysHistories(t *testing.T, sdk harness.TypeScriptSDK) {
+	replayRecorded(t, "typescript", nil, "node", sdk.SuiteProgram())
 }
 
 // nodeWorker is a process of test/worker.ts, with both its outputs.
@@ -196,33 +200,20 @@ func (w *nodeWorker) hasOneEffect(run string) {
 }
 
 func keepsAttempts(t *testing.T, sdk harness.TypeScriptSDK) {
-	c := harness.Start(t, 3)
+	c := harness.Start(t, 3, harness.PatientRaft...)
 	head := harness.Leader(t, c)
 	followers := c.Followers(head)
 	w := startTypeScriptWorker(t, sdk, followers[0].URL()+","+followers[1].URL(), workerScript)
 	w.says("ready")
 	w.servers = strings.Join(c.URLs(), ",")
-	// On a busy machine the worker may come back after the leader's 2 s, and then loses its attempt.
-	for try := 1; ; try++ {
-		id, file := fmt.Sprint("failover-", try), filepath.Join(t.TempDir(), "go")
-		w.do("workflow", "start", "hold", "--id", id, "--input", fmt.Sprintf("%q", file))
-		w.says("holding")
-		for _, n := range followers { // each is the host in its turn, or never
-			harness.Must(t, n.Kill())
-			harness.Must(t, n.Start())
-			harness.Must(t, c.WaitReady(harness.Within(t, time.Minute)))
-		}
-		w.says("ready")
-		harness.Must(t, os.WriteFile(file, nil, 0o600))
-		out := harness.Edri(t, w.servers, nil, "workflow", "wait", id)
-		if out.Code == 0 {
-			w.hasOneEffect(id)
-			return
-		}
-		if try == 3 || !strings.Contains(out.Stdout+out.Stderr, "outcome_unknown") {
-			t.Fatalf("try %d: %+v\nthe worker said %q", try, out, w.said)
-		}
+	release := w.hold("failover")
+	for _, n := range followers { // each is the host in its turn, or never
+		harness.Must(t, n.Kill())
+		harness.Must(t, n.Start())
+		harness.Must(t, c.WaitReady(harness.Within(t, time.Minute)))
 	}
+	w.says("ready")
+	release()
 }
 
 func stopsAtSignals(t *testing.T, sdk harness.TypeScriptSDK) {
