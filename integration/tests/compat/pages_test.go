@@ -71,7 +71,7 @@ var soakTypists = []typist{
 	{"gateway", manualTests, usersPages + "web/gateway", "web/gateway.md"},
 	{"shop", manualTests, "TestWebPageOfTheShopIsServed", "web/gateway.md"},
 	{"webhooks", manualTests, usersPages + "web/webhooks", "web/webhooks.md"},
-	{"new-typescript-go", sdkTests, newProject + "typescript " + newProject + "go", "start/new.md"},
+	{"new-typescript-go", sdkTests, newProject + "typescript/checkout " + newProject + "go/checkout", "start/new.md"},
 	{"uploads-traces", sdkTests, "TestTypeScriptWorkers/uploads TestTypeScriptWorkers/traces", "web/sdk-uploads.md operate/traces.md"},
 	{"traces", sdkTests, "TestCommandsOfTheTracesPageRun TestPythonMakesSpans", "operate/traces.md"},
 	{"links", "integration/tests/links", "TestCommandsOfTheLinksPageRun TestSitesLinkToASwitchAcrossMachines", "operate/links/replicate.md"},

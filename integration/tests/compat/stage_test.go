@@ -22,8 +22,11 @@ type stage struct {
 
 var (
 	// stagedFolders and stagedFiles come from the release. The Go files hold the Go code of its pages.
-	stagedFolders = []string{"docs", "examples", "integration/testdata", "packaging/files", "sdk/python/examples", "sdk/typescript/examples"}
-	stagedFiles   = []string{
+	stagedFolders = []string{
+		"docs", "examples", "integration/testdata", "integration/recipes/testdata", "packaging/files",
+		"sdk/python/examples", "sdk/typescript/examples",
+	}
+	stagedFiles = []string{
 		"README.md", "sdk/python/tests/traced_client.py", "sdk/typescript/test/traced-client.mjs", "sdk/typescript/test/node.d.ts",
 		"client/delivery_guide_test.go", "workflows/example_test.go", "workflows/guide*_test.go", "workflows/setup_test.go",
 	}

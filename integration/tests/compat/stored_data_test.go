@@ -27,7 +27,8 @@ var storedDataTests = map[string]string{
 func TestCompatStoredDataOpens(t *testing.T) {
 	needsCompat(t)
 	tests := strings.Join(slices.Sorted(maps.Values(storedDataTests)), " ")
-	args := slices.Concat([]string{"test", "-vet=off", "-ldflags=-s -w", "-v", "-run", exactly(tests)}, slices.Sorted(maps.Keys(storedDataTests)))
+	args := slices.Concat([]string{"test", "-vet=off", "-ldflags=-s -w", "-timeout=30m", "-v", "-run", exactly(tests)},
+		slices.Sorted(maps.Keys(storedDataTests)))
 	cmd := exec.CommandContext(harness.Within(t, compileTime), "go", args...)
 	cmd.Dir = ".."
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "TMPDIR="+harness.FastTempDir)

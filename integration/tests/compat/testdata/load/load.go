@@ -16,7 +16,7 @@ import (
 
 const (
 	placed = schema.Notification[order]("go.placed")
-	pace   = 50 * time.Millisecond // leaves processor time to the other tests
+	pace   = 200 * time.Millisecond // leaves processor time to the other tests
 )
 
 type order struct {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
 const name = argv[2];
-const paceMs = 50; // leaves processor time to the other tests
+const paceMs = 200; // leaves processor time to the other tests
 
 const handle = handler(name).on(eventType(`${name}.placed`), (order) => [
   { op: "append", stream: "load/handled", event: { type: "handled", data: order } },

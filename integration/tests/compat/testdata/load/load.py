@@ -10,7 +10,7 @@ import traceback
 import edri
 from edri import flow
 
-PACE = 0.05  # leaves processor time to the other tests
+PACE = 0.2  # leaves processor time to the other tests
 
 app = edri.App(defaults="0.7")
 
@@ -33,21 +33,23 @@ async def fulfil(order: str) -> None:
 
 
 def place_orders() -> None:
-    try:
-        with edri.Client(defaults="0.7") as client:
-            for number in itertools.count(1):
-                order = f"python-{number}"
-                client.append("load/placed", edri.Event("python.placed", {"id": order}))
-                run = client.start(fulfil, order, id=order)
-                client.signal(run, "approved", "yes")
-                client.wait(run)
-                sys.stdout.write(f"finished {order}\n")
-                sys.stdout.flush()
-                time.sleep(PACE)
-    except Exception:
-        traceback.print_exc()
-        os._exit(1)
+    with edri.Client(defaults="0.7") as client:
+        for number in itertools.count(1):
+            order = f"python-{number}"
+            client.append("load/placed", edri.Event("python.placed", {"id": order}))
+            run = client.start(fulfil, order, id=order)
+            client.signal(run, "approved", "yes")
+            client.wait(run)
+            sys.stdout.write(f"finished {order}\n")
+            sys.stdout.flush()
+            time.sleep(PACE)
 
 
+def exit_at_error(failed: threading.ExceptHookArgs) -> None:
+    traceback.print_exception(failed.exc_type, failed.exc_value, failed.exc_traceback)
+    os._exit(1)
+
+
+threading.excepthook = exit_at_error
 threading.Thread(target=place_orders, daemon=True).start()
 app.run()

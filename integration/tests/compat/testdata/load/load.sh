@@ -17,4 +17,5 @@ while :; do
   edri workflow signal "$id" approved --input '"yes"'
   edri workflow wait "$id"
   echo "finished $id"
+  sleep 0.2 # leaves processor time to the other tests
 done
