@@ -5,6 +5,11 @@ BIN     := $(CURDIR)/bin
 # All steps compile with the same settings, so that no package is compiled twice.
 # GOFLAGS=-trimpath keeps this machine's paths out of the binaries.
 export CGO_ENABLED ?= 0
+# The tables for debuggers take a fifth of the compiler's time. Stack traces and profiles do not need them.
+NO_DWARF := -gcflags=all=-dwarf=false
+export GOFLAGS := $(NO_DWARF) $(filter-out $(NO_DWARF),$(shell $(GO) env GOFLAGS))
+# The compiler is a quarter faster if it collects its garbage less often.
+BUILD = GOGC=400 $(GO) build
 
 # Time for each fuzz target of `make fuzz`.
 FUZZTIME ?= 20s
@@ -13,7 +18,7 @@ ARGS    ?=
 # The platforms of `make dist`, such as TARGETS=linux/amd64. Default: Linux and macOS, amd64 and arm64.
 TARGETS ?=
 
-BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
+BUF_VERSION := 1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1 mypy=2.3.0
@@ -41,11 +46,11 @@ help: ## List what can be made
 
 .PHONY: build
 build: ## Build ./bin/edri and ./bin/edri-server, static
-	$(GO) build -o $(BIN)/ ./cmd/edri ./cmd/edri-server
+	$(BUILD) -o $(BIN)/ ./cmd/edri ./cmd/edri-server
 
 .PHONY: examples
 examples: ## Build the manual's examples into ./bin
-	$(GO) build -o $(BIN)/ ./examples/...
+	$(BUILD) -o $(BIN)/ ./examples/...
 
 .PHONY: site
 site: $(MDBOOK) $(SPHINX) $(TYPEDOC) ## Write the manual with search and the API reference to ./bin/site (needs micromamba and npm)
@@ -85,7 +90,7 @@ DISK  := $(or $(TMPDIR),/tmp)
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
 TESTS := test test-all race race-short compat
 SOAK  := soak-nodes soak-faults soak-data soak-seeds
-$(TESTS) $(SOAK): export GOGC ?= 400
+$(TESTS) $(SOAK) race-compile lint: export GOGC ?= 400
 $(TESTS): export RAPID_SEED ?= 1
 $(TESTS) $(SOAK): export TMPDIR = $(or $(MEMORY),$(DISK))
 $(TESTS) $(SOAK): export EDRI_TEST_DISK = $(DISK)
@@ -93,8 +98,8 @@ test test-all: export EDRI_POISON ?= 1
 
 # SUITE runs go test, and ends with a summary. CI names the files MISSING and REMAINING: see integration/suite.
 # go vet is left to make lint, which runs all of its checks.
-SUITE = $(GO) run ./integration/suite -missing '$(MISSING)' -remaining '$(REMAINING)' -modules '$(MODULES)' -- -vet=off
-test-all race: MODULES = $(NESTED)
+suite_with_modules = $(GO) run ./integration/suite -missing '$(MISSING)' -remaining '$(REMAINING)' -modules '$(1)' -- -vet=off
+SUITE = $(call suite_with_modules)
 # More packages and tests run than there are processors, since tests often wait. The slowest packages start first.
 PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
 PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/tests/... \
@@ -109,7 +114,7 @@ test: ## Run the short tests of every package (some minutes; needs only Go)
 
 .PHONY: test-all
 test-all: ## Run all tests, also of the SDKs and the nested modules (about 30 minutes on two cores)
-	@$(SUITE) $(PARALLEL) -timeout 45m $(PACKAGES)
+	@$(call suite_with_modules,$(NESTED)) $(PARALLEL) -timeout 45m $(PACKAGES)
 
 .PHONY: axe
 axe: ## Install axe, with which make test-all checks the console's accessibility (needs npm)
@@ -148,13 +153,30 @@ recipes: ## Install Django, FastAPI, Next.js and the agent libraries, with which
 	cp .ci/recipes/package*.json $(BIN)/.recipes
 	cd $(BIN)/.recipes && PATH="$(BIN)/.recipes/bin:$$PATH" npm ci --ignore-scripts --no-audit --no-fund
 
+# The tests of these packages run whole nodes or engines under synctest, and can crash Go's race detector with
+# "ThreadSanitizer: CHECK failed" (golang/go#78156). The crash needs two threads that fire timers at the same
+# moment. So these tests run on one processor, where the detector still finds their races.
+CRASH_THE_DETECTOR := ./consensus ./consensus/transport ./cron ./internal/worker/host ./workflows ./workflows/internal/simulator
+# The packages of a list that do not crash the detector.
+without_crashes = $(filter-out $(CRASH_THE_DETECTOR),$(shell $(GO) list $(1) | sed -E 's|^github.com/edri-io/edri/?|./|'))
+# Without inlining, our packages compile in two thirds of the time.
+RACE := -race '-gcflags=github.com/edri-io/edri/...=-dwarf=false -l'
+race race-short race-compile: export CGO_ENABLED = 1
+race race-short: export GORACE ?= atexit_sleep_ms=0
+
 .PHONY: race
 race: ## Run all tests with the race detector (long; needs a C compiler)
-	@CGO_ENABLED=1 $(SUITE) -race -timeout 2h $(PACKAGES)
+	@$(call suite_with_modules,$(NESTED)) $(RACE) -timeout 2h $(call without_crashes,$(PACKAGES))
+	@$(SUITE) $(RACE) -timeout 2h -cpu 1 $(CRASH_THE_DETECTOR)
 
 .PHONY: race-short
 race-short: ## Run the short tests of the concurrent packages with the race detector (needs a C compiler)
-	@CGO_ENABLED=1 $(SUITE) -race -short -timeout 20m $(CONCURRENT)
+	@$(SUITE) $(RACE) -short -timeout 20m $(call without_crashes,$(CONCURRENT))
+	@$(SUITE) $(RACE) -short -timeout 20m -cpu 1 $(CRASH_THE_DETECTOR)
+
+.PHONY: race-compile
+race-compile: ## Compile the tests of race-short, as CI does while other tests wait for their nodes
+	@$(GO) list $(RACE) -test -export $(CONCURRENT) >/dev/null
 
 .PHONY: lint
 lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, generated code; ruff, mypy, eslint and tsc on the other languages
@@ -205,14 +227,16 @@ peers: ## Install NATS, etcd, DBOS and Restate into ./bin, for make bench (needs
 	mkdir -p $(BIN)/.peers && cp integration/bench/peers/typescript/*.* $(BIN)/.peers
 	npm ci --prefix $(BIN)/.peers --ignore-scripts --no-audit --no-fund
 
+DEMO := ./cmd/edri ./cmd/edri-server ./examples/orders ./examples/shop ./integration/demo
+
 .PHONY: demo
-demo: build ## Import, run workflows, take orders, kill, delete all disks, restore and count on three local nodes; then link two sites
-	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop
-	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
+demo: ## Import, run workflows, take orders, kill, delete all disks, restore and count on three local nodes; then link two sites
+	$(BUILD) -o $(BIN)/ $(DEMO)
+	$(BIN)/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 
 .PHONY: pictures
-pictures: build ## Take the pictures of docs/operate/console.md from the demo's cluster (needs Chromium)
-	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop ./integration/demo
+pictures: ## Take the pictures of docs/operate/console.md from the demo's cluster (needs Chromium)
+	$(BUILD) -o $(BIN)/ $(DEMO)
 	cd integration/browser && EDRI_PICTURES=$(CURDIR)/docs/console $(GO) test -count=1 -timeout 20m -run TestTakePictures .
 
 .PHONY: pandas
@@ -286,8 +310,15 @@ version: ## Copy the version from internal/base/release to the manifests, the SD
 	$(GO) test ./internal/project -run TestCopiesOfTheVersionAreCurrent -update
 
 # Tools are built again when their version above changes.
+# buf takes minutes to compile, so its makers' binary is preferred.
 $(BIN)/buf: Makefile
-	GOBIN=$(BIN) $(GO) install $(BUF)
+	rm -f $@
+ifneq ($(shell command -v npm),)
+	npm install --prefix $(BIN)/.buf --ignore-scripts --no-audit --no-fund @bufbuild/buf@$(BUF_VERSION)
+	ln -s .buf/node_modules/.bin/buf $@
+else
+	GOBIN=$(BIN) $(GO) install github.com/bufbuild/buf/cmd/buf@v$(BUF_VERSION)
+endif
 	@touch $@
 $(BIN)/protoc-gen-go: Makefile
 	GOBIN=$(BIN) $(GO) install $(GEN_GO)

@@ -5,9 +5,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestProxyPassesRequestsOn(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	behind := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, r.URL.Path)

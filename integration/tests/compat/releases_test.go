@@ -35,13 +35,14 @@ var lastRelease = releases[0]
 const compileTime = 20 * time.Minute
 
 // goInLastRelease runs go in the last release's tree. The commands take turns, so that no package is compiled twice.
-func goInLastRelease(t *testing.T, args ...string) {
+// Without inlining, the release compiles in two thirds of the time.
+func goInLastRelease(t *testing.T, command string, args ...string) {
 	t.Helper()
 	tree := harness.ReleasedTree(t, lastRelease.commit)
 	unlock, err := cluster.LockFolder(tree)
 	harness.Must(t, err)
 	defer unlock()
-	harness.RunGo(t, harness.Within(t, compileTime), tree, args...)
+	harness.RunGo(t, harness.Within(t, compileTime), tree, append([]string{command, "-gcflags=github.com/edri-io/edri/...=-dwarf=false -l"}, args...)...)
 }
 
 // testdata returns the absolute path of a file in this package's folder testdata.

@@ -55,13 +55,13 @@ func compileTypists(t *testing.T, typists []typist) (binaries string) {
 	files["overlay.json"] = string(overlay)
 	harness.WriteFiles(t, dir, files)
 
-	args := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", dir + "/overlay.json", "-o", dir + "/"}
+	args := []string{"-c", "-vet=off", "-ldflags=-s -w", "-overlay", dir + "/overlay.json", "-o", dir + "/"}
 	for _, each := range typists {
 		if !each.isCompiledOnStage() && !slices.Contains(args, "./"+each.pkg) {
 			args = append(args, "./"+each.pkg)
 		}
 	}
-	goInLastRelease(t, args...)
+	goInLastRelease(t, "test", args...)
 	return dir
 }
 
