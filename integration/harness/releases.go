@@ -42,16 +42,24 @@ func ReleasedTree(t *testing.T, commit string) string {
 	return tree
 }
 
-// BuildReleased compiles edri-server of a released version, and returns its name in the folder of binaries.
-func BuildReleased(t *testing.T, ctx context.Context, commit string) (program string) {
+// GoInRelease runs a command of go in the tree of a released version. The commands take turns, so that no package is
+// compiled twice. Without inlining, the release compiles in two thirds of the time.
+func GoInRelease(t *testing.T, ctx context.Context, commit, command string, args ...string) {
 	t.Helper()
 	tree := ReleasedTree(t, commit)
 	unlock, err := cluster.LockFolder(tree)
 	Must(t, err)
 	defer unlock()
-	RunGo(t, ctx, tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", "bin/", "./cmd/edri-server")
+	flags := []string{command, "-buildvcs=false", "-ldflags=-s -w", "-gcflags=github.com/edri-io/edri/...=-dwarf=false -l"}
+	RunGo(t, ctx, tree, append(flags, args...)...)
+}
+
+// BuildReleased compiles edri-server of a released version, and returns its name in the folder of binaries.
+func BuildReleased(t *testing.T, ctx context.Context, commit string) (program string) {
+	t.Helper()
+	GoInRelease(t, ctx, commit, "build", "-o", "bin/", "./cmd/edri-server")
 	program = "edri-server-" + commit
-	if err := os.Symlink(filepath.Join(tree, "bin", "edri-server"), filepath.Join(Binaries, program)); !os.IsExist(err) {
+	if err := os.Symlink(filepath.Join(ReleasedTree(t, commit), "bin", "edri-server"), filepath.Join(Binaries, program)); !os.IsExist(err) {
 		Must(t, err)
 	}
 	return program

@@ -18,7 +18,7 @@ func TestAnOlderRestoreRefusesAnEncryptedArchive(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), compileTime)
 	defer cancel()
 	old, archive, secrets := t.TempDir(), t.TempDir(), t.TempDir()
-	harness.RunGo(t, ctx, harness.ReleasedTree(t, release), "build", "-buildvcs=false", "-ldflags=-w", "-o", old, "./cmd/edri")
+	harness.GoInRelease(t, ctx, release, "build", "-o", old, "./cmd/edri")
 	c, err := cluster.New(cluster.Config{Dir: t.TempDir(), Binaries: harness.Binaries, Nodes: 1, Args: []string{"--archive", archive, "--secrets", secrets}})
 	harness.Must(t, err)
 	defer c.Close()

@@ -21,11 +21,12 @@ func exactly(patterns string) string {
 
 var (
 	testResult = regexp.MustCompile(`(?m)^ *--- (PASS|SKIP): (\S+)`)
+	leftOut    = regexp.MustCompile(`(?m)^ +\S+\.go:\d+: (left out: .*)`)
 	progress   = regexp.MustCompile(`(?m)^(=== (RUN|PAUSE|CONT|NAME) | *--- PASS: ).*\n`)
 )
 
 // runGoTests runs a command that prints as go test -v does. It returns an error with the output if a test fails, or
-// if one of the patterns matches no test. It passes skipped tests on to the summary of make.
+// if one of the patterns matches no test. It passes skipped tests and omitted parts on to the summary of make.
 func runGoTests(t *testing.T, cmd *exec.Cmd, patterns string) error {
 	t.Helper()
 	cmd.WaitDelay = time.Minute // a child that hangs would keep the output open
@@ -33,6 +34,9 @@ func runGoTests(t *testing.T, cmd *exec.Cmd, patterns string) error {
 	report := progress.ReplaceAllString(string(out), "")
 	if err != nil {
 		return fmt.Errorf("%s: %w\n%s", patterns, err, report)
+	}
+	for _, note := range leftOut.FindAllStringSubmatch(report, -1) {
+		t.Log(note[1])
 	}
 	unmatched := strings.Fields(patterns)
 	for _, result := range testResult.FindAllStringSubmatch(string(out), -1) {

@@ -29,11 +29,13 @@ const (
 // compatTypists type the README, the quickstarts and the guides. The slowest come first.
 var compatTypists = []typist{
 	{"both-sdks", sdkTests, "TestPagesOfBothSDKs", "typescript/quickstart.md typescript/events.md guides/workflows/output.md " +
-		"guides/workflows/other-workers.md guides/workflows/run-events.md guides/workflows/queues.md guides/events/event-sourcing.md"},
+		"guides/workflows/other-workers.md guides/workflows/run-events.md guides/workflows/queues.md guides/events/event-sourcing.md " +
+		"start/new.md"},
 	{"python-workflows", sdkTests, "TestPythonWorkflowsPageRuns", "python/quickstart.md"},
 	{"python-events", sdkTests, "TestPythonEventsPage", "python/events.md"},
 	{"read-models", sdkTests, "TestProgramsOfTheReadModelsPage", "guides/events/read-models.md"},
 	{"new-python", sdkTests, newProject + "python/checkout", "README.md start/new.md"},
+	// Of the page on installing, this test types only "Start a node". The other chapters install the release's own packages.
 	{"first-steps", manualTests, "TestFirstStepsRun", "start/install.md start/three-nodes.md go/quickstart.md go/events.md"},
 	{"tour", manualTests, "TestCommandsOfTheTourRun", "start/tour.md"},
 	{"readme-workflow", manualTests, "TestWorkflowOfTheReadmeRuns", "README.md"},
@@ -54,6 +56,7 @@ var compatTypists = []typist{
 	// These packages hold the pages' Go code, so they are compiled on the stage, with today's packages.
 	{"go-code-workflows", "workflows", "TestGuide.* TestAnOrderIsApproved TestADebounce.* TestATenant.*", "go/workflows.md"},
 	{"go-code-bank", "examples/bank", "Test.*", "guides/events/event-sourcing.md"},
+	{"go-code-project", "examples/starter/go-shop", "Test.*", "start/new.md"},
 	{"go-code-requests", "client", "TestTypedProgramsOnANode", "guides/delivery/subscriptions.md"},
 }
 

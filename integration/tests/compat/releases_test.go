@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/harness"
 )
 
@@ -34,15 +33,9 @@ var lastRelease = releases[0]
 // compileTime is enough to compile a tree from nothing on a busy machine.
 const compileTime = 20 * time.Minute
 
-// goInLastRelease runs go in the last release's tree. The commands take turns, so that no package is compiled twice.
-// Without inlining, the release compiles in two thirds of the time.
 func goInLastRelease(t *testing.T, command string, args ...string) {
 	t.Helper()
-	tree := harness.ReleasedTree(t, lastRelease.commit)
-	unlock, err := cluster.LockFolder(tree)
-	harness.Must(t, err)
-	defer unlock()
-	harness.RunGo(t, harness.Within(t, compileTime), tree, append([]string{command, "-gcflags=github.com/edri-io/edri/...=-dwarf=false -l"}, args...)...)
+	harness.GoInRelease(t, harness.Within(t, compileTime), lastRelease.commit, command, args...)
 }
 
 // testdata returns the absolute path of a file in this package's folder testdata.

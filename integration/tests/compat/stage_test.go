@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/harness"
+	"github.com/edri-io/edri/internal/base/release"
 )
 
 // stage is a folder that looks like the last release's checkout to its typists, but has today's SDKs and binaries.
@@ -83,7 +84,8 @@ func (s *stage) command(t *testing.T, folder, program string, args ...string) *e
 	cmd := exec.CommandContext(harness.Within(t, 30*time.Minute), program, args...)
 	cmd.Dir = filepath.Join(s.dir, folder)
 	harness.Must(t, os.MkdirAll(cmd.Dir, 0o755))
-	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "EDRI_SOAK=", "STAGE_PROGRAMS="+s.examples, "STAGE_CHECKOUT="+harness.InCheckout(t))
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "EDRI_SOAK=", "STAGE_PROGRAMS="+s.examples, "STAGE_CHECKOUT="+harness.InCheckout(t),
+		"STAGE_VERSION="+release.Version)
 	return cmd
 }
 

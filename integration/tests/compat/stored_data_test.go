@@ -40,8 +40,9 @@ func TestCompatEachTestOfStoredDataExists(t *testing.T) {
 	for pkg, tests := range storedDataTests {
 		source := strings.Join(slices.Collect(maps.Values(harness.ReadMatching(t, filepath.Join("..", pkg), "*_test.go"))), "")
 		for test := range strings.FieldsSeq(tests) {
-			function, subtest, _ := strings.Cut(test, "/")
-			if !strings.Contains(source, "\nfunc "+function+"(") || !strings.Contains(source, strings.ReplaceAll(subtest, "_", " ")+`"`) {
+			function, subtest, isSubtest := strings.Cut(test, "/")
+			rowOfSubtest := "\t\"" + strings.ReplaceAll(subtest, "_", " ") + `":`
+			if !strings.Contains(source, "\nfunc "+function+"(") || isSubtest && !strings.Contains(source, rowOfSubtest) {
 				t.Errorf("%s has no test %s: correct storedDataTests", pkg, test)
 			}
 		}

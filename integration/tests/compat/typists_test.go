@@ -55,7 +55,7 @@ func compileTypists(t *testing.T, typists []typist) (binaries string) {
 	files["overlay.json"] = string(overlay)
 	harness.WriteFiles(t, dir, files)
 
-	args := []string{"-c", "-vet=off", "-ldflags=-s -w", "-overlay", dir + "/overlay.json", "-o", dir + "/"}
+	args := []string{"-c", "-vet=off", "-overlay", dir + "/overlay.json", "-o", dir + "/"}
 	for _, each := range typists {
 		if !each.isCompiledOnStage() && !slices.Contains(args, "./"+each.pkg) {
 			args = append(args, "./"+each.pkg)

@@ -33,8 +33,8 @@ func buildReleasedClients(t *testing.T) releasedClients {
 	harness.WriteFiles(t, c.typeScriptSDK, harness.ReadMatching(t, tree+"/sdk/typescript", "*.json", "src/*.ts", "src/*/*.ts"))
 	harness.SkipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", c.typeScriptSDK, "--prefer-offline", "--no-audit", "--fetch-retries=0")
 	harness.TypeScriptSDK(c.typeScriptSDK).Run(t, "node", "node_modules/typescript/bin/tsc", "--noCheck", "--declaration", "false")
-	goInLastRelease(t, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", "bin/", "./cmd/edri", "./cmd/edri-server")
-	goInLastRelease(t, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", c.goLoad, testdata(t, "load/load.go"))
+	goInLastRelease(t, "build", "-o", "bin/", "./cmd/edri", "./cmd/edri-server")
+	goInLastRelease(t, "build", "-o", c.goLoad, testdata(t, "load/load.go"))
 	return c
 }
 

@@ -41,12 +41,39 @@ func TestPagesOfBothSDKs(t *testing.T) {
 		"run-events":     handlesRunEvents,
 		"queues":         runsInQueues,
 		"event-sourcing": withdraws,
+		"projects":       passesTheTestsOfNewProjects,
+		"versions":       runsTodaysCode,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, sdk)
 		})
 	}
+}
+
+// runsTodaysCode shows that the stage does not try the release with itself.
+func runsTodaysCode(t *testing.T, sdk harness.TypeScriptSDK) {
+	s := harness.NewShell(t)
+	s.Env = append(s.Env, "PYTHONPATH="+harness.PythonSDK(t), "SDK="+string(sdk))
+	s.Run(t, []string{
+		`edri version | grep -F "v$STAGE_VERSION"`,
+		`edri-server version | grep -F "v$STAGE_VERSION"`,
+		`python3 -c 'import edri; print(edri.__version__)' | grep -Fx "$STAGE_VERSION"`,
+		`grep -F "\"$STAGE_VERSION\"" "$SDK/dist/src/version.js"`,
+	})
+}
+
+// passesTheTestsOfNewProjects runs the projects that the release's edri new has written. Today's command writes today's.
+func passesTheTestsOfNewProjects(t *testing.T, sdk harness.TypeScriptSDK) {
+	s := harness.NewShell(t)
+	s.Env = append(s.Env, "PYTHONPATH="+harness.PythonSDK(t), "SDK="+string(sdk))
+	s.Run(t, []string{
+		"cp -R examples/starter/python-shop examples/starter/typescript-shop .",
+		"(cd python-shop && python3 -m unittest) 2>&1 | grep -x OK",
+		`cd typescript-shop && mkdir node_modules && ln -s "$SDK" node_modules/edri && echo '{"type": "module"}' >package.json`,
+		`"$SDK/node_modules/.bin/tsc" --noCheck --module nodenext --outDir dist src/*.ts`,
+		"(cd dist && node --test --test-reporter=tap) | grep -x '# pass 2'",
+	})
 }
 
 func typesTypeScriptEvents(t *testing.T, sdk harness.TypeScriptSDK) {
