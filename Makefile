@@ -256,14 +256,14 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 
 # The parts run one after the other, because the campaigns on real nodes expect a machine of their own.
 .PHONY: soak $(SOAK)
-soak: ## Run the long campaigns: the race detector, older releases, and each soak- target below (hours)
+soak: ## Run race-short, compat, and the long campaigns of each soak- target below (hours)
 	$(MAKE) race-short
 	$(MAKE) compat ARGS=
 	$(MAKE) --jobs=1 --keep-going $(SOAK)
 
 CAMPAIGN = $(GO) test -vet=off -count=1 -timeout 3h
 
-soak-nodes: ## Run the long tests on real nodes, and repeat the faults with a delay in the network
+soak-nodes: ## Run the long tests on real nodes, type the last release's other pages, and repeat the faults with a delay in the network
 	if command -v micromamba; then $(MAKE) pandas; fi
 	EDRI_SOAK=1 $(CAMPAIGN) -p 1 -v ./integration/tests/... $(ARGS)
 	EDRI_SOAK=1 $(CAMPAIGN) -p 1 -v -run 'NothingIsLost|UnderFaults' ./integration/tests/nodes -round-trip 10ms
