@@ -53,7 +53,8 @@ func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, erro
 		return nil, err
 	}
 	if !zeroed {
-		if zeroed = !fs.hasLargeBatches(); zeroed {
+		zeroed = fs.hasSmallBatches()
+		if zeroed {
 			err = growZeroFile(fs.seam, path, 0, int64(size))
 		} else {
 			err = allocateFile(fs.seam, path, int64(size))
@@ -68,11 +69,11 @@ func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, erro
 	return fs.openTail(path, zeroed)
 }
 
-// hasLargeBatches reports whether the recent writes to the newest log file were large.
-func (fs *files) hasLargeBatches() bool {
+// hasSmallBatches reports whether there is a log file already, and its recent writes were small.
+func (fs *files) hasSmallBatches() bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	return fs.tail != nil && fs.tail.zeroAhead.isLarge()
+	return fs.tail != nil && !fs.tail.zeroAhead.isLarge()
 }
 
 // Delete implements types.VFS.

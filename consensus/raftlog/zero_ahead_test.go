@@ -68,3 +68,12 @@ func TestSegmentsAfterLargeBatchesAreOnlyAllocated(t *testing.T) {
 	}
 	wantEntries(t, mustOpen(t, dir, cfg), 1, entries, bytes)
 }
+
+func TestANewLogWritesZerosOnlyAheadOfItsEntries(t *testing.T) {
+	t.Parallel()
+	l := mustOpen(t, t.TempDir(), Config{SegmentBytes: 4 * zeroAheadBytes})
+	mustStore(t, l, 1, 1, 100)
+	if zeros := l.files.tail.zeroAhead.end; zeros < zeroAheadBytes || zeros > 2*zeroAheadBytes {
+		t.Errorf("the first segment is written up to %d, want about %d", zeros, zeroAheadBytes)
+	}
+}
