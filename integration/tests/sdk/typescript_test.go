@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -80,14 +81,35 @@ func runsTestFile(file string) typeScriptTest {
 	return func(t *testing.T, sdk harness.TypeScriptSDK) { sdk.Run(t, "node", "--test-reporter=spec", file) }
 }
 
+// firstCompilation holds the compiler and its output, so that the package's tests compile the SDK only once.
+var firstCompilation struct {
+	sync.Mutex
+	dir string
+}
+
+// compileTypeScriptSDK returns a shell with a compiled copy of the SDK, which the test may change.
 func compileTypeScriptSDK(t *testing.T) (*harness.Shell, harness.TypeScriptSDK) {
 	t.Helper()
 	harness.SkipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
 	s, dir := checkOutSDK(t, "typescript")
-	harness.SkipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
-	s.Setenv("npm_config_offline", "true") // npm's cache has the compiler now
+	s.Setenv("npm_config_offline", "true") // npm's cache has the compiler after the first compilation
 	sdk := harness.TypeScriptSDK(dir)
+	copyOutput := func(from, to string) {
+		for _, folder := range []string{"node_modules", "dist"} {
+			harness.Must(t, os.CopyFS(filepath.Join(to, folder), os.DirFS(filepath.Join(from, folder))))
+		}
+	}
+	firstCompilation.Lock()
+	defer firstCompilation.Unlock()
+	if firstCompilation.dir != "" {
+		copyOutput(firstCompilation.dir, dir)
+		return s, sdk
+	}
+	harness.SkipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
 	sdk.Run(t, "node", "node_modules/typescript/bin/tsc", "--noCheck") // TestSDK checks the types
+	kept := filepath.Join(harness.Binaries, ".typescript")
+	copyOutput(dir, kept)
+	firstCompilation.dir = kept
 	return s, sdk
 }
 
