@@ -102,7 +102,7 @@ suite_with_modules = $(GO) run ./integration/suite -missing '$(MISSING)' -remain
 SUITE = $(call suite_with_modules)
 # More packages and tests run than there are processors, since tests often wait. The slowest packages start first.
 PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
-PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/tests/... \
+PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/meetings ./integration/tests/... \
             ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 # The packages whose goroutines share memory.
 CONCURRENT := ./consensus/... ./client/... ./server ./api ./api/internal/... ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
@@ -147,7 +147,7 @@ outside: ## Install PostgreSQL, DuckDB, jq, Helm and MinIO, with which make test
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 
 .PHONY: recipes
-recipes: ## Install Django, FastAPI, Next.js and the agent libraries, with which make test-all runs the recipes (needs micromamba; 1 GB)
+recipes: ## Install Django, FastAPI, Next.js and the agent libraries, with which make soak runs the recipes (needs micromamba; 1 GB)
 	rm -rf $(BIN)/.recipes
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.recipes --override-channels --channel conda-forge $(RECIPES)
 	cp .ci/recipes/package*.json $(BIN)/.recipes
@@ -268,7 +268,8 @@ soak-nodes: ## Run the long tests on real nodes, type the last release's other p
 	EDRI_SOAK=1 $(CAMPAIGN) -p 1 -v ./integration/tests/... $(ARGS)
 	EDRI_SOAK=1 $(CAMPAIGN) -p 1 -v -run 'NothingIsLost|UnderFaults' ./integration/tests/nodes -round-trip 10ms
 
-soak-faults: ## Damage files, crash at every step, and take programs through sequences of incidents
+soak-faults: ## Damage files, crash at every step, take programs through sequences of incidents, and run the recipes
+	if command -v micromamba; then $(MAKE) recipes; fi
 	EDRI_SOAK=1 $(CAMPAIGN) ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	EDRI_SOAK=1 $(CAMPAIGN) -run CrashAtEveryStep ./consensus
 	$(CAMPAIGN) -count=20 -run 'ARefusedStart|ACloneStops' ./consensus

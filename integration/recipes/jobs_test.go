@@ -2,12 +2,10 @@ package recipes
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/edri-io/edri/integration/outside"
-	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // holdCommits makes each commit that has changed a table wait until the table hold is empty.
@@ -81,10 +79,7 @@ func finishesSignups(t *testing.T, r *Recipe) {
 
 // Unlike next dev, next build minifies the workflow code.
 func TestNextRecipeWorksInAProductionBuild(t *testing.T) {
-	slow.Test(t)
-	if os.Getenv("EDRI_SOAK") == "" {
-		t.Skip("runs in make soak")
-	}
+	needsSoak(t)
 	must(t, build())
 	r := Open(t, programs, "nextjs")
 	r.Run("npx next build")

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/internal/base/slow"
 )
 
 var (
@@ -52,8 +51,16 @@ var checks = map[string]func(*testing.T, *Recipe){
 	"large-results-go":         deliversTheReport,
 }
 
+// needsSoak skips a test that starts the servers of web frameworks, which takes much processor time.
+func needsSoak(t *testing.T) {
+	t.Helper()
+	if os.Getenv("EDRI_SOAK") == "" {
+		t.Skip("runs in make soak, or with EDRI_SOAK=1")
+	}
+}
+
 func TestRecipesSurviveAKilledWorker(t *testing.T) {
-	slow.Test(t)
+	needsSoak(t)
 	t.Parallel()
 	must(t, build())
 	for page, check := range checks {
