@@ -113,7 +113,7 @@ test: ## Run the short tests of every package (some minutes; needs only Go)
 	@$(SUITE) -short $(PARALLEL) -timeout 15m ./event $(PACKAGES)
 
 .PHONY: test-all
-test-all: ## Run all tests, also of the SDKs and the nested modules (about 30 minutes on two cores)
+test-all: ## Run all tests, also of the SDKs and the nested modules (about 20 minutes on two cores)
 	@$(call suite_with_modules,$(NESTED)) $(PARALLEL) -timeout 45m $(PACKAGES)
 
 .PHONY: axe
