@@ -64,11 +64,12 @@ type Config struct {
 	// Source is the source attribute of the events that the functions Append, Call and Send create. It is a URI
 	// reference for your program, such as "/shop". Default: "/edri/client".
 	Source string
-	// Defaults declares the release whose defaults the program wants. New programs set "0.7", which needs a cluster
-	// with feature level 7; docs/reference/defaults.md lists the differences. Managers and runners that use this
-	// client share the declaration. Default: the behaviour of 0.6, except in the handlers and steps of a worker that
-	// has a declaration.
+	// Defaults is the oldest release whose behavior the program needs, such as "0.7". New fails if this package is
+	// older. It selects no behavior. Default: any release.
 	Defaults string
+	// AllowOlderNodes lets the client call nodes of the previous release, as tools do in a rolling upgrade. Such nodes
+	// lack the newest checks. Default: calls fail until the nodes are upgraded.
+	AllowOlderNodes bool
 
 	err error // an error from FromEnv, which New returns
 }

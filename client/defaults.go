@@ -125,7 +125,7 @@ func completeOps(ctx context.Context, c *nodes.Cluster, ops []Op, each bool) []O
 	}
 	ops = slices.Clone(ops)
 	for i, o := range ops {
-		switch err := lossless.Refusal(c.Defaults(ctx), o.signal); {
+		switch err := lossless.Refusal(o.signal); {
 		case err != nil:
 			ops[i].err = err
 		case o.kind == opAppend && !each:

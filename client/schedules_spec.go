@@ -218,7 +218,7 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 		warn(warnings.ScheduleEnded, "the schedule's End has passed")
 	}
 	if start := s.Action.Start; start != nil && start.Signal != nil {
-		if err := lossless.Refusal(c.cluster.Defaults(ctx), start.Signal.Input); err != nil {
+		if err := lossless.Refusal(start.Signal.Input); err != nil {
 			return err
 		}
 	}

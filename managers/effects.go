@@ -103,16 +103,16 @@ func (e *Effects) Len() int {
 func (e *Effects) refusal(version defaults.Version) error {
 	err := e.err
 	for i := range e.Appends {
-		err = cmp.Or(err, lossless.Refusal(version, e.Appends[i].Event.Data))
+		err = cmp.Or(err, lossless.Refusal(e.Appends[i].Event.Data))
 	}
 	for _, k := range e.Keys {
-		err = cmp.Or(err, lossless.Refusal(version, k.Value))
+		err = cmp.Or(err, lossless.Refusal(k.Value))
 	}
 	for _, r := range e.Runs {
-		err = cmp.Or(err, lossless.Refusal(version, r.Input, r.SignalInput))
+		err = cmp.Or(err, lossless.Refusal(r.Input, r.SignalInput))
 	}
 	if e.Response != nil {
-		err = cmp.Or(err, lossless.Refusal(version, e.Response.Data))
+		err = cmp.Or(err, lossless.Refusal(e.Response.Data))
 	}
 	return err
 }

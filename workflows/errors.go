@@ -37,7 +37,7 @@ func NewError(typ, message string, details any) *Error {
 
 // withLoss returns a step's error with a note if its details have lost data, and the defaults refuse that.
 func (e *Error) withLoss(version defaults.Version) *Error {
-	loss := lossless.Refusal(version, e.Details)
+	loss := refusalUnder(version, e.Details)
 	if loss == nil || strings.Contains(e.Message, incomplete) {
 		return e
 	}

@@ -96,7 +96,7 @@ func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 
 // signalMustArrive is mustArrive for a signal that SignalOf.Message has made.
 func (m *machine) signalMustArrive(s *Signal) {
-	if err := lossless.Refusal(m.defaults(), s.Input); err != nil && m.checksValues() {
+	if err := refusalUnder(m.defaults(), s.Input); err != nil && m.checksValues() {
 		panic(refusal(err).Message)
 	}
 }
@@ -110,13 +110,13 @@ func (m *machine) checksValues() bool {
 func (t *task) refusedEffect() (err error) {
 	version := defaults.Of(t.ctx)
 	for i := range t.effects.Appends {
-		err = cmp.Or(err, lossless.Refusal(version, t.effects.Appends[i].Event.Data))
+		err = cmp.Or(err, refusalUnder(version, t.effects.Appends[i].Event.Data))
 	}
 	for _, k := range t.effects.Keys {
-		err = cmp.Or(err, lossless.Refusal(version, k.Value))
+		err = cmp.Or(err, refusalUnder(version, k.Value))
 	}
 	for _, r := range t.effects.Runs {
-		err = cmp.Or(err, lossless.Refusal(version, r.Input, r.SignalInput))
+		err = cmp.Or(err, refusalUnder(version, r.Input, r.SignalInput))
 	}
 	return err
 }
@@ -152,3 +152,10 @@ func decode(data json.RawMessage, into any) error {
 // undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because
 // the sender does not know the Go types.
 func undecodable(what string, err error) *Error { return invalid("%s", jsonvalue.Explain(what, err)) }
+
+func refusalUnder(version defaults.Version, values ...[]byte) error {
+	if version < defaults.V07 {
+		return nil
+	}
+	return lossless.Refusal(values...)
+}

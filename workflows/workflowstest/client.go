@@ -27,7 +27,7 @@ func (c *Cluster) StartRun(ctx context.Context, s workflows.Start) (run workflow
 		s.SameWorkflow = true
 	}
 	if s.Signal != nil {
-		if err := lossless.Refusal(defaults.OfCall(ctx, c), s.Signal.Input); err != nil {
+		if err := lossless.Refusal(s.Signal.Input); err != nil {
 			return workflows.RunID{ID: s.ID}, false, err
 		}
 	}
@@ -67,7 +67,7 @@ func (c *Cluster) follows(ctx context.Context, run workflows.RunID) bool {
 
 // SignalRun sends a run a signal.
 func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflows.Signal) error {
-	if err := lossless.Refusal(defaults.OfCall(ctx, c), s.Input); err != nil {
+	if err := lossless.Refusal(s.Input); err != nil {
 		return err
 	}
 	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s), Follow: c.follows(ctx, run)})

@@ -20,14 +20,7 @@ const (
 )
 
 // Parse reads a declaration such as "0.7". The empty string is Undeclared.
-func Parse(declared string) (Version, error) {
-	for _, v := range []Version{Undeclared, V06, V07} {
-		if declared == v.String() {
-			return v, nil
-		}
-	}
-	return Undeclared, event.Errorf(event.CodeInvalid, "the defaults %q are unknown to this release of edri: declare %q, or upgrade edri", declared, Newest)
-}
+func Parse(declared string) (Version, error) { return V07, Check(declared) }
 
 // String returns the version as a program declares it.
 func (v Version) String() string {

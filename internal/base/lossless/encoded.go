@@ -7,8 +7,7 @@ import (
 	"sync"
 	"weak"
 
-	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/event"
 )
 
 // Functions such as managers.Emit and SignalOf.Message encode a value before they know which client or worker sends
@@ -47,17 +46,14 @@ func AdmitEncoded(data []byte, what string, v any, r Reader) error {
 }
 
 // Refusal returns a Refused error if AdmitEncoded has found a loss in any of the values, and the defaults refuse that.
-func Refusal(version defaults.Version, values ...[]byte) error {
-	if !warnings.LossyValue.IsError(version) {
-		return nil
-	}
+func Refusal(values ...[]byte) error {
 	for _, data := range values {
 		if len(data) == 0 {
 			continue
 		}
 		found, _ := lossy.Load(addressOf(data))
 		if e, ok := found.(*encodedLoss); ok && e.first.Value() == &data[0] {
-			return Refused{warnings.Reporter{Defaults: version}.Warn(warnings.LossyValue, e.what+": "+e.loss.Error())}
+			return Refused{event.Errorf(event.CodeInvalid, "%s: %v", e.what, e.loss)}
 		}
 	}
 	return nil
