@@ -38,6 +38,24 @@ func inStream(f event.Fingerprint, stream string) event.Fingerprint {
 	return f
 }
 
+// Duplicate returns what Tx.Append would find for an event, without appending it: the position of the event that it
+// repeats, the error id_conflict, or 0 if the event is new.
+func (t *Tx) Duplicate(stream string, h *event.Header, encoded []byte) (event.Position, error) {
+	f := h.Fingerprint()
+	first, found, err := t.core.findEvent(idOf(&f))
+	if first == 0 || err != nil {
+		return 0, err
+	}
+	head, err := t.core.heads.get(t.core.tx, t.core.tables.streams, []byte(stream))
+	if err != nil {
+		return 0, err
+	}
+	if duplicate, err := t.core.isDuplicate(encoded, head, &f, &found, first); !duplicate {
+		return 0, err
+	}
+	return first, nil
+}
+
 // isDuplicate reports whether an append repeats a stored event with the same source and id. It takes the new event's
 // hashes (f), and the stored event's hashes (found) and position (first).
 //

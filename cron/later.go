@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/timers"
 )
@@ -100,8 +101,21 @@ func (m *Machine) appendLater(tx *core.Tx, o laterOp) ([]byte, error) {
 	}
 	l := laterRow{digest: digest, stream: o.stream, event: o.event}
 	same := slices.IndexFunc(waiting, func(w waitingEvent) bool { return w.timer.Due == o.at })
+	// A run's own rules decide about the ids of its events.
+	plainID := !o.idPerTime && tx.Feature() >= feature.DelayedRepeats && tx.Beside(ops.AdvanceRun) == nil
 	switch {
+	case len(waiting) == 0 && plainID:
+		switch first, err := tx.Duplicate(l.target(), &h, o.event); {
+		case first != 0 && o.at <= tx.Now():
+			return appendsLater(o.at, true), nil
+		case first != 0 || event.CodeOf(err) == event.CodeIDConflict:
+			return nil, reusedID(&h, "has been appended")
+		case err != nil:
+			return nil, err
+		}
 	case len(waiting) == 0:
+	case same < 0 && plainID:
+		return nil, reusedID(&h, "waits to be appended at "+formatTime(waiting[0].timer.Due))
 	case same >= 0 && waiting[same].digest == digest && waiting[same].stream == string(o.stream):
 		return appendsLater(o.at, true), nil
 	case same >= 0 || !o.idPerTime || waiting[0].target != l.target():
@@ -117,6 +131,12 @@ func (m *Machine) appendLater(tx *core.Tx, o laterOp) ([]byte, error) {
 	l.at, l.timer = t.Due, t.Number
 	tx.Put(key, l.append(nil))
 	return appendsLater(o.at, false), nil
+}
+
+// reusedID refuses a delayed event that would be dropped when it is due. state says where the other event is.
+func reusedID(h *event.Header, state string) error {
+	return event.Errorf(event.CodeIDConflict,
+		"an event with source %q and id %q %s: use another id, or set id_per_time to make an event for each due time", h.Source, h.ID, state)
 }
 
 // appendsLater is an edri.v1.OpResult with appends_later.

@@ -60,6 +60,20 @@ func (r *Router) BacklogOf(v *core.View, name string, limit int) (Backlog, error
 	return b, err
 }
 
+// MayMatchStored reports whether a new subscription with an encoded config could select a stored event. The search has
+// the limits of a Backlog, and reports true if it stops at one.
+func MayMatchStored(v *core.View, name string, config []byte) (bool, error) {
+	if _, err := subconfig.Parse(name, config); err != nil {
+		return false, err
+	}
+	var s Subscription
+	if err := s.configure(name, config, rows.WhereMeaning{Converts: true}); err != nil {
+		return false, err
+	}
+	count, more, err := countMatching(v, &s, 1, maxMatchingLooked)
+	return count > 0 || more, err
+}
+
 // countMatching counts the matching events beyond the cursor. It stops at a maximum number of matches (most) or of
 // examined events (look).
 func countMatching(v *core.View, s *Subscription, most, look int) (count int, more bool, err error) {

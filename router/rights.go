@@ -13,10 +13,10 @@ func on(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Subscriptions, Name: string(name)}}
 }
 
-// rightsToDefine returns the permissions that a caller needs to define a subscription. Members receive its events
+// RightsToDefine returns the permissions that a caller needs to define a subscription. Members receive its events
 // without a read permission of their own. So the caller must be allowed to read all selected streams, however narrow
 // the filter is.
-func rightsToDefine(name, config []byte) []core.Right {
+func RightsToDefine(name, config []byte) []core.Right {
 	rights := on(core.Define, name)
 	s, err := subconfig.Parse(name, config)
 	if err != nil {
@@ -41,7 +41,7 @@ func rightsToDefine(name, config []byte) []core.Right {
 // rightsToRedefine returns the rights that a caller needs to store a config. If the config keeps the stored target,
 // they include the rights for that target.
 func rightsToRedefine(v *core.View, name, config []byte) ([]core.Right, error) {
-	rights := rightsToDefine(name, config)
+	rights := RightsToDefine(name, config)
 	// The error can be ignored, because the operation's check rejects a malformed config.
 	if given, _ := subconfig.TargetOf(name, config); given != nil || v == nil {
 		return rights, nil

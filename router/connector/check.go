@@ -153,9 +153,9 @@ func usesSecrets(c *links.Config) (rights []core.Right) {
 	return rights
 }
 
-// rightsToDefine returns the permissions that a caller needs to define a link. The permission to append is checked
+// RightsToDefine returns the permissions that a caller needs to define a link. The permission to append is checked
 // later, for each event.
-func rightsToDefine(name string, c *links.Config) []core.Right {
+func RightsToDefine(name string, c *links.Config) []core.Right {
 	rights := append([]core.Right{links.Right(core.Define, name), links.Right(core.Connect, name)}, usesSecrets(c)...)
 	if len(c.Sends()) > 0 {
 		rights = append(rights, core.Selects("", c.StreamPrefix, false))

@@ -68,7 +68,7 @@ func (c *Connector) newSet(caller consensus.Caller, name string, m *edriv1.LinkC
 	if err := checkDialled(&config); err != nil {
 		return nil, err
 	}
-	return &links.Set{Name: name, Config: config}, needs(caller, rightsToDefine(name, &config)...)
+	return &links.Set{Name: name, Config: config}, needs(caller, RightsToDefine(name, &config)...)
 }
 
 // begin sets the positions at which a new link starts to copy.

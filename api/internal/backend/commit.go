@@ -65,7 +65,7 @@ type CommitAnswer struct {
 func (s *Service) SubmitAll(ctx context.Context, commits [][]byte) ([]CommitAnswer, error) {
 	answers := make([]CommitAnswer, len(commits))
 	answered := make(chan struct{}, len(commits))
-	s.Config.Node.SubmitAs(auth.CallerOf(ctx).Submits(), commits, func(i int, result []byte, err *event.Error) {
+	s.Submit(auth.CallerOf(ctx).Submits(), commits, func(i int, result []byte, err *event.Error) {
 		answers[i] = CommitAnswer{result, err}
 		answered <- struct{}{}
 	})

@@ -20,10 +20,13 @@ type Freshness struct {
 	Min          event.Position
 }
 
-// NewFreshness converts the consistency and the minimum position of a request.
+// NewFreshness converts the consistency and the minimum position of a request. A read that asks for neither sees all
+// writes that were acknowledged before it.
 func NewFreshness(c edriv1.Consistency, min uint64) (Freshness, error) {
 	switch c {
-	case edriv1.Consistency_CONSISTENCY_UNSPECIFIED, edriv1.Consistency_CONSISTENCY_STALE:
+	case edriv1.Consistency_CONSISTENCY_UNSPECIFIED:
+		return Freshness{Linearizable: min == 0, Min: event.Position(min)}, nil
+	case edriv1.Consistency_CONSISTENCY_STALE:
 		return Freshness{Min: event.Position(min)}, nil
 	case edriv1.Consistency_CONSISTENCY_LINEARIZABLE:
 		return Freshness{Linearizable: true, Min: event.Position(min)}, nil
@@ -100,15 +103,6 @@ func (c *CutOff) Check(notReady error) error {
 		return event.Errorf(event.CodeUnavailable, "the node is cut off from its cluster")
 	}
 	return nil
-}
-
-// AwaitLatest is AwaitFresh with another default: a read that asks for nothing sees all
-// writes acknowledged before it.
-func (s *Service) AwaitLatest(ctx context.Context, c edriv1.Consistency, min uint64) error {
-	if c == edriv1.Consistency_CONSISTENCY_UNSPECIFIED && min == 0 {
-		c = edriv1.Consistency_CONSISTENCY_LINEARIZABLE
-	}
-	return s.AwaitFresh(ctx, c, min)
 }
 
 // readiness is an answer of the node's Ready.

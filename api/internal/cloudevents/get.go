@@ -31,10 +31,13 @@ const (
 	maxBatch     = 1000
 )
 
-var readParameters = []string{
-	"stream", "stream_prefix", "type", "type_prefix", "subject", "source", "correlation", "actor", "from", "to", "since", "until",
-	"reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last", "event_id", "hide_own", "where",
-}
+var (
+	// selectingParameters must not be empty, since a variable that is not set would then select every event.
+	selectingParameters = []string{"stream", "stream_prefix", "type", "type_prefix", "subject", "source", "correlation", "actor", "event_id", "where"}
+	readParameters      = slices.Concat(selectingParameters, []string{
+		"from", "to", "since", "until", "reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last", "hide_own",
+	})
+)
 
 // parameters returns the query of a request that has no others than the named,
 // and each once but type: one that is misspelt must not be left out in silence.
@@ -49,6 +52,9 @@ func parameters(r *http.Request, names ...string) (url.Values, error) {
 		}
 		if len(values) > 1 && name != "type" {
 			return nil, event.Errorf(event.CodeInvalid, "parameter %s: given %d times; give it once", name, len(values))
+		}
+		if slices.Contains(selectingParameters, name) && slices.Contains(values, "") {
+			return nil, event.Errorf(event.CodeInvalid, "parameter %s: is empty; give it a value, or leave it out", name)
 		}
 	}
 	return query, nil
@@ -213,9 +219,6 @@ func (p *parser) request() *edriv1.ReadRequest {
 func (p *parser) types() []string {
 	var types []string
 	for _, value := range p.query["type"] {
-		if value == "" {
-			continue
-		}
 		types = append(types, value)
 		if list := strings.Split(value, ","); len(list) > 1 {
 			types = append(types, list...)
@@ -271,7 +274,9 @@ func (p *parser) boolean(name string) bool {
 
 func (p *parser) consistency() edriv1.Consistency {
 	switch p.query.Get("consistency") {
-	case "", "stale":
+	case "":
+		return edriv1.Consistency_CONSISTENCY_UNSPECIFIED
+	case "stale":
 		return edriv1.Consistency_CONSISTENCY_STALE
 	case "linearizable":
 		return edriv1.Consistency_CONSISTENCY_LINEARIZABLE

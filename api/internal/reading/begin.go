@@ -29,6 +29,9 @@ func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, requ
 	if err != nil {
 		return nil, err
 	}
+	if tail && request.Consistency == edriv1.Consistency_CONSISTENCY_UNSPECIFIED {
+		fresh.Linearizable = false // a tail gets the latest events when they come
+	}
 	if tail && request.Cursor == "" { // it may begin before the cluster does
 		if err := s.UntilCutOff(ctx, s.Config.Node.AwaitCluster); err != nil {
 			return nil, err

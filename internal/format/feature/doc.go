@@ -324,4 +324,9 @@ const (
 	DeclaredLimits = 7
 )
 
-// Level 8 is open, and has no names yet.
+// Level 8, open.
+const (
+	// DelayedRepeats decides at once about a delayed event without id_per_time whose id is known. An equal event whose
+	// time has passed is a duplicate, and any other is refused.
+	DelayedRepeats = 8
+)

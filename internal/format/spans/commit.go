@@ -1,7 +1,6 @@
 package spans
 
 import (
-	"encoding/binary"
 	"iter"
 
 	"github.com/edri-io/edri/event"
@@ -121,20 +120,20 @@ func Carry(commit []byte, c, inherited Context, starts func() bool) []byte {
 	if c.IsZero() {
 		return commit
 	}
-	carried := rewrite(commit, commitOps, func(op []byte) []byte {
+	carried := wire.Rewrite(commit, commitOps, func(op []byte) []byte {
 		f := wire.Walk(op)
 		switch {
 		case !f.Next():
 		case f.Number == ops.StartRun:
-			return rewrite(op, f.Number, func(start []byte) []byte {
+			return wire.Rewrite(op, f.Number, func(start []byte) []byte {
 				if !lacksContext(start) || !starts() {
 					return start
 				}
 				return wire.AppendBytes(wire.AppendBytes(start[:len(start):len(start)], startParent, c.Parent), startParent+1, c.State)
 			})
 		case eventField(f.Number) != 0:
-			return rewrite(op, f.Number, func(body []byte) []byte {
-				return rewrite(body, eventField(f.Number), func(e []byte) []byte { return c.inEvent(e, inherited) })
+			return wire.Rewrite(op, f.Number, func(body []byte) []byte {
+				return wire.Rewrite(body, eventField(f.Number), func(e []byte) []byte { return c.inEvent(e, inherited) })
 			})
 		}
 		return op
@@ -176,7 +175,7 @@ func (c Context) inEvent(encoded []byte, inherited Context) []byte {
 			}
 			count, size = count+1, size+len(f.Bytes)
 		}
-		with = appendField(with, &f)
+		with = f.Append(with)
 	}
 	if traced && (inherited.IsZero() || found != inherited) {
 		return encoded
@@ -197,29 +196,4 @@ func AppendAttributes(dst []byte, c Context) []byte {
 		}
 	}
 	return dst
-}
-
-// rewrite returns a message whose fields of one number are changed. It returns a malformed message as it is.
-func rewrite(message []byte, number uint32, change func([]byte) []byte) []byte {
-	changed := make([]byte, 0, len(message)+96)
-	f := wire.Walk(message)
-	for f.Next() {
-		if f.Number == number && !f.Varint {
-			changed = wire.AppendMessage(changed, number, change(f.Bytes))
-		} else {
-			changed = appendField(changed, &f)
-		}
-	}
-	if f.Err() != nil {
-		return message
-	}
-	return changed
-}
-
-// appendField copies a field. It keeps a zero, which may be the value of a oneof.
-func appendField(dst []byte, f *wire.Fields) []byte {
-	if f.Varint {
-		return binary.AppendUvarint(binary.AppendUvarint(dst, uint64(f.Number)<<3), f.Value)
-	}
-	return wire.AppendMessage(dst, f.Number, f.Bytes)
 }

@@ -99,7 +99,7 @@ func (c *commitStream) submit(ctx context.Context, frame []byte) error {
 	c.mu.Unlock()
 	c.flow.Count(len(commits)-1, 0) // the frame counts as one
 	c.service.Metrics.Commits.Add(float64(len(commits)))
-	c.service.Config.Node.SubmitAs(c.caller, commits, func(i int, result []byte, err *event.Error) {
+	c.service.Submit(c.caller, commits, func(i int, result []byte, err *event.Error) {
 		c.refused(err)
 		c.done(identities[i], arrived, result, err)
 	})

@@ -47,7 +47,7 @@ func getBucket(ctx context.Context, s *backend.Service, request *edriv1.GetBucke
 	if err := kv.CheckBucketName(request.Name); err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, request.Consistency, request.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, request.Consistency, request.MinPosition); err != nil {
 		return nil, err
 	}
 	return describeBucket(s, request.Name)
@@ -58,7 +58,7 @@ func listBuckets(ctx context.Context, s *backend.Service, request *edriv1.ListBu
 	if err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, request.Consistency, request.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, request.Consistency, request.MinPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()

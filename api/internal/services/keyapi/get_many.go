@@ -74,7 +74,7 @@ func (g *getMany) answer(ctx context.Context, s *backend.Service, request []byte
 	if err := g.request.decode(request); err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, g.request.consistency, g.request.minPosition); err != nil {
+	if err := s.AwaitFresh(ctx, g.request.consistency, g.request.minPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()

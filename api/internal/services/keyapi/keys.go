@@ -58,7 +58,7 @@ func getKey(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.GetKey
 	if err := checkKeyOf(request.Bucket, request.Key); err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, request.Consistency, request.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, request.Consistency, request.MinPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()
@@ -90,7 +90,7 @@ func listKeys(ctx context.Context, s *backend.Service, request *edriv1.ListKeysR
 	if err := event.CheckText("after", request.After, kv.MaxKeyBytes); err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, request.Consistency, request.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, request.Consistency, request.MinPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()
@@ -114,7 +114,7 @@ func keyHistory(ctx context.Context, s *backend.Service, request *edriv1.KeyHist
 	if err := checkKeyOf(request.Bucket, request.Key); err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, request.Consistency, request.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, request.Consistency, request.MinPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()

@@ -107,7 +107,7 @@ func beginWatch(ctx context.Context, s *backend.Service, f *watchFrame) (*watch,
 	if request.From == 0 && request.Cursor == "" {
 		// From now on: the watch leaves out changes acknowledged before and tells later
 		// ones.
-		if err := s.AwaitLatest(ctx, edriv1.Consistency_CONSISTENCY_LINEARIZABLE, request.MinPosition); err != nil {
+		if err := s.AwaitFresh(ctx, edriv1.Consistency_CONSISTENCY_LINEARIZABLE, request.MinPosition); err != nil {
 			return nil, err
 		}
 		v := s.Config.Node.View()

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/lists"
 	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/api/internal/saferules"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
@@ -132,6 +133,9 @@ func previewSchedule(ctx context.Context, s *backend.Service, request *edriv1.Pr
 }
 
 func previewSpec(s *backend.Service, m *edriv1.ScheduleSpec, after int64, count int) ([]int64, error) {
+	if err := saferules.CheckCronSteps(m, nil); err != nil {
+		return nil, err
+	}
 	b, err := proto.Marshal(m)
 	if err != nil {
 		return nil, apierror.Invalid(err)

@@ -30,7 +30,12 @@ func createSubscription(ctx context.Context, s *backend.Service, f *wire.Frame[e
 		return nil, apierror.Invalid(err)
 	}
 	asked := &edriv1.Start{Start: request.Start.GetStart()}
-	body, err := WithStart(ctx, s, f.Bytes, request, request.Start)
+	var body []byte
+	if asked.Start == nil {
+		body, err = withHarmlessStart(ctx, s, request)
+	} else {
+		body, err = WithStart(ctx, s, f.Bytes, request, request.Start)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -167,7 +167,7 @@ func (d *deliverStream) settle(ctx context.Context, list []wire.Settling) error 
 		return nil
 	}
 	d.service.Metrics.Commits.Add(float64(len(commits)))
-	d.service.Config.Node.SubmitAs(d.caller, commits, func(i int, result []byte, err *event.Error) {
+	d.service.Submit(d.caller, commits, func(i int, result []byte, err *event.Error) {
 		d.refused(err)
 		d.done(ids[i], result, err)
 	})

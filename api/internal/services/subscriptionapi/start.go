@@ -8,12 +8,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/internal/apierror"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/router"
 )
 
 // WithStart returns a request's bytes with a position in the place of a time: apply
@@ -39,6 +41,38 @@ func WithStart(ctx context.Context, s *backend.Service, b []byte, request proto.
 		return nil, err
 	}
 	start.Start = &edriv1.Start_Position{Position: uint64(p)}
+	return proto.Marshal(request)
+}
+
+// withHarmlessStart encodes a request that has no start. It adds one if the choice makes no difference: the subscription
+// exists, or it matches no stored event. Otherwise it refuses, because both skipping and replaying can do harm.
+func withHarmlessStart(ctx context.Context, s *backend.Service, request *edriv1.CreateSubscription) ([]byte, error) {
+	config, err := proto.Marshal(request.Config)
+	if err != nil {
+		return nil, apierror.Invalid(err)
+	}
+	if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
+		return nil, err
+	}
+	// The answer tells something about the selected events.
+	if err := auth.CallerOf(ctx).Needs(router.RightsToDefine([]byte(request.Name), config)...); err != nil {
+		return nil, err
+	}
+	v := s.Config.Node.View()
+	defer v.Close()
+	_, exists, err := router.SubscriptionOf(v, request.Name)
+	if err != nil {
+		return nil, err
+	}
+	if !exists {
+		if may, err := router.MayMatchStored(v, request.Name, config); err != nil {
+			return nil, err
+		} else if may {
+			return nil, event.Errorf(event.CodeInvalid,
+				"start: is missing, and the subscription may match stored events; start at first to get them, or at now to skip them")
+		}
+	}
+	request.Start = &edriv1.Start{Start: &edriv1.Start_Position{Position: uint64(v.Mark.Last + 1)}}
 	return proto.Marshal(request)
 }
 

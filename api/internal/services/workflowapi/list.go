@@ -32,7 +32,7 @@ func listRuns(ctx context.Context, s *backend.Service, m *edriv1.ListRunsRequest
 	if err != nil {
 		return nil, err
 	}
-	if err := s.AwaitLatest(ctx, m.Consistency, m.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, m.Consistency, m.MinPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()

@@ -102,7 +102,7 @@ func updateRun(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.Upd
 }
 
 func getRun(ctx context.Context, s *backend.Service, m *edriv1.GetRunRequest) (*edriv1.WorkflowRun, error) {
-	if err := s.AwaitLatest(ctx, m.Consistency, m.MinPosition); err != nil {
+	if err := s.AwaitFresh(ctx, m.Consistency, m.MinPosition); err != nil {
 		return nil, err
 	}
 	v := s.Config.Node.View()

@@ -1,0 +1,154 @@
+package saferules
+
+import (
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// Field numbers. Each name begins with its message's.
+const (
+	commitEach = 6
+	commitOps  = 7
+
+	appendFailIfDuplicate = 5
+	startConflict         = 6
+	startSameWorkflow     = 17
+	updateSameName        = 20
+
+	scheduleName = 1
+	scheduleSpec = 2
+	specAction   = 16
+	actionStart  = 4
+
+	subscriptionConfig = 2
+	subscriptionLinked = 5
+	configTarget       = 17
+	configOnLoss       = 19
+	targetWorkflow     = 4
+	targetSignal       = 5
+	targetMaker        = 7
+	targetSameWorkflow = 9
+)
+
+// contents says which kinds of operations a commit has.
+type contents struct {
+	each        bool // the operations are independent, so a duplicate says nothing about the others
+	appends     bool
+	changes     bool // besides appends
+	isEffects   bool // a handler's; its delivery takes effect once, whether or not its events are new
+	isAdvance   bool // a run's; the rules of that run have chosen the options
+	completable bool // an operation has a function in completerOf
+	schedules   bool
+}
+
+func contentsOf(commit []byte) (c contents) {
+	for f := wire.Walk(commit); f.Next(); {
+		if f.Number == commitEach {
+			c.each = f.Value != 0
+		}
+		op := wire.Walk(f.Bytes)
+		if f.Number != commitOps || !op.Next() {
+			continue
+		}
+		switch op.Number {
+		case ops.Append:
+			c.appends = true
+		case ops.CheckStream, ops.CompareKey, ops.Once:
+		case ops.Settle, ops.WriteTunnel, ops.CloseTunnel, ops.Receive:
+			c.isEffects = true
+		case ops.AdvanceRun:
+			c.isAdvance = true
+		default:
+			c.changes = true
+			c.completable = c.completable || completerOf(op.Number) != nil
+			c.schedules = c.schedules || definesSchedule(op.Number)
+		}
+	}
+	return c
+}
+
+// Complete returns an encoded edri.v1.Commit with the safe options, or the reason why it is refused. It does not change
+// the given bytes, and allocates nothing for a commit that needs no option.
+func Complete(commit []byte, stored StoredSchedule) ([]byte, error) {
+	c := contentsOf(commit)
+	guardsDuplicates := c.appends && c.changes && !c.each && !c.isEffects
+	if c.isAdvance || !guardsDuplicates && !c.completable {
+		return commit, nil
+	}
+	if c.schedules {
+		if err := checkSchedules(commit, stored); err != nil {
+			return nil, err
+		}
+	}
+	return wire.Rewrite(commit, commitOps, func(op []byte) []byte {
+		f := wire.Walk(op)
+		f.Next()
+		if f.Number == ops.Append && guardsDuplicates {
+			return wire.Rewrite(op, f.Number, func(body []byte) []byte { return withFlag(body, appendFailIfDuplicate) })
+		}
+		if complete := completerOf(f.Number); complete != nil {
+			return wire.Rewrite(op, f.Number, complete)
+		}
+		return op
+	}), nil
+}
+
+// completerOf returns the function that sets the options of an operation, or nil.
+func completerOf(op uint32) func(body []byte) []byte {
+	switch op {
+	case ops.StartRun:
+		return completeStart
+	case ops.UpdateRun:
+		return completeUpdate
+	case ops.CreateSchedule, ops.UpdateSchedule:
+		return completeSchedule
+	case ops.CreateSubscription, ops.UpdateSubscription:
+		return completeSubscription
+	}
+	return nil
+}
+
+func withFlag(message []byte, number uint32) []byte {
+	return wire.Insert(message, number, wire.AppendBool(nil, number, true))
+}
+
+func completeStart(start []byte) []byte {
+	if wire.Find(start, startConflict).Value != uint64(edriv1.StartRun_USE) {
+		return start
+	}
+	return withFlag(start, startSameWorkflow)
+}
+
+func completeUpdate(update []byte) []byte { return withFlag(update, updateSameName) }
+
+func completeSchedule(schedule []byte) []byte {
+	return wire.Rewrite(schedule, scheduleSpec, func(spec []byte) []byte {
+		return wire.Rewrite(spec, specAction, func(action []byte) []byte {
+			return wire.Rewrite(action, actionStart, completeStart)
+		})
+	})
+}
+
+// completeSubscription leaves out the subscriptions of links, since the links report their own losses.
+func completeSubscription(subscription []byte) []byte {
+	if wire.Find(subscription, subscriptionLinked).Value != 0 {
+		return subscription
+	}
+	subscription = wire.Insert(subscription, subscriptionConfig, wire.AppendMessage(nil, subscriptionConfig, ""))
+	return wire.Rewrite(subscription, subscriptionConfig, func(config []byte) []byte {
+		config = wire.Rewrite(config, configTarget, completeTarget)
+		return wire.Insert(config, configOnLoss, wire.AppendBytes(nil, configOnLoss, event.OnLossAlarm))
+	})
+}
+
+// completeTarget leaves out a target with a maker, which the client has read from the cluster. A change would make the
+// caller its maker.
+func completeTarget(target []byte) []byte {
+	has := func(number uint32) bool { return len(wire.Find(target, number).Bytes) > 0 }
+	if !has(targetWorkflow) || !has(targetSignal) || has(targetMaker) {
+		return target
+	}
+	return withFlag(target, targetSameWorkflow)
+}
