@@ -98,6 +98,11 @@ func (c *Clock) Workers() (int, error) {
 	return stats.Workers, err
 }
 
+// BeginRunsWith gives each later run these replay rules, as if an earlier release had begun it. 0 turns that off.
+func (c *Clock) BeginRunsWith(rules uint32) {
+	c.leading.Load().machines.Workflows.TestRules.Store(rules)
+}
+
 // KeepRuns makes the leader keep the runs of lost workers for them, until giveUp is called.
 // Then the runs that are still without their worker go to others at once.
 func (c *Clock) KeepRuns() (giveUp func(context.Context)) {

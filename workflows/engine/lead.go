@@ -59,7 +59,8 @@ type dispatcher struct {
 	signalHolds signalHolds
 	// This map holds the choices that the leader has yet to commit. It maps a version of the replay algorithm to the
 	// runs that will use it. The version determines how workers make a run's effect ids.
-	decided map[uint32][]uint64
+	decided   map[uint32][]uint64
+	testRules *atomic.Uint32 // see Engine.TestRules
 }
 
 // task is a run that needs a worker or has one.

@@ -116,8 +116,10 @@ func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 			q.tasks = q.tasks[1:]
 			t.queued = nil
 			given++
-			if t.undecided && s.rules < replayrules.HashedIDs {
-				d.decideRules(t, s)
+			if rules := d.testRules.Load(); t.undecided && rules != 0 {
+				d.decideRules(t, rules)
+			} else if t.undecided && s.rules < replayrules.HashedIDs {
+				d.decideRules(t, s.firstRules())
 			} else if err := d.assign(v, t, s); err != nil {
 				return false, err
 			}

@@ -37,6 +37,9 @@ type Engine struct {
 	// TimeStep, if set, receives the durations of steps while this node is the leader. Set it before the node
 	// leads.
 	TimeStep StepTimer
+	// TestRules, unless 0, are the replay rules that the leader gives each run before its first worker gets it. Test
+	// clusters set it, to test how the runs of earlier releases continue. A real node leaves it 0.
+	TestRules atomic.Uint32
 
 	logger    *slog.Logger
 	leading   atomic.Pointer[dispatcher] // nil while this node does not lead
@@ -134,7 +137,7 @@ func (e *Engine) lead(node Node) *dispatcher {
 		troubles: newTroubles(), versions: versions{of: map[string]*served{}},
 		overflows: overflows{front: maxFront, counts: map[demandOf]int{}, moving: map[workflows.Workflow]int{}},
 		tasks:     map[uint64]*task{}, queues: map[pool]*queue{},
-		sessions: map[*Session]bool{}, queries: map[uint64]*query{},
+		sessions: map[*Session]bool{}, queries: map[uint64]*query{}, testRules: &e.TestRules,
 	}
 	if e.TimeStep != nil {
 		e.applier.Meter.StepTimer.Store((*func(bool, time.Duration))(&e.TimeStep))

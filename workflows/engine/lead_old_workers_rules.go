@@ -27,12 +27,12 @@ func (s *Session) firstRules() uint32 {
 
 // decideRules fixes a run's replay behavior at the version that the given worker uses, so that later workers make the
 // same effect ids. No worker gets the run until the choice is committed.
-func (d *dispatcher) decideRules(t *task, by *Session) {
+func (d *dispatcher) decideRules(t *task, rules uint32) {
 	t.deciding = true
 	if d.decided == nil {
 		d.decided = map[uint32][]uint64{}
 	}
-	d.decided[by.firstRules()] = append(d.decided[by.firstRules()], t.number)
+	d.decided[rules] = append(d.decided[rules], t.number)
 }
 
 // commitRules commits the versions of the replay behavior that decideRules has chosen for runs. The dispatcher queues

@@ -266,7 +266,7 @@ func (d *dispatcher) leave(s *Session, graceful bool) {
 			continue
 		}
 		if t.undecided {
-			d.decideRules(t, s)
+			d.decideRules(t, s.firstRules())
 		}
 		d.markOrphan(t, until)
 		t.instance = s.instance

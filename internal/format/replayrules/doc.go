@@ -39,3 +39,8 @@ const (
 	// Newest are the newest rules that this version's workers know.
 	Newest = Defaults07
 )
+
+// OfRuns reports whether a run can have these rules. The other versions only describe what a history contains.
+func OfRuns(rules uint32) bool {
+	return rules == EachInput || rules == AllInputs || rules == HashedIDs || rules == Defaults07
+}
