@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -97,4 +99,24 @@ var installCommands = map[string]string{
 	"pypy3":   "apt-get install pypy3",
 	"node":    "micromamba install nodejs",
 	"npm":     "micromamba install nodejs, and let npm reach its registry",
+}
+
+// RunGateway serves a site until the test ends, and returns its URL when it answers.
+func RunGateway(t *testing.T, c *cluster.Cluster, dir string, flags ...string) string {
+	t.Helper()
+	address, err := cluster.FreeAddresses(1)
+	Must(t, err)
+	p := cluster.NewProcess("gateway", filepath.Join(t.TempDir(), "gateway.log"), c.Edri(), []string{"EDRI_URL=" + strings.Join(c.URLs(), ",")},
+		append([]string{"gateway", "run", dir, "--listen", address[0]}, flags...)...)
+	Must(t, p.Start())
+	t.Cleanup(func() {
+		if err := p.Kill(); err != nil {
+			t.Errorf("end the gateway: %v\n%s", err, Tail(p.LogPath))
+		}
+	})
+	WaitUntil(t, Within(t, 30*time.Second), func() bool {
+		response, err := http.Head("http://" + address[0])
+		return err == nil && response.Body.Close() == nil
+	})
+	return "http://" + address[0]
 }

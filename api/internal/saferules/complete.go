@@ -17,6 +17,9 @@ const (
 	startSameWorkflow     = 17
 	updateSameName        = 20
 
+	transactionCompare = 1
+	keyOpGet           = 3
+
 	scheduleName = 1
 	scheduleSpec = 2
 	specAction   = 16
@@ -60,6 +63,8 @@ func contentsOf(commit []byte) (c contents) {
 			c.isEffects = true
 		case ops.AdvanceRun:
 			c.isAdvance = true
+		case ops.KeyTransaction:
+			c.changes = c.changes || writesKeys(op.Bytes)
 		default:
 			c.changes = true
 			c.completable = c.completable || completerOf(op.Number) != nil
@@ -67,6 +72,16 @@ func contentsOf(commit []byte) (c contents) {
 		}
 	}
 	return c
+}
+
+// writesKeys reports whether a key transaction has a step that is no read.
+func writesKeys(transaction []byte) bool {
+	for f := wire.Walk(transaction); f.Next(); {
+		if f.Number != transactionCompare && wire.Find(f.Bytes, keyOpGet).Number == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // Complete returns an encoded edri.v1.Commit with the safe options, or the reason why it is refused. It does not change

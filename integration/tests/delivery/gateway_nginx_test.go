@@ -36,7 +36,7 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 	harness.Must(t, err)
 	site = []byte(strings.Replace(string(site), "routes:\n", "routes:\n  GET /feed: {events: guestbook}\n", 1))
 	harness.Must(t, os.WriteFile(filepath.Join(dir, "site.yaml"), site, 0o600))
-	url := runGateway(t, c, dir)
+	url := harness.RunGateway(t, c, dir)
 
 	t.Run("defaults", func(t *testing.T) { signBook(t, nginx.Proxy(t, url)+"/", "Sec-Fetch-Site", "same-origin") })
 	t.Run("under a path", func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 		signBook(t, home, "Origin", strings.TrimSuffix(home, "/book/")) // as over plain HTTP
 	})
 	t.Run("rate", func(t *testing.T) {
-		home := underPath(t, runGateway(t, c, dir, "--rate", "2", "--trusted-proxies", "127.0.0.1"))
+		home := underPath(t, harness.RunGateway(t, c, dir, "--rate", "2", "--trusted-proxies", "127.0.0.1"))
 		if runtime.GOOS != "linux" {
 			t.Skip("the visitors need other loopback addresses than the proxy")
 		}
@@ -73,7 +73,7 @@ func TestALoginWorksBehindNginx(t *testing.T) {
 	c := harness.Start(t, 1)
 	dir := filepath.Join(t.TempDir(), "book")
 	harness.Edri(t, c.URLs()[0], nil, "gateway", "new", dir, "--login")
-	home := underPath(t, runGateway(t, c, dir, "--trusted-proxies", "127.0.0.1"))
+	home := underPath(t, harness.RunGateway(t, c, dir, "--trusted-proxies", "127.0.0.1"))
 	jar, err := cookiejar.New(nil)
 	harness.Must(t, err)
 	v := &visitor{t, harness.Within(t, 50*time.Second), &http.Client{Jar: jar}} // less than the minute that a stream lasts
@@ -107,26 +107,6 @@ func underPath(t *testing.T, url string) string {
 		t.Fatal("the guide has no directives for nginx")
 	}
 	return nginx.Start(t, strings.ReplaceAll(string(directives[1]), "http://127.0.0.1:8080", url)) + "/book/"
-}
-
-// runGateway serves a site until the test ends, and returns its URL when it answers.
-func runGateway(t *testing.T, c *cluster.Cluster, dir string, flags ...string) string {
-	t.Helper()
-	address, err := cluster.FreeAddresses(1)
-	harness.Must(t, err)
-	p := cluster.NewProcess("gateway", filepath.Join(t.TempDir(), "gateway.log"), c.Edri(), []string{"EDRI_URL=" + strings.Join(c.URLs(), ",")},
-		append([]string{"gateway", "run", dir, "--listen", address[0]}, flags...)...)
-	harness.Must(t, p.Start())
-	t.Cleanup(func() {
-		if err := p.Kill(); err != nil {
-			t.Errorf("end the gateway: %v\n%s", err, harness.Tail(p.LogPath))
-		}
-	})
-	harness.WaitUntil(t, harness.Within(t, 30*time.Second), func() bool {
-		response, err := http.Head("http://" + address[0])
-		return err == nil && response.Body.Close() == nil
-	})
-	return "http://" + address[0]
 }
 
 // signBook uses the guestbook at a URL as a browser does. origin is the header that the browser adds to a form.
