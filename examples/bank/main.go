@@ -26,9 +26,7 @@ func main() {
 }
 
 func run(ctx context.Context, balances, from, id string, cents int) error {
-	cfg := client.FromEnv()
-	cfg.Defaults = "0.7"
-	c, err := client.New(cfg)
+	c, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

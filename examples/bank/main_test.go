@@ -29,7 +29,7 @@ type opened struct {
 
 func open(t *testing.T) *opened {
 	t.Parallel()
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{servertest.Node(t, nil)}})
+	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,9 +33,7 @@ func main() {
 }
 
 func run(ctx context.Context, names ...string) error {
-	cfg := client.FromEnv()
-	cfg.Defaults = "0.7"
-	c, err := client.New(cfg)
+	c, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

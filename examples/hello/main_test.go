@@ -6,10 +6,8 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-var declared = workflowstest.Config{Defaults: "0.7"}
-
 func TestHello(t *testing.T) {
-	got, err := workflowstest.ExecuteWith(t, declared, Hello, "all")
+	got, err := workflowstest.Execute(t, Hello, "all")
 	if got != "hello, all" || err != nil {
 		t.Error(got, err)
 	}

@@ -14,7 +14,7 @@ import (
 // The program works for a node as for the cluster of its test, and a run may be started first.
 func TestHelloOnANode(t *testing.T) {
 	t.Parallel()
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{servertest.Node(t, nil)}})
+	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
 	if err != nil {
 		t.Fatal(err)
 	}

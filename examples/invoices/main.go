@@ -22,7 +22,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m, err := managers.New("invoices", managers.Config{Defaults: "0.7"})
+	m, err := managers.New("invoices", managers.Config{})
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	cfg := client.FromEnv()
-	cfg.Defaults = "0.7"
 	if *server != "" {
 		cfg.Servers = strings.Split(*server, ",")
 	}

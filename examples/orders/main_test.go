@@ -18,8 +18,6 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-var declared = workflowstest.Config{Defaults: "0.7"}
-
 // opened is a shop with its cluster in memory and its payment service, in virtual time.
 type opened struct {
 	*testing.T
@@ -51,7 +49,7 @@ func open(t *testing.T, f func(o *opened)) {
 	t.Helper()
 	o := &opened{T: t, service: newService(time.Second)}
 	o.shop = newShop(&payments{url: "http://payments", client: &http.Client{Transport: o}}, o)
-	workflowstest.TestWith(t, declared, func(ctx context.Context, c *workflowstest.Cluster) {
+	workflowstest.Test(t, func(ctx context.Context, c *workflowstest.Cluster) {
 		o.ctx, o.Cluster = ctx, c
 		f(o)
 	}, o.fulfilment, o.reporting)

@@ -34,9 +34,9 @@ func TestOrdersOnANode(t *testing.T) {
 	pay := httptest.NewServer(service.handler())
 	t.Cleanup(pay.Close)
 	background(t, func(ctx context.Context) error {
-		return work(ctx, client.Config{Defaults: "0.7", Servers: []string{url}}, pay.URL, time.Second)
+		return work(ctx, client.Config{Servers: []string{url}}, pay.URL, time.Second)
 	})
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{url}})
+	c, err := client.New(client.Config{Servers: []string{url}})
 	if err != nil {
 		t.Fatal(err)
 	}

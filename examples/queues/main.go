@@ -45,9 +45,7 @@ func main() {
 }
 
 func work(ctx context.Context) error {
-	cfg := client.FromEnv()
-	cfg.Defaults = "0.7"
-	c, err := client.New(cfg)
+	c, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

@@ -11,8 +11,6 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-var declared = workflowstest.Config{Defaults: "0.7"}
-
 func startImports(ctx context.Context, t *testing.T, c workflows.Client, customer string, n int) (last workflows.RunOf[int]) {
 	for range n {
 		var err error
@@ -32,7 +30,7 @@ func took(ctx context.Context, t *testing.T, run workflows.RunOf[int], began tim
 }
 
 func TestOneImportAtATimeForEachCustomer(t *testing.T) {
-	workflowstest.TestWith(t, declared, func(ctx context.Context, c *workflowstest.Cluster) {
+	workflowstest.Test(t, func(ctx context.Context, c *workflowstest.Cluster) {
 		began := time.Now()
 		ann, bob := startImports(ctx, t, c, "ann", 2), startImports(ctx, t, c, "bob", 5)
 		if a, b := took(ctx, t, ann, began), took(ctx, t, bob, began); a != 2*time.Second || b != 5*time.Second {
@@ -42,7 +40,7 @@ func TestOneImportAtATimeForEachCustomer(t *testing.T) {
 }
 
 func TestAtMostAHundredCallsASecondToTheBank(t *testing.T) {
-	workflowstest.TestWith(t, declared, func(ctx context.Context, c *workflowstest.Cluster) {
+	workflowstest.Test(t, func(ctx context.Context, c *workflowstest.Cluster) {
 		var runs []workflows.RunOf[time.Time]
 		for i := range 300 {
 			run, err := Pay.Start(ctx, c, fmt.Sprint("c-", i%7))
@@ -68,7 +66,7 @@ func TestAtMostAHundredCallsASecondToTheBank(t *testing.T) {
 }
 
 func TestABacklogOfOneCustomerDoesNotHoldUpAnother(t *testing.T) {
-	workflowstest.TestWith(t, declared, func(ctx context.Context, c *workflowstest.Cluster) {
+	workflowstest.Test(t, func(ctx context.Context, c *workflowstest.Cluster) {
 		if err := c.SetQueue(ctx, "imports", workflows.Limits{AtOnce: 1, AtOncePerKey: workflows.NoLimit}); err != nil {
 			t.Error(err)
 		}

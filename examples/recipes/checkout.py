@@ -2,7 +2,7 @@
 
 import edri
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @app.workflow()

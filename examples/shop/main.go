@@ -96,9 +96,7 @@ func (s shop) load(ctx context.Context, key string, value any) error {
 }
 
 func run(ctx context.Context) error {
-	cfg := client.FromEnv()
-	cfg.Defaults = "0.7"
-	cluster, err := client.New(cfg)
+	cluster, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

@@ -118,9 +118,7 @@ func run(ctx context.Context, config client.Config) error {
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	config := client.FromEnv()
-	config.Defaults = "0.7"
-	if err := run(ctx, config); err != nil && ctx.Err() == nil {
+	if err := run(ctx, client.FromEnv()); err != nil && ctx.Err() == nil {
 		slog.Error("tickets ends", "error", err)
 		os.Exit(1)
 	}

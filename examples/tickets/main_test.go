@@ -55,7 +55,7 @@ func (v visitor) load(path, form string, status int, texts ...string) (at, page 
 
 // openDesk serves the site under a prefix, and returns a function that makes visitors.
 func openDesk(t *testing.T) (*client.Client, func() visitor) {
-	config := client.Config{Defaults: "0.7", Servers: []string{servertest.Node(t, nil)}}
+	config := client.Config{Servers: []string{servertest.Node(t, nil)}}
 	cluster, err := client.New(config)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ from openai import AsyncOpenAI
 from openai.types.responses import ResponseOutputItem
 from pydantic import TypeAdapter
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 openai = AsyncOpenAI(max_retries=0)  # edri retries the step
 output_items = TypeAdapter(list[ResponseOutputItem])
 

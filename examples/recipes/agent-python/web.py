@@ -7,7 +7,7 @@ from fastapi import Body, FastAPI, Header
 from fastapi.responses import FileResponse, StreamingResponse
 
 api = FastAPI()
-client = edri.AsyncClient(defaults="0.7")
+client = edri.AsyncClient()
 
 
 @api.get("/")

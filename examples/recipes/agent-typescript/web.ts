@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { json } from "node:stream/consumers";
 import { Client, EdriError } from "edri";
 
-const client = new Client({ defaults: "0.7" });
+const client = new Client();
 
 async function stream(id: string, after: string | undefined, response: ServerResponse): Promise<void> {
   const closed = new AbortController();

@@ -50,4 +50,4 @@ const support = workflow("support", 1, async (ctx, question: string) => {
   return text;
 });
 
-await work({ defaults: "0.7", workflows: [support], steps: [callModel, findOrder, payBack, show] });
+await work({ workflows: [support], steps: [callModel, findOrder, payBack, show] });

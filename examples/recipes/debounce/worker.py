@@ -4,7 +4,7 @@ import edri
 import httpx
 from edri import flow
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 service = httpx.Client(base_url=os.environ["SERVICE_URL"])
 
 

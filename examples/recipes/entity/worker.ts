@@ -18,4 +18,4 @@ const concert = workflow("concert", 1, async (ctx, saved: Record<string, string>
   return ctx.continueAsNew(Object.fromEntries(seats));
 });
 
-await work({ defaults: "0.7", workflows: [concert] });
+await work({ workflows: [concert] });

@@ -5,7 +5,7 @@ import edri
 import httpx
 from fastapi import FastAPI, HTTPException
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 api = FastAPI(lifespan=app.lifespan)
 service = httpx.AsyncClient(base_url=os.environ["SERVICE_URL"])
 

@@ -101,9 +101,7 @@ func work(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cfg := client.FromEnv()
-	cfg.Defaults = "0.7"
-	c, err := client.New(cfg)
+	c, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

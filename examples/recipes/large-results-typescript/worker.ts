@@ -39,4 +39,4 @@ const report = workflow("report", 1, async (ctx, rows: number) => {
   return reference;
 });
 
-await work({ defaults: "0.7", workflows: [report], steps: [render, deliver] });
+await work({ workflows: [report], steps: [render, deliver] });

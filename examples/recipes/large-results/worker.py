@@ -6,7 +6,7 @@ import boto3
 import edri
 import httpx
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 s3 = boto3.client("s3")
 
 

@@ -15,4 +15,4 @@ export const onboard = workflow("onboard", 1, async (ctx, email: string) => {
   await ctx.run(post, { path: "/mails", email });
 });
 
-export const jobs = { defaults: "0.7", workflows: [onboard], steps: [post] };
+export const jobs = { workflows: [onboard], steps: [post] };

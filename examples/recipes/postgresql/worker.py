@@ -8,7 +8,7 @@ import psycopg
 from psycopg.types.json import Json
 
 T = TypeVar("T")
-app = edri.App(defaults="0.7", steps=10)  # each running step holds a database connection
+app = edri.App(steps=10)  # each running step holds a database connection
 
 
 def once(write: Callable[[psycopg.Connection], T]) -> T:

@@ -4,7 +4,7 @@ import os
 import edri
 import httpx
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 service = httpx.AsyncClient(base_url=os.environ["SERVICE_URL"])
 
 

@@ -1,6 +1,6 @@
 import edri
 
-with edri.Client(defaults="0.7") as client:
+with edri.Client() as client:
     # Read the table first. Otherwise a run that starts between the two reads would look deleted.
     rows = {entry.key for entry in client.entries("runs/")}
     runs = {f"runs/{info.run.id}/{info.run.number}" for info in client.runs()}

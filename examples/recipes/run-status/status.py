@@ -1,6 +1,6 @@
 import edri
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @app.handler("run-status", concurrency=16, on_dead="hold")

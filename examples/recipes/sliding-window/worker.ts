@@ -35,4 +35,4 @@ const backfill = workflow("backfill", 1, async (ctx, range: Range) => {
   return end;
 });
 
-await work({ defaults: "0.7", workflows: [backfill], steps: [migrate] });
+await work({ workflows: [backfill], steps: [migrate] });

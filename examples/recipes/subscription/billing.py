@@ -4,7 +4,7 @@ from dataclasses import dataclass
 import edri
 import httpx
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @dataclass

@@ -9,8 +9,8 @@ from django.db import close_old_connections, connections
 
 from .models import Invoice, Order
 
-app = edri.App(defaults="0.7", inherit=["tenant"], steps=10)  # each running step may hold a database connection
-client = edri.Client(defaults="0.7")
+app = edri.App(inherit=["tenant"], steps=10)  # each running step may hold a database connection
+client = edri.Client()
 tenant: ContextVar[str | None] = ContextVar("tenant")
 
 

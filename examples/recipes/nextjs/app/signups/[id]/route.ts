@@ -3,7 +3,7 @@ import { onboard } from "../../../jobs";
 
 type Route = { params: Promise<{ id: string }> };
 
-const client = new Client({ defaults: "0.7" });
+const client = new Client();
 
 export async function PUT(request: Request, { params }: Route): Promise<Response> {
   const { email } = await request.json();
