@@ -6,15 +6,13 @@ import { type OpenedTunnel, openTunnel, type TunnelOptions } from "./tunnels/cal
 import { connectionOf } from "./connection/addresses.js";
 import { Consumer } from "./consumer.js";
 import * as definitions from "./operations/event-types.js";
-import { guardDuplicates } from "./operations/duplicates.js";
 import { withDefaultId } from "./operations/delayed.js";
 import { hasCode } from "./errors.js";
 import { existed } from "./client/delete-result.js";
 import { follow } from "./client/follow-reads.js";
 import { uniqueId } from "./runtime/guards.js";
 import { register } from "./connection/client-settings.js";
-import type { Judge } from "./defaults/judge.js";
-import { collecting, remember } from "./defaults/mistakes.js";
+import type { Judge } from "./checks/judge.js";
 import { commitOnce } from "./operations/idempotency.js";
 import * as rules from "./checks/options.js";
 import { warnOnConsole } from "./connection/outage.js";
@@ -24,7 +22,7 @@ import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } 
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./client/repairs.js";
 import { call } from "./client/requests.js";
-import { checked, lenientShape, withoutUndefined } from "./checks/rules.js";
+import { checked, shape, withoutUndefined } from "./checks/rules.js";
 import * as runs from "./client/runs.js";
 import { setSchedule, triggerSchedule } from "./client/schedules.js";
 import { checkMethods, iterators, ofClient } from "./checks/signatures.js";
@@ -81,9 +79,7 @@ export class Client {
 
   constructor(options: ClientOptions = {}) {
     const judge = rules.judgeOf(options);
-    const ofOptions = collecting(judge); // a worker may declare the defaults later
-    options = checked(lenientShape(rules.client), options, "options of Client", ofOptions);
-    remember(ofOptions, this);
+    options = checked(shape(rules.client), options, "options of Client", judge);
     this.#judge = { ...judge, warn: options.warn ?? warnOnConsole };
     const { nodes, hosts } = connectionOf(options);
     this.#transport = new Transport(nodes, options.timeoutMs ?? 30_000, this.#judge);
@@ -109,13 +105,13 @@ export class Client {
   /**
    * Executes all operations or none. Returns the history's last position after them.
    * A repeat with an idempotency key returns the position of the earlier commit's first event.
-   * With the defaults 0.7, a commit that has a duplicate event and other changes than appends fails.
+   * A commit that has a duplicate event and other changes than appends fails.
    */
   async commit(ops: readonly Op[], { idempotencyKey }: Once = {}): Promise<number> {
     const checking = definitions.checkOps(ops);
     if (checking) await checking;
     const encoded = ops.map((op) => wire.encodeOp(op, this.#source, this.#judge));
-    const { position } = await sending(this.#transport, guardDuplicates(encoded, this.#judge), (traced) =>
+    const { position } = await sending(this.#transport, encoded, (traced) =>
       idempotencyKey === undefined
         ? this.#batcher.addCommit(traced)
         : commitOnce(this.#batcher, idempotencyKey, ops, traced),
@@ -162,7 +158,7 @@ export class Client {
     return follow(this.#transport, query, readBatches<T>);
   }
 
-  /** Returns a key, or undefined if it does not exist. With the defaults 0.7, a missing bucket fails with "not_found". */
+  /** Returns a key, or undefined if it does not exist. A missing bucket fails with "not_found". */
   async get<T = unknown>(key: string, { bucket = "default" }: InBucket = {}): Promise<Entry<T> | undefined> {
     const message = await readKeys(this.#transport, "Keys/Get", { bucket, key });
     return message && wire.decodeEntry(message);
@@ -307,12 +303,12 @@ export class Client {
       this.#source,
       this.#judge,
     );
-    return openTunnel(this.#transport, opening, { ...event.messages, ...withoutUndefined(options) }, this.#closed.signal, this.#judge);
+    return openTunnel(this.#transport, opening, { ...event.messages, ...withoutUndefined(options) }, this.#closed.signal);
   }
 
   /** Takes the place of the caller of a tunnel, who gets "stale_token". */
   attachTunnel<In = unknown, Out = unknown>(key: string, { after = 0, onRestart }: Pick<TunnelOptions, "after" | "onRestart"> = {}): Promise<OpenedTunnel<In, Out>> {
-    return openTunnel(this.#transport, undefined, { key, after, onRestart }, this.#closed.signal, this.#judge);
+    return openTunnel(this.#transport, undefined, { key, after, onRestart }, this.#closed.signal);
   }
 
   /** Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way. */
@@ -338,8 +334,8 @@ export class Client {
   }
 
   /** Reads the state of a run. Throws Failure if the run's code refuses. */
-  query<T = unknown>(run: Run | string, name: string, input?: unknown): Promise<Arrived<T>> {
-    return runs.query(this.#transport, run, name, input);
+  query<T = unknown>(run: Run | string, name: string, input?: unknown, options: runs.QueryOptions = {}): Promise<Arrived<T>> {
+    return runs.query(this.#transport, run, name, input, options);
   }
 
   /** Changes a run and returns its answer, or throws Failure. A repeat with the same id gets the same answer. */
@@ -377,7 +373,7 @@ export class Client {
 
   /** Returns a run as it stands, or undefined if it is unknown. */
   async describe(run: Run | string): Promise<RunState | undefined> {
-    const found = await this.#find("Workflows/Get", { ...wire.encodeRun(run), consistency: runs.linearizable });
+    const found = await this.#find("Workflows/Get", wire.encodeRun(run));
     return found && runs.decodeRun(found);
   }
 
@@ -467,7 +463,7 @@ export class Client {
 
   /** Reads a definition before it is replaced, so that the settings that this client cannot name stay. */
   async #stored(procedure: string, name: string): Promise<wire.Message> {
-    return (await this.#find(procedure, { name, consistency: runs.linearizable })) ?? {};
+    return (await this.#find(procedure, { name })) ?? {};
   }
 
   async #find(procedure: string, request: wire.Message): Promise<wire.Message | undefined> {

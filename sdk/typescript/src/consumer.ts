@@ -7,7 +7,6 @@ import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/prom
 import { Batcher } from "./connection/batcher.js";
 import { failure, handle, isDeliberate } from "./deliveries/effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
-import { hasDefaults } from "./defaults/judge.js";
 import { type Slot, Slots, stalled } from "./deliveries/slots.js";
 import { carryInStarts, traceOf } from "./connection/traces.js";
 import { type Transport, Tries } from "./transport.js";
@@ -86,7 +85,7 @@ export class Consumer<T> {
     const stopRenewing = this.#renew(held, Number(lease) / 1e6, time, (why) => {
       if (handling) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt}: ${why.message}`, why);
       const leftMs = Math.max(0, time.began + this.timeoutMs - performance.now());
-      if (handling && hasDefaults(judge, "0.7")) slot.expectReturn(leftMs + this.timeoutMs);
+      if (handling) slot.expectReturn(leftMs + this.timeoutMs);
       lost.abort(why);
     });
     try {
@@ -94,8 +93,7 @@ export class Consumer<T> {
         handling = false;
         slot.returned();
       });
-      const traced = carryInStarts(effects, traceOf(delivery.event.attributes), this.transport);
-      await this.#settle(held, Array.isArray(traced) ? traced : await traced);
+      await this.#settle(held, carryInStarts(effects, traceOf(delivery.event.attributes)));
     } catch (error) {
       if (!isDeliberate(error)) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.

@@ -1,6 +1,5 @@
 import { inspect } from "node:util";
-import { collecting, remember } from "./defaults/mistakes.js";
-import { doubting, integer, ms, optional, text, tolerated } from "./checks/rules.js";
+import { checked, integer, ms, optional, text, tolerated } from "./checks/rules.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -92,12 +91,12 @@ export class Failure extends Error {
   }
 }
 
-/** A retry cannot help: a handler's event goes to the dead letters, and a step fails (with the defaults of 0.7). */
+/** A retry cannot help: a handler's event goes to the dead letters, and a step fails. */
 export class Reject extends Error {
   override name = "Reject";
 }
 
-/** Try a handler, or a step with the defaults of 0.7, again after this delay instead of the backoff. */
+/** Try a handler or a step again after this delay instead of the backoff. */
 export class Retry extends Error {
   override name = "Retry";
 
@@ -106,9 +105,7 @@ export class Retry extends Error {
     readonly delayMs: number,
   ) {
     super(reason);
-    const judge = collecting();
-    this.delayMs = optional(ms)(delayMs, "delayMs of Retry", doubting(judge)) as number; // else the backoff applies
-    remember(judge, this);
+    this.delayMs = checked(optional(ms), delayMs, "delayMs of Retry");
   }
 }
 

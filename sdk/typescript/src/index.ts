@@ -20,7 +20,7 @@ export type { RepairPreview, ResetOptions, RetryOptions } from "./client/repairs
 export { parseRunEvent, type RunEvent, runEventTypes } from "./workflows/run-events.js";
 export { TimeoutError } from "./workflows/declared-errors.js";
 export type { Upload } from "./deliveries/uploads.js";
-export type { UpdateOptions, WorkflowOptions } from "./client/runs.js";
+export type { QueryOptions, UpdateOptions, WorkflowOptions } from "./client/runs.js";
 export { VERSION } from "./version.js";
 export { work, type WorkOptions } from "./worker/work.js";
 export { step, workflow } from "./workflows/definitions.js";

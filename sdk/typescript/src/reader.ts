@@ -1,17 +1,14 @@
 // Reads of the history that resume at another node, without gaps or repeats.
 //
 // Behind a proxy, an answer that was cut may end like a whole one. So a read ends only when a cursor
-// says "end". Some nodes do not mark the end. There the client asks for the read's last event, and goes
-// on until it has that event.
+// says "end".
 
 import { EdriError } from "./errors.js";
 import { fromJSON } from "./values/exact-json.js";
-import { skipOlderNode } from "./connection/older-nodes.js";
-import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
 import { typeParameters } from "./client/read-types.js";
 import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
-import { warn } from "./defaults/warnings.js";
+import { warn } from "./checks/warnings.js";
 import { fromBase64, type Message } from "./wire.js";
 
 // A node sends a cursor this often, even without events.
@@ -22,7 +19,7 @@ export async function* readEvents<T>(
   query: ReadQuery,
   follow: boolean,
 ): AsyncGenerator<Recorded<T>, void> {
-  for await (const { events } of readBatches<T>(transport, query, follow, false)) {
+  for await (const { events } of readBatches<T>(transport, query, follow)) {
     for (const event of events) {
       query.signal?.throwIfAborted();
       yield event;
@@ -30,12 +27,10 @@ export async function* readEvents<T>(
   }
 }
 
-/** whole keeps the events that were appended after the read began: the batch's cursor has passed them. */
 export async function* readBatches<T>(
   transport: Transport,
   query: ReadQuery & Resume,
   follow: boolean,
-  whole = true,
   onWarning?: (warning: string) => void,
 ): AsyncGenerator<Batch<T>, void> {
   const { stream, streamPrefix, start, reverse, cursor, signal } = query;
@@ -44,24 +39,18 @@ export async function* readBatches<T>(
   const selected = { stream, stream_prefix: streamPrefix, type_prefix: typePrefix, subject, source, correlation };
   const others = { ...selected, where, from: start, reverse, follow, cursor, cursors: true };
   for (const [name, value] of Object.entries(others)) if (value) parameters.set(name, String(value));
-  if (!follow) parameters.set("consistency", "linearizable");
 
-  /** Returns a number that grows in the direction of the read. */
-  const place = (event: Message) => (reverse ? -1 : 1) * Number(event.edriposition);
   const timeoutMs = follow ? Infinity : transport.timeoutMs;
   let tries = new Tries(timeoutMs);
-  let [left, reached, goal] = [query.limit ?? Infinity, -Infinity, Infinity];
-  const unfinished = () => left !== 0 && reached < goal;
+  let left = query.limit ?? Infinity;
+  let hasEnded = false;
+  const unfinished = () => left !== 0 && !hasEnded;
   while (unfinished()) {
     if (left !== Infinity) parameters.set("limit", String(left));
     try {
       const options = { tries, waitMs: progressMs, signal, headers: { "Edri-Mark-End": "true" } };
       let first = true;
       for await (const [events, mark] of batches(transport.attempt(`/v1/events?${parameters}`, undefined, options))) {
-        if (first && !("end" in mark) && !follow) {
-          const last = await lastEvent(transport, parameters, tries, signal);
-          goal = Math.min(goal, last ? place(last) : -Infinity);
-        }
         if (first && stream && !events.length) transport.epochs.sawEmptyRead(options.tries.epoch, stream);
         first = false;
         const headline = `read of ${stream ?? "the history"}`;
@@ -69,35 +58,20 @@ export async function* readBatches<T>(
         else if (mark.warning) warn(transport.judge, "deleted-events", mark.warning, { headline });
         for (const warning of mark.where_warnings ?? []) warn(transport.judge, "doubtful-where", warning, { headline });
         for (const event of events) {
-          reached = place(event);
           transport.epochs.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));
         }
         signal?.throwIfAborted();
-        const wanted = whole ? events : events.filter((event) => place(event) <= goal);
-        yield { events: wanted.map((event) => decode<T>(event)), cursor: mark.cursor };
-        if (reached > goal) return;
+        yield { events: events.map((event) => decode<T>(event)), cursor: mark.cursor };
         parameters.set("cursor", mark.cursor);
-        if (mark.end) goal = reached;
+        if (mark.end) hasEnded = true;
         left -= events.length;
         tries = new Tries(timeoutMs);
       }
       if (unfinished()) throw new EdriError("unavailable", "the answer was cut");
     } catch (error) {
-      if (unfinished()) await transport.backOff(tries, skipOlderNode(transport, tries, error));
+      if (unfinished()) await transport.backOff(tries, error);
     }
   }
-}
-
-/** Asks for the last event of a read. The answer is one JSON array, so a cut is noticed. */
-async function lastEvent(transport: Transport, read: URLSearchParams, tries: Tries, signal?: AbortSignal) {
-  const parameters = new URLSearchParams(read);
-  parameters.set("reverse", String(!read.has("reverse")));
-  parameters.set("limit", "1");
-  for (const name of ["cursor", "cursors"]) parameters.delete(name);
-  const headers = { Accept: "application/cloudevents-batch+json" };
-  const options = { tries, waitMs: transport.timeoutMs, signal, headers };
-  const events: Message[] = JSON.parse(await join(transport.attempt(`/v1/events?${parameters}`, undefined, options)));
-  return events.at(0);
 }
 
 /** Holds events back until the line of their cursor has come: a retry would bring them again. */

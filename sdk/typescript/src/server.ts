@@ -41,7 +41,7 @@ export interface Exchange {
   onDoubt(): void;
   /** Reports whether an attempt whose token has ended may be repeated with a newer one. */
   mayRenew: () => boolean;
-  /** Called when the answer begins. Older nodes name no epoch. */
+  /** Called when the answer begins. An answer of a proxy names no epoch. */
   onEpoch?: (epoch?: string) => void;
 }
 

@@ -5,9 +5,9 @@ import { Chooser, leastPatienceMs } from "./connection/distance.js";
 import { Epochs } from "./connection/epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./values/exact-json.js";
-import type { Judge } from "./defaults/judge.js";
-import { LevelCheck } from "./connection/feature-level.js";
+import type { Judge } from "./checks/judge.js";
 import { watchNode } from "./connection/node-monitor.js";
+import { checkNodeVersion } from "./connection/node-version.js";
 import { OpenWatches } from "./connection/open-watches.js";
 import { describeOutage } from "./connection/outage.js";
 import { join, type Server } from "./server.js";
@@ -18,6 +18,7 @@ import type { Message } from "./wire.js";
 const patienceMs = 5000;
 // No node reads a larger request, and its refusal could be lost while the client still writes.
 const maxRequestBytes = (8 << 20) + (64 << 10);
+const statusPath = "/edri.v1.Cluster/Status";
 
 export { Tries };
 export const retryable = ["unavailable", "not_leader", "overloaded", "outcome_unknown", "deadline_exceeded"];
@@ -40,8 +41,9 @@ export class Transport {
   /** Logs reports about operation, which have no code. */
   readonly warn: Judge["warn"];
   readonly #chooser: Chooser;
-  readonly #level: LevelCheck;
   #current = 0;
+  /** A node has shown a version that is new enough. */
+  #knowsVersion = false;
 
   constructor(
     readonly servers: Server[],
@@ -49,7 +51,6 @@ export class Transport {
     readonly judge: Judge,
   ) {
     this.#chooser = new Chooser(servers);
-    this.#level = new LevelCheck(judge, () => this.failOver());
     this.warn = judge.warn;
     this.epochs = new Epochs(judge.warn);
   }
@@ -85,20 +86,39 @@ export class Transport {
 
   /** Sends one request, and yields the response's text in pieces. */
   attempt(path: string, body: string | Uint8Array | undefined, options: AttemptOptions): AsyncGenerator<string> {
+    this.#current = this.servers.indexOf(this.#chooser.choose(this.server));
     const pieces = this.#exchange(path, body, options);
-    // A call that may have taken effect must not fail because a worker has declared the defaults meanwhile.
-    return this.#level.isDue && !options.tries.inDoubt ? this.#afterLevelCheck(pieces, options) : pieces;
+    return this.#knowsVersion || path === statusPath ? pieces : this.#afterVersionCheck(pieces, options);
   }
 
-  async *#afterLevelCheck(pieces: AsyncGenerator<string>, { tries, signal }: AttemptOptions): AsyncGenerator<string> {
-    const options = { tries, signal, headers: { "Content-Type": "application/json" } };
-    await this.#level.run(tries, () => join(this.#exchange("/edri.v1.Cluster/Status", "{}", options)));
+  /** Throws NodeTooOld unless a node is new enough. The first call that is no status call checks that by itself. */
+  async checkVersion(signal: AbortSignal): Promise<void> {
+    const tries = new Tries(this.timeoutMs);
+    while (!this.#knowsVersion) await this.#askVersion(tries, signal).catch((error: unknown) => this.backOff(tries, error));
+  }
+
+  async *#afterVersionCheck(pieces: AsyncGenerator<string>, { tries, signal }: AttemptOptions): AsyncGenerator<string> {
+    await this.#askVersion(tries, signal);
     yield* pieces;
+  }
+
+  /** Comes before an attempt of a call, and fails as that attempt. */
+  async #askVersion(tries: Tries, signal?: AbortSignal): Promise<void> {
+    const { inDoubt } = tries;
+    const { server } = this;
+    try {
+      const options = { tries, signal, headers: { "Content-Type": "application/json" } };
+      checkNodeVersion(server.url, await join(this.#exchange(statusPath, "{}", options)));
+      this.#knowsVersion = true;
+    } catch (error) {
+      tries.inDoubt = inDoubt; // the call itself was not sent
+      if (error instanceof EdriError && server === this.server) this.failOver();
+      throw error;
+    }
   }
 
   async *#exchange(path: string, body: string | Uint8Array | undefined, options: AttemptOptions): AsyncGenerator<string> {
     const { tries, headers, waitMs = 0, signal } = options;
-    this.#current = this.servers.indexOf(this.#chooser.choose(this.server));
     const leastMs = leastPatienceMs(this.server);
     // A silent node must leave time for another.
     const silenceMs = Math.max(leastMs, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);

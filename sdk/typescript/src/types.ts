@@ -203,7 +203,7 @@ export interface BucketOptions {
 export interface WatchOptions extends InBucket {
   /** Only this key, instead of the prefix. */
   key?: string;
-  /** The first position. By default the watch begins at its first iteration, or with 0.7 before the client's next write. */
+  /** The first position. By default the watch begins before the client's next write. */
   start?: number;
   /** Begins with the keys as they are. A change may then come twice, but none is missed. */
   initial?: boolean;
@@ -267,13 +267,13 @@ export interface SubscribeOptions {
   /** A condition as in a read, without relative times. */
   where?: string;
   stream?: string;
-  /** The stored conditions to remove. Without the defaults 0.7, an empty value of a condition also removes it. */
+  /** The stored conditions to remove. */
   remove?: readonly ("filter" | "where" | "stream")[];
   maxInFlight?: number;
   maxPending?: number;
   priority?: number;
   onDead?: "continue" | "hold";
-  /** Whether it raises an alarm if retention deletes unhandled events. With the defaults 0.7, the default is "alarm". */
+  /** Whether it raises an alarm if retention deletes unhandled events. The default is "alarm". */
   onLoss?: "alarm" | "allow";
   deadLetterStream?: string;
   description?: string;

@@ -6,7 +6,7 @@ import { describe } from "./errors.js";
 import { encodeFollowed } from "./operations/run-names.js";
 import { uniqueId } from "./runtime/guards.js";
 import { fromJSON, toJSON } from "./values/exact-json.js";
-import { hasDefaults, type Judge } from "./defaults/judge.js";
+import type { Judge } from "./checks/judge.js";
 import { encodePassSignal } from "./operations/pass-signal.js";
 import type { Attributes, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 import { checkSent, checkStart, encodeStored } from "./values/round-trip.js";
@@ -56,22 +56,22 @@ export function encodeOp(op: Op, source: string, judge: Judge): Message {
       return { startRun: { ...encodeStart(op, judge), id: runId(op) } };
     case "appendLater": {
       const due = { at: encodeTime(dueTime(op)), delay: nanoseconds(delayForCluster(op)) };
-      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source, judge), ...due, ...laterOptions(op.event, judge) } };
+      return { appendLater: { stream: op.stream, event: encodeEvent(op.event, source, judge), ...due, ...laterOptions(op.event) } };
     }
     case "cancelLater":
-      return { cancelLater: { source: op.source ?? source, id: op.id, missingOk: hasDefaults(judge, "0.7") || undefined } };
+      return { cancelLater: { source: op.source ?? source, id: op.id, missingOk: true } };
     case "check":
       return { compareKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
     case "checkStream":
       if (op.expected === "exists") return { checkStream: { stream: op.stream, exists: true } };
       return { checkStream: { stream: op.stream, revision: op.expected?.toString() } };
     case "cancel":
-      return { cancelRun: { ...encodeFollowed(op.run, judge), reason: op.reason } };
+      return { cancelRun: { ...encodeFollowed(op.run), reason: op.reason } };
     case "terminate":
       return { terminateRun: { ...encodeRun(op.run), reason: op.reason } };
     case "signal":
       checkSent(op.input, `input of signal ${op.name}`, judge);
-      return { signalRun: { ...encodeFollowed(op.run, judge), signal: { name: op.name, input: encodeInput(op.input) } } };
+      return { signalRun: { ...encodeFollowed(op.run), signal: { name: op.name, input: encodeInput(op.input) } } };
     default:
       throw new TypeError(
         `${describe(op)} is not an operation: op is append, put, delete, start, signal or another name of the type Op`,
@@ -98,7 +98,6 @@ export function encodeStart(start: Start, judge: Judge): Message {
     input: encodeInput(start.input),
     reuse: start.reuse?.toUpperCase(),
     conflict: start.conflict?.toUpperCase(),
-    sameWorkflow: (start.conflict === "use" && hasDefaults(judge, "0.7")) || undefined,
     delay: nanoseconds(start.delayMs),
     timeout: nanoseconds(start.timeoutMs),
     attributes: encodeInput(start.attributes),

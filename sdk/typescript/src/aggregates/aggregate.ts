@@ -6,7 +6,7 @@ import { type Defined, nameOf, parse } from "../operations/event-types.js";
 import { describe, EdriError } from "../errors.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import type { Effect, Op } from "../types.js";
-import { unsendable } from "../defaults/refusals.js";
+import { unsendable } from "../checks/refusals.js";
 import type { Write } from "../workflows/definitions.js";
 
 /** An event as a decider sees it. */

@@ -92,7 +92,7 @@ export class CommandIds {
 
 /** Collects the node's warnings about deleted events, instead of logging them. */
 export async function* readQuietly(client: Client, query: ReadQuery, warnings: string[] = []): AsyncGenerator<Recorded, void> {
-  const batches = readBatches(settingsOf(client).transport, query, false, true, (warning) => warnings.push(warning));
+  const batches = readBatches(settingsOf(client).transport, query, false, (warning) => warnings.push(warning));
   for await (const { events } of batches) yield* events;
 }
 

@@ -1,20 +1,21 @@
 // The rules of the options that several calls share.
 
 import type { HandlerOptions } from "../handlers/definitions.js";
-import { type Judge, sharedDefaults, throwing } from "../defaults/judge.js";
+import { type Judge, throwing } from "./judge.js";
 import type { KeyLimits, Limits } from "../client/queues.js";
+import { checkDefaults } from "./releases.js";
 import * as is from "./rules.js";
 import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
 import type { WorkflowOptions } from "../client/runs.js";
 import type * as types from "../types.js";
-import { isError, silencedInProcess } from "../defaults/warnings.js";
+import { silencedInProcess } from "./warnings.js";
 import type { WorkOptions } from "../worker/work.js";
 import type { RetryPolicy, StepDefinition, Write } from "../workflows/definitions.js";
 
 export const text = optional(is.text);
 export const texts = optional(listOf(is.text));
 export const selector = condition(nonEmpty(is.text));
-export const integer = optional(is.lenient(is.integer, Number.isFinite));
+export const integer = optional(is.integer);
 export const flag = optional(is.flag);
 export const ms = optional(is.ms);
 export const duration = optional(is.duration);
@@ -44,50 +45,40 @@ export const run: Rule = (value, ...rest) => ("id" in Object(value) && !is.asTex
 function written(given: Rule): Rule {
   return (value, name, judge) => {
     if (value !== undefined && value !== null) return given(value, name, judge);
-    is.doubt(judge, `${name} is ${value}: pass a value, or leave it out`, "empty-value");
+    judge.refuse(`${name} is ${value}: pass a value, or leave it out`);
     return value;
   };
 }
 
 const compared = is.rule("the string, number or boolean that the event must have", is.asCompared);
 
-/** Is for a value of a match or filter. undefined sets no condition. */
-function mayBeUnset(given: Rule): Rule {
-  return (value, name, judge) => {
-    if (value !== undefined) return given(value, name, judge);
-    return compared(value, name, { ...judge, refuse: (message) => is.doubt(judge, message, "empty-value") });
-  };
-}
-
-/** The values that an awaited event must have. One may be undefined only if another is left. */
-function awaitedValues(item: Rule): Rule {
+/**
+ * The values that an event must have. If a replay lets a refused undefined pass, the wait must equal the
+ * recorded wait, which has left that value out if it had another condition.
+ */
+function comparedValues(item: Rule): Rule {
   const all = is.recordOf(item);
-  const some = is.recordOf(mayBeUnset(item));
+  const some = is.recordOf((value, ...rest) => (value === undefined ? compared : item)(value, ...rest));
   return (value, name, judge) => {
     const hasCondition = is.isObject(value) && Object.values(value).some((each) => each !== undefined);
-    return (hasCondition && !isError(judge, "empty-value", true) ? some : all)(value, name, judge);
+    return (hasCondition ? some : all)(value, name, judge);
   };
 }
 
-/** If a replay lets a refused undefined pass, the host gets null. It goes on only with a wait that is recorded. */
-export const match = nonEmpty(awaitedValues((...given) => compared(...given) ?? null));
+/** If a replay lets any other refused undefined pass, the host gets null. It goes on only with a wait that is recorded. */
+export const match = nonEmpty(comparedValues((...given) => compared(...given) ?? null));
 
-function filterOf(pairsOf: (item: Rule) => Rule): Rule {
-  const parts = condition(nonEmpty(pairsOf(nonEmpty(compared))));
-  const nested = nonEmpty((...given) => dialects(...given));
-  const filters = condition(nonEmpty(listOf(nested)));
-  const dialects: Rule = shape<types.Filter>({
-    exact: condition(nonEmpty(pairsOf(compared))),
-    prefix: parts,
-    suffix: parts,
-    all: filters,
-    any: filters,
-    not: condition(nested),
-  });
-  return dialects;
-}
-
-export const filter = nonEmpty(filterOf(awaitedValues));
+const parts = condition(nonEmpty(comparedValues(nonEmpty(compared))));
+export const filter = nonEmpty((...given) => dialects(...given));
+const filters = condition(nonEmpty(listOf(filter)));
+const dialects: Rule = shape<types.Filter>({
+  exact: condition(nonEmpty(comparedValues(compared))),
+  prefix: parts,
+  suffix: parts,
+  all: filters,
+  any: filters,
+  not: condition(filter),
+});
 
 /** An integer of CloudEvents has 32 bits. */
 const attribute = is.rule("a string, an integer or a boolean", (value) => {
@@ -172,7 +163,7 @@ export const operations = listOf(byOp<types.Op>(ops));
 const respond = { data: anything, type: text, http: optional(reply), attributes: eventFields.attributes };
 export const effects = listOf(byOp<types.Effect>({ ...ops, respond }));
 
-const startOnce = { conflict: is.lenient(start.conflict), reuse: is.lenient(start.reuse) };
+const startOnce = { conflict: start.conflict, reuse: start.reuse };
 const onlyId = is.rule("the id of a run", is.asText);
 export const writes = listOf(
   byOp<Write>({
@@ -187,7 +178,7 @@ export const writes = listOf(
 );
 
 const unused: Rule = (value, name, judge) => {
-  if (value !== undefined) is.doubt(judge, `${name} has no effect here: pass the action without it`);
+  if (value !== undefined) judge.refuse(`${name} has no effect here: pass the action without it`);
   return value;
 };
 
@@ -210,7 +201,7 @@ const settings: Fields<Omit<types.SubscribeOptions, "types" | "target">> = {
   ackWaitMs: ms,
   maxDeliver: integer,
   backoffMs: optional(listOf(is.ms)),
-  filter: condition(nonEmpty(filterOf((item) => is.recordOf(mayBeUnset(item))))),
+  filter: condition(filter),
   where: selector,
   stream: selector,
   remove: optional(listOf(is.choice("filter", "where", "stream"))),
@@ -234,7 +225,7 @@ export const subscription: Fields<types.SubscribeOptions> = {
   ),
 };
 
-export const handler = is.lenientShape<HandlerOptions>({ ...settings, concurrency: integer, timeout: duration, tunnels: integer });
+export const handler = shape<HandlerOptions>({ ...settings, concurrency: integer, timeout: duration, tunnels: integer });
 
 export const limits = shape<Limits>({
   atOnce: integer,
@@ -256,23 +247,23 @@ const queue = optional(givenQueue);
 const attempts: Rule = (value, name, judge) => {
   if (value === Infinity) return value; // no limit
   const count = integer(value, name, judge);
-  if (typeof count === "number" && count < 1) is.doubt(judge, `${name} is ${count}, which means no limit: pass 1 for no retry`);
+  if (typeof count === "number" && count < 1) judge.refuse(`${name} is ${count}, which means no limit: pass 1 for no retry`);
   return count;
 };
 
 const policy = optional(
-  is.lenientShape<RetryPolicy>({
+  shape<RetryPolicy>({
     attempts,
     initial: duration,
     factor: optional(is.number),
     max: duration,
     jitter: optional(is.number),
-    nonRetryable: is.lenient(texts),
+    nonRetryable: texts,
     pause: flag,
   }),
 );
 
-/** A value that is no policy, as from `urgent && policy`, must not replace the step's own policy. */
+/** If a replay lets a value pass that is no policy, as from `urgent && policy`, the step keeps its own policy. */
 export const retry: Rule = (value, ...rest) => {
   const taken = policy(value, ...rest);
   return typeof value === "object" ? taken : undefined;
@@ -291,12 +282,12 @@ export const stepFields: Fields<Omit<StepDefinition, "throws">> = {
   recordInput: flag,
 };
 
-export const stepDefinition = is.lenientShape<StepDefinition>({
+export const stepDefinition = shape<StepDefinition>({
   ...stepFields,
   throws: optional(is.suchThat("a list of error classes", Array.isArray)),
 });
 
-export const workflowDefinition = is.lenientShape<WorkflowOptions>({
+export const workflowDefinition = shape<WorkflowOptions>({
   description: text,
   input: schema,
   attributes: optional(is.recordOf(is.choice("string", "number", "bool", "time"))),
@@ -317,8 +308,14 @@ const urls = optional(orString(listOf(orString(is.rule("a URL", (url) => (url in
 const pem = optional(orString(is.suchThat("PEM as a string", (value) => ArrayBuffer.isView(value) || Array.isArray(value))));
 const certificates = optional(orString(is.including({ ca: pem, cert: pem, key: pem })));
 
+const defaults: Rule = (...given) => {
+  const release = text(...given) as string | undefined;
+  if (release !== undefined) checkDefaults(release);
+  return release;
+};
+
 export const client: Fields<types.ClientOptions> = {
-  defaults: text,
+  defaults,
   silence: texts,
   servers: urls,
   hosts: urls,
@@ -326,24 +323,20 @@ export const client: Fields<types.ClientOptions> = {
   token: nullable(orString(is.suchThat("a string or a function", (value) => typeof value === "function"))),
   source: text,
   timeoutMs: ms,
-  warn: is.lenient(callback),
+  warn: callback,
 };
 
 /** Returns the judge that the unchecked options of a client or worker ask for. It then checks the other options. */
 export function judgeOf(options: types.ClientOptions | undefined, ofClient: Judge = throwing): Judge {
-  const defaults = sharedDefaults(is.checked(text, options?.defaults, "the option defaults"), ofClient.defaults);
   const silence = new Set([ofClient.silence ?? [], is.checked(texts, options?.silence, "the option silence") || []].flat());
   for (const code of silence) silencedInProcess.add(code);
-  return { ...ofClient, defaults, silence: [...silence] };
+  return { ...ofClient, silence: [...silence] };
 }
-
-/** `Object.values(module)` also lists the module's helpers and constants. */
-const steps: Rule = (...given) => [listOf(is.lenient(step))(...given)].flat().filter((item) => is.has(item, "run"));
 
 export const worker: Fields<WorkOptions> = {
   ...client,
   workflows: optional(listOf(is.having("code", "the result of workflow(...)"))),
-  steps: optional(steps),
+  steps: optional(listOf(step)),
   handlers: optional(listOf(is.having("functions", "the result of handler(...)"))),
   queues: optional(listOf(givenQueue)),
   client: optional(is.having("subscribe", "a Client")),

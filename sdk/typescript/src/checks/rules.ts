@@ -5,10 +5,8 @@
 
 import { type Duration, milliseconds } from "../values/duration.js";
 import { ExactNumber } from "../values/exact-json.js";
-import { type Judge, onConsole, throwing } from "../defaults/judge.js";
-import { checkDefinition } from "../defaults/mistakes.js";
-import type { WarningCode } from "../defaults/warning-codes.js";
-import { warn, warnOnce } from "../defaults/warnings.js";
+import { type Judge, onConsole, throwing } from "./judge.js";
+import { warnOnce } from "./warnings.js";
 
 export type Rule = (value: unknown, name: string, judge: Judge) => unknown;
 
@@ -17,25 +15,9 @@ export type Fields<T> = Record<T extends unknown ? keyof T : never, Rule>;
 
 type Members = Record<string, unknown>;
 
-/** Warns once of a value that some programs pass on purpose. The defaults 0.7 and the strict mode refuse it. */
-export function doubt(judge: Judge, message: string, code: WarningCode = "doubtful-option"): void {
-  warnOnce(judge, code, message, { strict: true });
-}
-
-/** Returns a judge that only doubts wrong values. */
-export function doubting(judge: Judge): Judge {
-  return { ...judge, refuse: (message) => doubt(judge, message) };
-}
-
-/** Only doubts the wrong values with which a call may still work. By default, these are all wrong values. */
-export function lenient(given: Rule, mayWork: (value: unknown) => boolean = () => true): Rule {
-  return (value, name, judge) => given(value, name, mayWork(value) ? doubting(judge) : judge);
-}
-
 /** Makes a rule of a function that returns undefined for a value that it cannot convert. */
 export function rule(remedy: string, convert: (value: unknown) => unknown): Rule {
   return (value, name, judge) => {
-    checkDefinition(judge, value);
     const converted = convert(value);
     if (converted !== undefined) return converted;
     judge.refuse(`${name} is ${show(value)}: pass ${remedy}`);
@@ -97,11 +79,10 @@ export const time = rule("a Date", asTime);
 export const duration = rule('a duration: milliseconds, or ms, s, m, h or d as in "10s"', asDuration);
 export const ms = rule("milliseconds as a number", (value) => asNumber(value) ?? milliseconds(asDuration(value)));
 export const callback = suchThat("a function, without calling it", (value) => typeof value === "function");
-const boolean = rule("true or false", (value) => {
+export const flag = rule("true or false", (value) => {
   if (value === true || value === 1 || value === "true" || value === "1") return true;
   return value === false || value === 0 || value === "false" || value === "0" ? false : undefined;
 });
-export const flag = lenient(boolean);
 
 export function choice(...words: string[]): Rule {
   return rule(`one of "${words.join('", "')}"`, (value) => {
@@ -110,13 +91,9 @@ export function choice(...words: string[]): Rule {
   });
 }
 
-/** Takes null for undefined. Other empty values come from `urgent && policy` or Number(unset), and get a warning. */
+/** Takes null for undefined. */
 export function optional(given: Rule): Rule {
-  return (value, name, judge) => {
-    if (value === undefined || value === null) return undefined;
-    if (value && value !== Infinity) return given(value, name, judge);
-    return given(value, name, doubting(judge));
-  };
+  return (value, name, judge) => (value === undefined || value === null ? undefined : given(value, name, judge));
 }
 
 /** Is optional for an option in which null has a meaning, or is a part of a digest. */
@@ -127,7 +104,7 @@ export function nullable(given: Rule): Rule {
 
 const conditions = new WeakSet<Rule>();
 
-/** Is optional for a member without which a call selects or changes more. If it is written, it should have a value. */
+/** Is optional for a member without which a call selects or changes more. If it is written, it must have a value. */
 export function condition(given: Rule): Rule {
   const made = nullable(given);
   conditions.add(made);
@@ -137,10 +114,10 @@ export function condition(given: Rule): Rule {
 /** Is for a value that the program has written, and not left out. */
 export function checkWritten(given: Rule, value: unknown, name: string, judge: Judge): void {
   if ((value === undefined || value === null) && conditions.has(given))
-    doubt(judge, `${name} is ${value}: that sets no condition, so pass a value or leave it out`, "empty-value");
+    judge.refuse(`${name} is ${value}: that sets no condition, so pass a value or leave it out`);
 }
 
-/** Is for a string, list or record that selects everything if it is empty. The defaults 0.7 refuse that. */
+/** Refuses an empty string, list or record, which would select everything. */
 export function nonEmpty(given: Rule): Rule {
   return (value, name, judge) => {
     const taken = given(value, name, judge);
@@ -150,9 +127,8 @@ export function nonEmpty(given: Rule): Rule {
   };
 }
 
-/** Refuses an empty value with the defaults 0.7. Earlier defaults take it without a warning. */
 export function refuseEmpty(judge: Judge, name: string): void {
-  warn(judge, "empty-value", `${name} is empty: that sets no condition, so pass a value or leave it out`, { quiet: true });
+  judge.refuse(`${name} is empty: that sets no condition, so pass a value or leave it out`);
 }
 
 /** A single item stands for a list of one. */
@@ -183,7 +159,6 @@ export function including(fields: Record<string, Rule>): Rule {
   const keys = Object.keys(fields);
   return (value, name, judge) => {
     if (!isObject(value)) return object(value, name, judge);
-    checkDefinition(judge, value);
     let taken = value;
     for (const key of keys) {
       const given = value[key];
@@ -205,18 +180,9 @@ export function shape<T = Members>(fields: NoInfer<Fields<T>>): Rule {
     // An attempt or a delivery is passed only for its signal.
     for (const key of isObject(value) && !("effectId" in value) ? Object.keys(value) : []) {
       if (!(key in fields) && has(value, key))
-        doubt(judge, `${key} in ${name} is unknown, and has no effect: pass only ${Object.keys(fields).join(", ")}`);
+        judge.refuse(`${key} in ${name} is unknown, and has no effect: pass only ${Object.keys(fields).join(", ")}`);
     }
     return known(value, name, judge);
-  };
-}
-
-/** Is shape for options that may all be left out. A value that is no object sets no option. */
-export function lenientShape<T = Members>(fields: NoInfer<Fields<T>>): Rule {
-  const given = lenient(shape<T>(fields), (value) => !isObject(value));
-  return (value, ...rest) => {
-    const taken = given(value, ...rest);
-    return Object(taken) === taken ? taken : {};
   };
 }
 

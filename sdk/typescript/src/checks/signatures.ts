@@ -3,14 +3,14 @@
 import type { TunnelOptions } from "../tunnels/caller-end.js";
 import type { Client } from "../client.js";
 import type * as context from "../workflows/context.js";
-import type { Judge } from "../defaults/judge.js";
+import type { Judge } from "./judge.js";
 import * as o from "./options.js";
 import { duration, flag, integer, ms, run, schema, selector, signal, text } from "./options.js";
 import type { OutputOptions } from "../client/output.js";
 import type { ResetOptions, RetryOptions } from "../client/repairs.js";
 import * as is from "./rules.js";
 import { anything, condition, type Fields, optional, type Rule } from "./rules.js";
-import type { UpdateOptions } from "../client/runs.js";
+import type { QueryOptions, UpdateOptions } from "../client/runs.js";
 import type * as types from "../types.js";
 import type { StepOptions } from "../workflows/definitions.js";
 
@@ -45,8 +45,13 @@ export function checkMethods<T>(
   }
 }
 
+/** If a replay lets a value pass that is no object, that value sets no option. */
 function options<T = Signature>(fields: NoInfer<Fields<T>>): Rule {
-  return optional(is.lenientShape<T>(fields));
+  const given = is.shape<T>(fields);
+  return optional((...args) => {
+    const taken = given(...args);
+    return Object(taken) === taken ? taken : {};
+  });
 }
 
 const name = is.text;
@@ -57,13 +62,10 @@ const inBucket = options<types.InBucket>(o.bucket);
 const cancelable = options<context.Cancelable>({ signal });
 
 /** A read also takes fractions, and ids of any class that has its own toString. */
-const urlText = is.lenient(
-  is.rule("a string", (value) => {
-    const isId = typeof value === "object" && !Array.isArray(value) && !/^(\[object |Invalid Date)/.test(String(value));
-    return is.asText(value) ?? (isId || Number.isFinite(value) ? String(value) : undefined);
-  }),
-  (value) => value === true || (Array.isArray(value) && value.length === 1),
-);
+const urlText = is.rule("a string", (value) => {
+  const isId = typeof value === "object" && !Array.isArray(value) && !/^(\[object |Invalid Date)/.test(String(value));
+  return is.asText(value) ?? (isId || Number.isFinite(value) ? String(value) : undefined);
+});
 const selecting = condition(is.nonEmpty(urlText));
 
 const query: Fields<types.ReadQuery & types.Resume> = {
@@ -156,7 +158,7 @@ export const ofClient: Record<keyof Client, Signature> = {
   attachTunnel: { key, options: options({ after: integer, onRestart: optional(is.callback) }) },
   start: { workflow: o.workflow, input, options: options<types.StartOptions>(o.start) },
   signal: { run, name },
-  query: { run, name },
+  query: { run, name, input, options: options<QueryOptions>({ follow: flag }) },
   update: { run, name, input, options: options<UpdateOptions>({ id: text, timeoutMs: ms }) },
   cancel: { run, reason: text },
   terminate: { run, reason: text },

@@ -1,14 +1,13 @@
 // Reads of keys that tell a missing bucket from a missing key.
 
 import { hasCode, missingBuckets } from "../errors.js";
-import { hasDefaults } from "../defaults/judge.js";
 import type { Transport } from "../transport.js";
 import type { Message } from "../wire.js";
 
-/** Returns undefined for a missing key. A missing bucket is an error with the defaults 0.7, and undefined without them. */
+/** Returns undefined for a missing key. A missing bucket is an error. */
 export function readKeys(transport: Transport, procedure: string, request: Message, signal?: AbortSignal): Promise<Message | undefined> {
   return transport.call(procedure, request, { signal }).catch((error: object) => {
-    if (!hasCode(error, "not_found") || (missingBuckets.has(error) && hasDefaults(transport.judge, "0.7"))) throw error;
+    if (!hasCode(error, "not_found") || missingBuckets.has(error)) throw error;
     return undefined;
   });
 }

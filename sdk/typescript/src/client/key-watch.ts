@@ -3,7 +3,6 @@
 import { checkBucket, listKeys } from "./buckets.js";
 import { envelope, messages, streamType } from "../connection/envelopes.js";
 import { hasCode } from "../errors.js";
-import { hasDefaults } from "../defaults/judge.js";
 import { retryable, type Transport, Tries } from "../transport.js";
 import type { Change, WatchOptions } from "../types.js";
 import { decodeEntry, type Message } from "../wire.js";
@@ -24,7 +23,6 @@ export function watch<T>(transport: Transport, prefix: string, options: WatchOpt
 
 class Watch {
   readonly #bucket: string;
-  readonly #isDeclared: boolean;
   #begun?: Promise<Beginning>; // is settled
 
   constructor(
@@ -33,8 +31,7 @@ class Watch {
     private readonly options: WatchOptions,
   ) {
     this.#bucket = options.bucket ?? "default";
-    this.#isDeclared = hasDefaults(transport.judge, "0.7");
-    if (this.#isDeclared && options.start === undefined) transport.watches.beginners.set(this, (tries) => this.#begin(tries));
+    if (options.start === undefined) transport.watches.beginners.set(this, (tries) => this.#begin(tries));
   }
 
   async *changes<T>(signal: AbortSignal): AsyncGenerator<Change<T>, void> {
@@ -73,7 +70,6 @@ class Watch {
       const page = await this.#list("", signal);
       return { place: { from: from || Number(page.position ?? 0) + 1 }, page };
     }
-    if (!this.#isDeclared) return { place: { from } };
     await checkBucket(this.transport, this.#bucket, this.prefix, key, signal);
     if (from) return { place: { from } };
     // A node's first message has no changes, only the cursor at which the watch begins.

@@ -1,7 +1,7 @@
 // The options of a client, which a worker takes too.
 
 export interface ClientOptions {
-  /** The version of the defaults. Declare "0.7" in a new program. A worker and its client share one declaration. */
+  /** The oldest release of edri that the program needs, such as "0.7". An older SDK refuses it. It selects no behavior. */
   defaults?: string;
   /** The codes of the warnings that are not logged. This does not turn off an error. */
   silence?: readonly string[];

@@ -2,7 +2,7 @@
 
 import { EdriError, RunFailed } from "../errors.js";
 import { readEvents } from "../reader.js";
-import { linearizable, wait } from "./runs.js";
+import { wait } from "./runs.js";
 import type { Transport } from "../transport.js";
 import type { Recorded, Run } from "../types.js";
 import { encodeRun, type Message } from "../wire.js";
@@ -175,6 +175,6 @@ export class OutputReader<T> {
   }
 
   async #get(run: Message): Promise<void> {
-    this.#run = await this.transport.call("Workflows/Get", { ...run, consistency: linearizable }, { signal: this.options.signal });
+    this.#run = await this.transport.call("Workflows/Get", run, { signal: this.options.signal });
   }
 }

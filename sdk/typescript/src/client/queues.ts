@@ -1,7 +1,6 @@
 // Queues, which limit runs and steps in the whole cluster. docs/guides/workflows/queues.md has the meaning of the limits.
 
 import { type Duration, milliseconds } from "../values/duration.js";
-import { collecting, remember } from "../defaults/mistakes.js";
 import * as rules from "../checks/options.js";
 import { checked, text } from "../checks/rules.js";
 import { decodeTime, type Message, nanoseconds } from "../wire.js";
@@ -51,14 +50,9 @@ export interface QueueState extends Queue {
   keys: (KeyLimits & { held: number; waiting: number })[];
 }
 
-/**
- * Defines a queue. With the defaults 0.7, a worker sets these limits when it starts, except those that an operator has set.
- * With earlier defaults, the limits apply only if the queue's first use creates it.
- */
+/** Defines a queue. A worker sets these limits when it starts, except those that an operator has set. */
 export function queue(name: string, limits: Limits = {}): Queue {
-  const judge = collecting();
-  name = checked(text, name, "name of queue");
-  return remember(judge, { name, limits: checked(rules.limits, limits, "limits of queue", judge) });
+  return { name: checked(text, name, "name of queue"), limits: checked(rules.limits, limits, "limits of queue") };
 }
 
 /** Returns edri.v1.QueueLimits. */

@@ -1,29 +1,25 @@
 // The event types that a read selects.
 
 import { nameOf } from "../operations/event-types.js";
+import { refuseEmpty } from "../checks/rules.js";
 import type { Transport } from "../transport.js";
 import type { ReadQuery, Resume } from "../types.js";
-import type { WarningCode } from "../defaults/warning-codes.js";
-import { warn } from "../defaults/warnings.js";
+import type { WarningCode } from "../checks/warning-codes.js";
+import { warn } from "../checks/warnings.js";
 
 /** Yields the reasons why a read may return other events than its author expects. */
 function* optionWarnings(query: ReadQuery & Resume, types: string[]): Generator<[WarningCode, string], void> {
-  if (query.types?.length === 0 && !query.typePrefix) {
-    yield ["empty-value", "types is empty, so the read returns events of all types: skip the read, or omit types"];
-  }
   if (query.reverse && query.start && !query.cursor) {
     yield ["reverse-start", "a reverse read begins at the newest event and ends at start: to page backwards, use readBatches"];
   }
   for (const name of [query.stream, query.streamPrefix, query.typePrefix, ...types].map(String)) {
     if (name.endsWith("*")) yield ["literal-star", `the * in "${name}" is not a wildcard: use streamPrefix or typePrefix, without the *`];
   }
-  for (const option of ["subject", "source", "correlation"] as const) {
-    if (query[option] === "") yield ["empty-value", `${option} is empty, so it does not restrict the read`];
-  }
 }
 
-/** Returns the URL parameters for a query's types. It warns of misleading options, such as an empty list of types. */
+/** Returns the URL parameters for a query's types. It refuses an empty list of types, and warns of misleading options. */
 export function typeParameters(transport: Transport, query: ReadQuery & Resume): URLSearchParams {
+  if (query.types?.length === 0 && !query.typePrefix) refuseEmpty(transport.judge, "types in the query");
   const types = (query.types ?? []).map((type) => nameOf(type));
   for (const [code, message] of optionWarnings(query, types)) {
     warn(transport.judge, code, message, { headline: `read of ${query.stream ?? "the history"}` });

@@ -3,11 +3,10 @@
 import { EdriError, hasCode, OutcomeUnknown } from "../errors.js";
 import { toJSON } from "../values/exact-json.js";
 import { readEvents } from "../reader.js";
-import { linearizable } from "./runs.js";
 import type { Sessions } from "../sessions.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Recorded, Run } from "../types.js";
-import { warn } from "../defaults/warnings.js";
+import { warn } from "../checks/warnings.js";
 import { encodeRun, type Message } from "../wire.js";
 
 // A node may have a worker replay the run before it answers.
@@ -51,8 +50,8 @@ export interface RepairPreview {
   repeats: string[];
   /** The work that may have taken effect, by its name, with the reason. A retry needs each in repeat or results. */
   undecided: Record<string, string>;
-  /** What could go wrong, as lines for people, by kind. It is absent if the node is too old to know risks. */
-  risks?: Record<string, string[]>;
+  /** What could go wrong, as lines for people, by kind. */
+  risks: Record<string, string[]>;
 }
 
 export class Repairs {
@@ -74,11 +73,11 @@ export class Repairs {
       await this.sessions.commit([{ retryRun: { ...numbered(state), note: options.note } }]);
       return numbered(state);
     }
-    return this.#repair("retry", encodeRetry(numbered(state), options), hasResults);
+    return this.#repair("retry", encodeRetry(numbered(state), options));
   }
 
   async reset(run: Run | string, options: ResetOptions): Promise<Run<never>> {
-    return this.#repair("reset", await this.#encodeReset(run, options), false);
+    return this.#repair("reset", await this.#encodeReset(run, options));
   }
 
   async previewRetry(run: Run | string, options: RetryOptions): Promise<RepairPreview> {
@@ -106,7 +105,7 @@ export class Repairs {
   }
 
   #state(run: Run | string): Promise<Message> {
-    return this.transport.call("Workflows/Get", { ...encodeRun(run), consistency: linearizable });
+    return this.transport.call("Workflows/Get", encodeRun(run));
   }
 
   async #encodeReset(run: Run | string, options: Message): Promise<Message> {
@@ -123,29 +122,19 @@ export class Repairs {
   }
 
   async #preview(request: Message): Promise<RepairPreview> {
-    try {
-      return decodePreview(await this.transport.call("Repairs/Preview", request, { waitMs }));
-    } catch (error) {
-      const missing = error instanceof EdriError && error.detail.startsWith("HTTP 404");
-      throw missing ? new EdriError("unimplemented", "this needs all nodes to be upgraded") : error;
-    }
+    return decodePreview(await this.transport.call("Repairs/Preview", request, { waitMs }));
   }
 
   /** Retries or resets a run, and warns of the risks that the request does not accept. */
-  async #repair(kind: "retry" | "reset", request: Message, hasResults: boolean): Promise<Run<never>> {
-    // An older node would ignore results and strict, and repeat the work.
-    const { risks } = await this.#preview({ [kind]: request }).catch((error: unknown) => {
-      if (hasResults || !hasCode(error, "unimplemented")) throw error;
-      return decodePreview({});
-    });
-    if (request.strict && !risks) throw new EdriError("unimplemented", "strict needs all nodes to be upgraded");
+  async #repair(kind: "retry" | "reset", request: Message): Promise<Run<never>> {
+    const { risks } = await this.#preview({ [kind]: request });
     const repaired = await this.#replace(kind === "retry" ? "Workflows/Retry" : "Workflows/Reset", request);
     this.#warn(risks, [...(request.accept ?? []), ...(kind === "reset" ? ["repeat"] : [])]);
     return repaired;
   }
 
   #warn(risks: RepairPreview["risks"], accepted: string[]): void {
-    for (const [kind, reasons] of Object.entries(risks ?? {})) {
+    for (const [kind, reasons] of Object.entries(risks)) {
       if (accepted.includes(kind)) continue;
       warn(this.transport.judge, "repair-risk", `the repair has the risk ${kind}:`, { detail: reasons.join("; ") });
     }
@@ -153,8 +142,8 @@ export class Repairs {
 
   async #checkDecided(run: Run | string, repeat?: readonly string[]): Promise<void> {
     const { undecided, risks } = await this.previewRetry(run, { repeat }).catch((error: unknown) => {
-      if (!hasCode(error, "check_failed", "unimplemented")) throw error;
-      return decodePreview({}); // no failure has paused it, or the node cannot tell
+      if (!hasCode(error, "check_failed")) throw error;
+      return decodePreview({}); // no failure has paused it
     });
     const names = Object.keys(undecided);
     if (names.length === 0) return this.#warn(risks, []);
@@ -181,11 +170,11 @@ function numbered({ id, number }: Message): Run<never> {
   return { id, number: Number(number) };
 }
 
-function decodePreview({ repeats = [], undecided = [], risks = [], checksRisks }: Message): RepairPreview {
+function decodePreview({ repeats = [], undecided = [], risks = [] }: Message): RepairPreview {
   const byKind: Record<string, string[]> = {};
   for (const { kind, why } of risks) (byKind[kind] ??= []).push(why);
   const byName = Object.fromEntries(undecided.map(({ name, why }: Message) => [name, why]));
-  return { repeats, undecided: byName, risks: checksRisks ? byKind : undefined };
+  return { repeats, undecided: byName, risks: byKind };
 }
 
 function encodeRetry(run: Run | string, { note, step, repeat, results = {}, accept, strict }: RetryOptions): Message {

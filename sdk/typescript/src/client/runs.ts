@@ -6,15 +6,12 @@ import { describe, Failure, hasCode, OutcomeUnknown, RunFailed } from "../errors
 import { encodeFollowed } from "../operations/run-names.js";
 import { uniqueId } from "../runtime/guards.js";
 import { fromJSON } from "../values/exact-json.js";
-import { hasDefaults } from "../defaults/judge.js";
 import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Attributes, Run, RunState } from "../types.js";
 import { checkSent } from "../values/round-trip.js";
-import { warn, warnOnce } from "../defaults/warnings.js";
+import { warn } from "../checks/warnings.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "../wire.js";
-
-export const linearizable = "CONSISTENCY_LINEARIZABLE";
 
 // A long wait for a run is made of several calls, so that a silent node is noticed.
 const waitMs = 10_000;
@@ -37,7 +34,7 @@ export interface WorkflowOptions {
   /**
    * How long a run waits for its open work after the function has returned, and how long it may clean up after its timeout.
    * If a paused child delays its compensations, it waits up to a day longer.
-   * Default: 1 minute. It applies only with the defaults 0.7.
+   * Default: 1 minute.
    */
   gracePeriod?: Duration;
   /** Each run waits for a permit of this queue. */
@@ -55,6 +52,11 @@ export interface Startable<In, Out> {
   readonly options: WorkflowOptions;
   /** Never set. It carries the types. */
   readonly "~call"?: (input: In) => Out;
+}
+
+export interface QueryOptions {
+  /** If false, the query reads exactly the given run. By default it follows the run through continue-as-new, retries and resets. */
+  follow?: boolean;
 }
 
 export interface UpdateOptions {
@@ -110,20 +112,16 @@ export async function wait<T>(transport: Transport, run: Run | string, signal?: 
   }
 }
 
-export async function query<T>(transport: Transport, run: Run | string, name: string, input: unknown): Promise<T> {
+export async function query<T>(
+  transport: Transport,
+  run: Run | string,
+  name: string,
+  input: unknown,
+  { follow = true }: QueryOptions,
+): Promise<T> {
   checkSent(input, `input of query ${name}`, transport.judge);
-  const request = { ...encodeFollowed(run, transport.judge), name, input: encodeInput(input) };
-  const tries = new Tries(transport.timeoutMs);
-  const outcome = await transport.call("Workflows/Query", request, { tries, waitMs });
-  if (typeof run !== "string" && !request.follow) {
-    // The answer counts even if the caller may not read the run.
-    const state = await transport.call("Workflows/Get", encodeRun(run), { tries }).catch(() => undefined);
-    if (state?.status === "CONTINUED") {
-      const advice = `query ${name} went to a run that has continued as new: pass run.id to ask the latest run`;
-      warnOnce(transport.judge, "query-of-old-run", advice);
-    }
-  }
-  return answer(outcome);
+  const request = { ...(follow ? encodeFollowed(run) : encodeRun(run)), name, input: encodeInput(input) };
+  return answer(await transport.call("Workflows/Query", request, { tries: new Tries(transport.timeoutMs), waitMs }));
 }
 
 export async function update<T>(
@@ -134,8 +132,7 @@ export async function update<T>(
   { id = uniqueId(), timeoutMs = 30_000 }: UpdateOptions,
 ): Promise<T> {
   checkSent(input, `input of update ${name}`, transport.judge);
-  const sameName = hasDefaults(transport.judge, "0.7") || undefined;
-  const request = { ...encodeFollowed(run, transport.judge), updateId: id, name, sameName, input: encodeInput(input) };
+  const request = { ...encodeFollowed(run), updateId: id, name, input: encodeInput(input) };
   const tries = new Tries(timeoutMs);
   tries.ifUnanswered = `run ${encodeRun(run).id} has not answered update ${name} yet: its handler may be slow, or it has no worker`;
   const outcome = await transport.call("Workflows/Update", request, { tries, waitMs: timeoutMs }).catch((cause) => {
@@ -147,7 +144,7 @@ export async function update<T>(
 export async function* list(transport: Transport, filter: string): AsyncGenerator<RunState, void> {
   let cursor: string | undefined;
   do {
-    const page = await transport.call("Workflows/List", { filter, cursor, consistency: linearizable });
+    const page = await transport.call("Workflows/List", { filter, cursor });
     yield* (page.runs ?? []).map(decodeRun);
     cursor = page.cursor;
   } while (cursor);

@@ -1,12 +1,11 @@
-import { hasTooLargeStep } from "../checks/cron.js";
 import { checkOps } from "../operations/event-types.js";
 import { hasCode } from "../errors.js";
-import type { Judge } from "../defaults/judge.js";
+import type { Judge } from "../checks/judge.js";
 import type { Sessions } from "../sessions.js";
 import type { Transport } from "../transport.js";
 import type { Schedule } from "../types.js";
-import { texts, type WarningCode } from "../defaults/warning-codes.js";
-import { warn } from "../defaults/warnings.js";
+import { texts, type WarningCode } from "../checks/warning-codes.js";
+import { warn } from "../checks/warnings.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "../wire.js";
 
 /** Creates a schedule, or replaces its spec. */
@@ -20,10 +19,6 @@ export async function setSchedule(
 ): Promise<void> {
   const { everyMs, at, jitterMs, start, end, overlap, catchUp, catchUpWindowMs, action } = schedule;
   const { cron, zone, excludeDates, excludeCron, limit, catchUpCap, description } = schedule;
-  for (const expression of [cron, excludeCron].flat()) {
-    if (expression && hasTooLargeStep(String(expression)))
-      warnOf(transport, name, "cron-step-too-large", `${expression}: ${texts["cron-step-too-large"]}`);
-  }
   await checkOps([action]);
   const spec = {
     ...before.spec,

@@ -6,16 +6,17 @@
 import { nameOf } from "../operations/event-types.js";
 import { EdriError, hasCode } from "../errors.js";
 import { toJSON } from "../values/exact-json.js";
-import { hasDefaults } from "../defaults/judge.js";
 import { refuseEmpty } from "../checks/rules.js";
 import type { Sessions } from "../sessions.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Filter, SubscribeOptions, Target } from "../types.js";
-import type { WarningCode } from "../defaults/warning-codes.js";
-import { warn } from "../defaults/warnings.js";
+import type { WarningCode } from "../checks/warning-codes.js";
+import { warn } from "../checks/warnings.js";
 import { encodeTime, nanoseconds } from "../wire.js";
 
-type Config = Record<string, unknown> & { filter?: string; target?: Target };
+type Config = Record<string, unknown> & { filter?: string; target?: StoredTarget };
+
+type StoredTarget = Target & { sameWorkflow?: boolean };
 
 interface Subscription {
   config?: Config;
@@ -30,6 +31,7 @@ export class OrderingKeyBlocked extends EdriError {}
 const defaults: Config = {
   ackWait: nanoseconds(30_000),
   maxDeliver: 10,
+  onLoss: "alarm",
   backoff: [1000, 5000, 30_000, 60_000, 300_000].map(nanoseconds),
 };
 
@@ -37,18 +39,15 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types: givenTypes, typePrefix, start = "first", target: givenTarget, remove, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, start = "first", target, remove, ...options }: SubscribeOptions,
 ): Promise<void> {
   if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
   const types = givenTypes ?? [];
-  const sameWorkflow = Boolean(givenTarget?.startWorkflow && givenTarget.signal) && hasDefaults(transport.judge, "0.7");
-  const target = sameWorkflow ? { ...givenTarget, sameWorkflow } : givenTarget;
   for (const setting of remove || []) {
     if (setting === "filter") options.filter ??= {};
     else options[setting] ??= "";
   }
-  const get = (): Promise<Subscription> =>
-    transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
+  const get = (): Promise<Subscription> => transport.call("Subscriptions/Get", { name });
   const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
   const first =
     typeof start === "string"
@@ -77,8 +76,8 @@ export async function subscribe(
       filter: options.filter
         ? wholeFilter(options.filter, withTypes("", types.map(nameOf), typePrefix))
         : withTypes(was?.filter ?? "", types.map(nameOf), typePrefix),
-      where: (options.where ?? was?.where) || undefined, // an older node refuses even an empty field
-      onLoss: options.onLoss ?? was?.onLoss ?? (hasDefaults(transport.judge, "0.7") ? "alarm" : undefined),
+      where: options.where ?? was?.where,
+      onLoss: options.onLoss ?? was?.onLoss,
       streamPrefix: options.streamPrefix,
       orderingKey: options.orderingKey || (target?.signal ? target.runId : undefined),
       ackWait: nanoseconds(options.ackWaitMs),
@@ -86,7 +85,7 @@ export async function subscribe(
       backoff: options.backoffMs?.map(nanoseconds),
     };
     const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? (named[k] === 0 ? 0 : ""));
-    if (was && Object.keys(named).every(same) && (!target || targetText(target) === targetText(was.target))) break;
+    if (was && Object.keys(named).every(same) && (!target || isStored(target, was.target))) break;
     // Without a target the cluster keeps the stored one, and its maker.
     const createSubscription = { name, config: { ...was, ...named, target }, start: first, ensure: was !== undefined };
     try {
@@ -116,11 +115,10 @@ export async function subscribe(
   for (const setting of ["stream", "where", "filter"] as const) {
     if (!stored[setting] || options[setting] !== undefined) continue;
     if (setting === "filter" && conditions(JSON.parse(stored.filter ?? "{}") as Filter).length <= fromTypes) continue;
-    const removal = hasDefaults(transport.judge, "0.7") ? `remove: ["${setting}"]` : "an empty value";
     advise(
       "doubtful-subscription",
       `keeps its stored ${setting} ${stored[setting] as string}, and skips the events that do not match; ` +
-        `pass ${setting} to confirm it, or pass ${removal} to remove it`,
+        `pass ${setting} to confirm it, or pass remove: ["${setting}"] to remove it`,
     );
   }
 }
@@ -146,8 +144,7 @@ export async function waitHandled(transport: Transport, name: string, position: 
 
 /** Comes before a deletion. It ignores errors: a caller may delete a subscription that it cannot read. */
 export async function warnOfMembers(transport: Transport, name: string): Promise<void> {
-  const request = { name, consistency: "CONSISTENCY_LINEARIZABLE" };
-  const found = await transport.call("Subscriptions/Get", request, { tries: new Tries(2000) }).catch(() => undefined);
+  const found = await transport.call("Subscriptions/Get", { name }, { tries: new Tries(2000) }).catch(() => undefined);
   if (!found?.members || found.config.target) return;
   const risk = "if their program creates it again, it may handle all events again";
   warn(transport.judge, "subscription-has-members", risk, { headline: `deleting subscription ${name}, which has members` });
@@ -161,10 +158,15 @@ function givenSettings(options: SubscribeOptions): Config {
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
+/** A stored target that signals runs may lack sameWorkflow. The node sets that flag when the target is written. */
+function isStored(target: Target, stored: StoredTarget = {}): boolean {
+  const lacksFlag = stored.startWorkflow && stored.signal && !stored.sameWorkflow;
+  return !lacksFlag && targetText(target) === targetText(stored);
+}
+
 /** Returns a text that is the same for targets that do the same. */
-function targetText(target: Target & { sameWorkflow?: boolean } = {}): string {
-  const { push, secret, binary, headers, startWorkflow, signal, runId, sameWorkflow } = target;
-  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId, sameWorkflow].map((value) => value || ""));
+function targetText({ push, secret, binary, headers, startWorkflow, signal, runId }: Target): string {
+  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId].map((value) => value || ""));
 }
 
 /** Returns a filter that selects these types, and keeps its other conditions. */

@@ -109,7 +109,6 @@ export class Batcher {
     let window = writes.length;
     while (writes.length > 0) {
       const outcomes = await commitMany(writes.slice(0, window).map(({ ops }) => ops));
-      if (outcomes.length === 0) return this.#commitWithoutSharing(writes);
       for (const [i, outcome] of outcomes.entries()) {
         if ("error" in outcome) writes[i].reject(outcome.error);
         else writes[i].resolve(writes[i].plain ? (outcome.result.results?.[0] ?? {}) : outcome.result);
@@ -118,16 +117,6 @@ export class Batcher {
       writes = writes.slice(outcomes.length);
       window = 2 * outcomes.length; // a node that refuses many commits does not get the whole rest each time
     }
-  }
-
-  async #commitWithoutSharing(writes: Write[]): Promise<void> {
-    const apart = new Batcher(this.transport, this.commit);
-    const results = writes.map(({ ops, plain, resolve, reject }) => {
-      const result = apart.#write(ops, plain);
-      result.then(resolve, reject);
-      return result.then(() => false, isOutage);
-    });
-    if ((await Promise.all(results)).includes(true)) throw notSent();
   }
 }
 

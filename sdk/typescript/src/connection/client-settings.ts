@@ -1,13 +1,13 @@
 // Gives a worker the settings of its client, without making them public.
 
-import type { Judge } from "../defaults/judge.js";
+import type { Judge } from "../checks/judge.js";
 import type { Server } from "../server.js";
 import type { Sessions } from "../sessions.js";
 import type { Transport } from "../transport.js";
 
 export interface Settings {
   hosts: Server[];
-  /** A worker adds its own declaration to this judge. */
+  /** A worker adds its own silenced codes to this judge. */
   judge: Judge;
   transport: Transport;
   sessions: Sessions;

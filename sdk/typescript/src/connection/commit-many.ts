@@ -3,7 +3,7 @@
 // A request may have several commits with consecutive sequences. The cluster executes none of them before
 // its predecessor, so they keep their order. A commit that may have been executed keeps its sequence.
 
-import { EdriError, OutcomeUnknown } from "../errors.js";
+import { OutcomeUnknown } from "../errors.js";
 import { decodeError, doubtful } from "../server.js";
 import { encode, type Session } from "./session.js";
 import { Sessions } from "../sessions.js";
@@ -20,7 +20,7 @@ export type Outcome = { result: Message } | { error: unknown };
 export class SharingSessions extends Sessions {
   /**
    * Executes commits in order, and returns the outcomes of the first ones. The others will never take effect.
-   * It returns no outcome only if the node cannot take several commits. An exception applies to all commits.
+   * It returns at least one outcome. An exception applies to all commits.
    */
   commitMany(commits: Message[][]): Promise<Outcome[]> {
     const tries = new Tries(this.transport.timeoutMs);
@@ -28,10 +28,6 @@ export class SharingSessions extends Sessions {
       const session = await this.take(tries);
       const sent = takeWhile(commits, (ops) => !this.transport.epochs.refusal(ops));
       const outcomes = sent.length > 1 ? await this.#sendMany(session, sent, tries) : [];
-      if (!outcomes) {
-        this.release(session, 0);
-        return [];
-      }
       if (tries.inDoubt) session.reserved = session.done + sent.length;
       this.release(session, outcomes.length);
       if (tries.inDoubt && outcomes.length < sent.length) {
@@ -45,14 +41,14 @@ export class SharingSessions extends Sessions {
     });
   }
 
-  /** Returns the outcomes up to the first commit without a result, or undefined if the node lacks the procedure. */
-  async #sendMany(session: Session, commits: Message[][], tries: Tries): Promise<Outcome[] | undefined> {
+  /** Returns the outcomes up to the first commit without a result. */
+  async #sendMany(session: Session, commits: Message[][], tries: Tries): Promise<Outcome[]> {
     let answers: Message[];
     try {
       const request = { commits: commits.map((ops, i) => encode(session, ops, i)) };
       answers = (await this.transport.call("Commits/CommitMany", request, { tries })).results ?? [];
-    } catch (error) {
-      return error instanceof EdriError && error.detail.startsWith("HTTP 404") && !tries.failures ? undefined : [];
+    } catch {
+      return [];
     }
     const known = takeWhile(answers, isResult);
     tries.inDoubt ||= answers.slice(known.length).some((a) => isResult(a) || doubtful.includes(a.error.code));

@@ -20,7 +20,7 @@ export class Epochs {
 
   constructor(private readonly warn: (message: string, error: unknown) => void) {}
 
-  /** Notes and returns the epoch of an answer. Older nodes name it only in their status. */
+  /** Notes and returns the epoch of an answer. An answer of a proxy names none. */
   meet(epoch = this.current): string {
     const before = this.current;
     this.current = epoch;

@@ -53,7 +53,7 @@ class NodeMonitor {
     return () => void this.#waits.delete(interrupt);
   }
 
-  /** Asks one witness after the other. Older nodes do not know the question, so the pauses grow. */
+  /** Asks one witness after the other. The pauses grow while the witnesses do not answer. */
   async #run(): Promise<void> {
     this.#running = true;
     let turn = 0;

@@ -1,5 +1,5 @@
 // The watches of one client. They begin before its next write, and end when it is closed.
-// With the defaults 0.7, an iteration of follow ends in the same way.
+// An iteration of follow ends in the same way.
 
 import { Tries } from "./tries.js";
 

@@ -5,11 +5,11 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { EdriError, Failure } from "../errors.js";
-import { type Judge, onConsole } from "../defaults/judge.js";
+import { type Judge, onConsole } from "../checks/judge.js";
 import { ownURL } from "../location.js";
-import { type Transport, Tries } from "../transport.js";
+import type { Transport } from "../transport.js";
 import type { Delivery } from "../types.js";
-import { warn } from "../defaults/warnings.js";
+import { warn } from "../checks/warnings.js";
 import type { Message } from "../wire.js";
 
 /** Names a span, as the headers of W3C Trace Context do. */
@@ -53,11 +53,6 @@ const errorStatus = 2;
 const parentForm = /^(?!ff)[\da-f]{2}-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(?:-|$)/;
 const maxStateLength = 512;
 const maxOtherAttributes = 61;
-
-// Older nodes refuse the start of a run that has a trace. A lower level is believed for a second.
-const tracesLevel = 4;
-const levelTimeoutMs = 5000;
-const levels = new WeakMap<Transport, { takes: Promise<boolean>; until: number }>();
 
 let loaded: API | null | undefined;
 
@@ -161,25 +156,10 @@ function carryInEvents(ops: Message[], trace: Trace, inherited?: Trace): Message
   });
 }
 
-/** Gives the starts among encoded operations the trace, if the cluster takes it. */
-export function carryInStarts(ops: Message[], trace: Trace, transport: Transport): Message[] | Promise<Message[]> {
-  if (!trace.traceparent || !ops.some((op) => op.startRun)) return ops;
-  return takesTraces(transport).then((takes) =>
-    ops.map((op) => (takes && op.startRun ? { startRun: { ...op.startRun, ...trace } } : op)),
-  );
-}
-
-function takesTraces(transport: Transport): Promise<boolean> {
-  const known = levels.get(transport);
-  if (known && performance.now() < known.until) return known.takes;
-  const tries = new Tries(Math.min(levelTimeoutMs, transport.timeoutMs));
-  const status = transport.call("Cluster/Status", {}, { tries }).catch((): Message => ({}));
-  const takes = status.then(({ featureLevel = 0 }) => {
-    if (featureLevel < tracesLevel) levels.set(transport, { takes, until: performance.now() + 1000 });
-    return featureLevel >= tracesLevel;
-  });
-  levels.set(transport, { takes, until: Infinity });
-  return takes;
+/** Gives the starts among encoded operations the trace. */
+export function carryInStarts(ops: Message[], trace: Trace): Message[] {
+  if (!trace.traceparent) return ops;
+  return ops.map((op) => (op.startRun ? { startRun: { ...op.startRun, ...trace } } : op));
 }
 
 /** Commits in a span, which is named after the first event or start. A commit without these has none. */
@@ -197,10 +177,9 @@ export function sending<T>(transport: Transport, ops: Message[], commit: (ops: M
     name = "send";
     attributes = { ...messaging("send", "send"), "messaging.batch.message_count": items.length };
   }
-  return inSpan(api, [name, "producer", attributes], senderOf(api, event), (trace) => {
-    const carried = carryInStarts(carryInEvents(ops, trace), trace, transport);
-    return Array.isArray(carried) ? commit(carried) : carried.then(commit);
-  });
+  return inSpan(api, [name, "producer", attributes], senderOf(api, event), (trace) =>
+    commit(carryInStarts(carryInEvents(ops, trace), trace)),
+  );
 }
 
 /** Makes a request with an encoded event in a span. */

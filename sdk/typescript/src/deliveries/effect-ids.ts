@@ -1,6 +1,6 @@
 // The default ids of a handler's effects.
 
-/** What a node says about a delivery beside its effect id. Both fields are absent below feature level 5. */
+/** What a node says about a delivery beside its effect id. Both fields are absent if the delivery has no effect key. */
 export interface Keys {
   generation?: string;
   /** Begins the ids of events. If it is absent, the effect key does. */

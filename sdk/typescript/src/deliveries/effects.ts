@@ -5,14 +5,13 @@ import { withDefaultId } from "../operations/delayed.js";
 import { describe, Problem, Reject, Retry } from "../errors.js";
 import { Ids, type Keys } from "./effect-ids.js";
 import { toJSON } from "../values/exact-json.js";
-import { type Judge, throwing } from "../defaults/judge.js";
-import { checkDefinition } from "../defaults/mistakes.js";
+import { type Judge, throwing } from "../checks/judge.js";
 import * as rules from "../checks/options.js";
 import { encodePassSignal } from "../operations/pass-signal.js";
 import { checked } from "../checks/rules.js";
 import { processing } from "../connection/traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "../types.js";
-import { isUnsendable, refusing } from "../defaults/refusals.js";
+import { isUnsendable, refusing } from "../checks/refusals.js";
 import { copyAttributes, encodeEvent, encodeOp, type Message, nanoseconds, problemType } from "../wire.js";
 
 const maxReasonLength = 8 << 10;
@@ -31,23 +30,13 @@ export function handle<T>(
 
 async function call<T>(handler: Handler<T>, delivery: Delivery<T>, effects: Effects, judge: Judge): Promise<Message[]> {
   try {
-    const returned = checked(rules.effects, await callHandler(handler, delivery, judge), "effects", judge);
+    const returned = checked(rules.effects, (await handler(delivery)) ?? [], "effects", judge);
     await checkOps(returned);
     return refusing(() => effects.encodeAll(returned));
   } catch (error) {
     if (!(error instanceof Problem && effects.mayRespond)) throw error;
     const { status, title, detail, type } = error;
     return [effects.respond({ data: { status, title, detail, type }, attributes: { datacontenttype: problemType } })];
-  }
-}
-
-/** Returns a handler's effects. The judge sees the mistake in a Retry that the handler throws. */
-export async function callHandler<T>(handler: Handler<T>, delivery: Delivery<T>, judge: Judge): Promise<Effect[]> {
-  try {
-    return (await handler(delivery)) ?? [];
-  } catch (error) {
-    checkDefinition(judge, error);
-    throw error;
   }
 }
 

@@ -2,7 +2,6 @@
 
 import type { Defined, EventType, RequestType, TunnelType } from "../operations/event-types.js";
 import type { Duration } from "../values/duration.js";
-import { collecting, remember } from "../defaults/mistakes.js";
 import * as rules from "../checks/options.js";
 import { callback, checked, text } from "../checks/rules.js";
 import type { Delivery, Effect, Op, Reply, SubscribeOptions } from "../types.js";
@@ -29,7 +28,7 @@ export interface TunnelCommitOptions<Out = unknown> {
   /** Messages that are sent if, and only if, the commit succeeds. */
   replies?: readonly Out[];
   /**
-   * The last message that the commit covers, as a value of `received`. With the defaults of 0.7, a kept tunnel needs it
+   * The last message that the commit covers, as a value of `received`. A kept tunnel needs it
    * if the handler has received several messages that no commit covers.
    */
   through?: number;
@@ -96,19 +95,18 @@ export interface Subscriber {
 
 /** Defines a subscription that selects the types of its functions. */
 export function handler(name: string, options: HandlerOptions = {}): Subscriber {
-  const judge = collecting();
   name = checked(text, name, "name of handler");
-  options = checked(rules.handler, options, "options of handler", judge);
+  options = checked(rules.handler, options, "options of handler");
   const functions = new Map<string, { type: Defined; handle: (...args: never[]) => unknown }>();
   const add = (type: Defined, handle: (...args: never[]) => unknown) => {
-    checked(rules.defined, type, `type of handler ${name}`, judge);
+    checked(rules.defined, type, `type of handler ${name}`);
     checked(callback, handle, `handle of handler ${name}`);
     if (functions.has(type.type))
       throw new TypeError(`handler ${name} has two functions for ${type.type || "other events"}`);
     functions.set(type.type, { type, handle });
-    return remember(judge, subscriber);
+    return subscriber;
   };
   const otherwise: Subscriber["otherwise"] = (handle) => add({ type: "", kind: "notification" }, handle);
   const subscriber: Subscriber = { name, options, functions, on: add, answer: add, serve: add, otherwise };
-  return remember(judge, subscriber);
+  return subscriber;
 }

@@ -4,16 +4,16 @@ import { Answering } from "./replies.js";
 import { HandlerTunnel } from "../tunnels/handler-end.js";
 import { check, type Defined, parse, type RequestType } from "../operations/event-types.js";
 import { milliseconds } from "../values/duration.js";
-import { callHandler, givesUp, handle, isDeliberate, reasonOf } from "../deliveries/effects.js";
+import { givesUp, handle, isDeliberate, reasonOf } from "../deliveries/effects.js";
 import { Problem, Reject, Retry } from "../errors.js";
 import type { Subscriber } from "./definitions.js";
 import { toJSON } from "../values/exact-json.js";
-import { type Judge, throwing } from "../defaults/judge.js";
+import { type Judge, throwing } from "../checks/judge.js";
 import { checkLine, type Link } from "../host/link.js";
 import { type Middleware, wrapHandler } from "../deliveries/middleware.js";
 import { decode } from "../reader.js";
 import type { Delivery, Effect, Handler } from "../types.js";
-import { unsendable } from "../defaults/refusals.js";
+import { unsendable } from "../checks/refusals.js";
 import type { Message } from "../wire.js";
 import { onProgress } from "../deliveries/uploads.js";
 import type { Write } from "../workflows/definitions.js";
@@ -76,7 +76,7 @@ export class Deliveries {
       const handler = wrapHandler(this.around, subscription, inner);
       if (running.tunnel) {
         const writes = new Writes(this.judge);
-        writes.add((await callHandler(handler, delivery, this.judge)) as Write[]);
+        writes.add(((await handler(delivery)) ?? []) as Write[]);
         await running.tunnel.sent();
         send(checkLine(toJSON({ ack: { id, ...(await writes.fields()) } })));
       } else {

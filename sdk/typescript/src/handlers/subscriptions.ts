@@ -5,7 +5,6 @@ import { typesOf } from "./members.js";
 import { EdriError, hasCode, OutcomeUnknown } from "../errors.js";
 import type { Subscriber } from "./definitions.js";
 import { type Settings, settingsOf } from "../connection/client-settings.js";
-import { hasDefaults } from "../defaults/judge.js";
 import * as rules from "../checks/options.js";
 import { only, withoutUndefined } from "../checks/rules.js";
 import { OrderingKeyBlocked } from "../client/subscribe.js";
@@ -14,7 +13,7 @@ import type { Message } from "../wire.js";
 export class Subscriptions {
   /** The handlers that run, by name. */
   readonly running: Map<string, Subscriber>;
-  /** The epoch in which each subscription was defined. Only the defaults 0.7 note it. */
+  /** The epoch in which each subscription was defined. */
   readonly #epochs = new Map<string, string>();
   readonly #settings: Settings;
 
@@ -40,11 +39,6 @@ export class Subscriptions {
     }
   }
 
-  /** Defines the subscriptions again with the defaults 0.7, because the backup may lack them. */
-  async restored(stop: AbortSignal): Promise<void> {
-    if (this.#epochs.size > 0) await this.define(stop);
-  }
-
   /** Returns the items of a hello that belong to running handlers. */
   inHello(items: Message[]): Message[] {
     return items.filter(({ name }) => this.running.has(name)).map((item) => ({ ...item, epoch: this.#epochs.get(item.name) }));
@@ -68,13 +62,13 @@ export class Subscriptions {
 
   /** A worker may start before its cluster. */
   async #subscribe(subscriber: Subscriber, stop: AbortSignal): Promise<void> {
-    const { judge, transport } = this.#settings;
+    const { transport } = this.#settings;
     const types = typesOf(subscriber);
     const settings = { ...only(rules.subscription, subscriber.options), types: types.length > 0 ? types : undefined };
     while (!stop.aborted) {
       try {
         await this.client.subscribe(subscriber.name, withoutUndefined(settings));
-        if (hasDefaults(judge, "0.7")) this.#epochs.set(subscriber.name, transport.epochs.current);
+        this.#epochs.set(subscriber.name, transport.epochs.current);
         return;
       } catch (error) {
         if (!hasCode(error, "unavailable") && !(error instanceof OutcomeUnknown)) throw error;

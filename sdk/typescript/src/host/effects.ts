@@ -4,12 +4,12 @@ import { checkOps } from "../operations/event-types.js";
 import { delayForCluster, dueTime } from "../operations/delayed.js";
 import { describe } from "../errors.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import { type Judge, throwing } from "../defaults/judge.js";
+import { type Judge, throwing } from "../checks/judge.js";
 import * as rules from "../checks/options.js";
-import { checked, doubt } from "../checks/rules.js";
+import { checked } from "../checks/rules.js";
 import type { NewEvent, StartOptions } from "../types.js";
 import { checkSent, checkStart } from "../values/round-trip.js";
-import { refusing } from "../defaults/refusals.js";
+import { refusing } from "../checks/refusals.js";
 import { copyAttributes, encodeData, encodeOp, type Message } from "../wire.js";
 import type { Write } from "../workflows/definitions.js";
 
@@ -79,7 +79,7 @@ function encode(write: Write, judge: Judge): [string, Message] {
 function startsOnce({ conflict, reuse, signal }: StartOptions, judge: Judge): true | undefined {
   if (conflict === "use" && reuse === "never") return true;
   if (reuse || (conflict && !(conflict === "use" && signal))) {
-    doubt(judge, 'commit ignores conflict and reuse of a start, unless they are "use" and "never": pass both, or use ctx.spawn');
+    judge.refuse('commit ignores conflict and reuse of a start, unless they are "use" and "never": pass both, or use ctx.spawn');
   }
   return undefined;
 }

@@ -45,11 +45,10 @@ export class InputStore {
 
 /** The members of a Copy that its inputs use. */
 interface InputOwner {
-  readonly host: { readonly features: ReadonlySet<string>; readonly inputs: InputStore };
+  readonly host: { readonly inputs: InputStore };
   readonly program: { readonly recordsInputs: boolean };
   readonly versions: Map<string, number>;
   adopts(name: string): boolean;
-  crash(text: string): void;
 }
 
 /** The inputs that one copy holds. */
@@ -60,15 +59,13 @@ export class CopyInputs {
 
   /** Notes from a turn's marks whether the run has had an input of over 1 MiB. */
   readMarks(marks: Message): void {
-    if (!Object.hasOwn(marks, inputsMark)) return;
-    this.copy.versions.set(inputsMark, 1);
-    if (!this.copy.host.features.has("digests")) this.copy.crash("the run has a step input of over 1 MiB: upgrade edri on the host");
+    if (Object.hasOwn(marks, inputsMark)) this.copy.versions.set(inputsMark, 1);
   }
 
   /** Takes a step's command and its JSON. Returns the JSON to send, which has a digest if the input is large. */
   shrink(seq: number, command: Message, text: string): string {
     const { host, program } = this.copy;
-    if (text.length * maxBytesPerCharacter <= maxSentBytes || !host.features.has("digests")) return text;
+    if (text.length * maxBytesPerCharacter <= maxSentBytes) return text;
     const { value = null, ...rest } = command;
     const json = toJSON(value);
     const bytes = sizeOf(json);

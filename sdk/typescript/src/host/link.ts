@@ -10,18 +10,17 @@ import type { Settings } from "../connection/client-settings.js";
 import { InputStore } from "./kept-inputs.js";
 import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "../values/exact-json.js";
-import { hasDefaults } from "../defaults/judge.js";
 import { watchNode } from "../connection/node-monitor.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./thread-messages.js";
 import { httpError, type Server } from "../server.js";
 import { missingThread, startThread } from "../thread-start.js";
 import type { Message } from "../wire.js";
-import { unsendable } from "../defaults/refusals.js";
+import { unsendable } from "../checks/refusals.js";
 
 /** A line of the SDK has less than 8 MiB. This leaves room for its name and id. */
 export const maxLineBytes = (8 << 20) - 100;
 
-// A node without the route, or a proxy that drops the header Upgrade, gives one of these answers.
+// A server that is no host, or a proxy that drops the header Upgrade, gives one of these answers.
 const notHosts = [400, 404, 405, 415, 426];
 
 // How Node.js, Bun and Deno say that a thread's file is missing.
@@ -56,8 +55,6 @@ interface Ending extends Closed {
 }
 
 export class Link {
-  /** The features that the host has named in its hello. */
-  features: ReadonlySet<string> = new Set();
   readonly inputs = new InputStore();
   readonly #shared = new Int32Array(new SharedArrayBuffer(12));
   readonly #stopping = new AbortController();
@@ -73,8 +70,8 @@ export class Link {
 
   constructor(
     private readonly settings: Settings,
-    /** The limits that the worker sets at its start, by queue. Only the defaults 0.7 have them. */
-    readonly queues?: ReadonlyMap<string, Message>,
+    /** The limits that the worker sets at its start, by queue. */
+    readonly queues: ReadonlyMap<string, Message>,
   ) {
     this.#chooser = new Chooser(settings.hosts);
     this.#measuresFirst = settings.hosts.length > 1;
@@ -192,7 +189,7 @@ export class Link {
       renewed ||= refused;
       refusals = answer && notHosts.includes(answer.status) ? refusals + 1 : 0;
       if (refusals === servers.length) {
-        const advice = "upgrade the nodes, or let the proxy pass the header Upgrade";
+        const advice = "let the proxy pass the header Upgrade";
         throw new NoHost("unavailable", `no address takes a WebSocket at /v1/work: ${advice} (${error.detail})`);
       }
       const isPlanned = leads || error.detail.endsWith(" is stopping");
@@ -280,7 +277,7 @@ export class Link {
       if (over.aborted) return;
       await this.#chooser.review(server);
       const isWorse = (this.#chooser.better ?? server) !== server;
-      if (isWorse && ending.worked && !over.aborted && this.features.has("move")) this.send('{"move":{}}');
+      if (isWorse && ending.worked && !over.aborted) this.send('{"move":{}}');
     }
   }
 
@@ -291,8 +288,7 @@ export class Link {
       const kind = Object.keys(decoded)[0] ?? "";
       const message = decoded[kind];
       if (kind === "hello") {
-        this.features = new Set(message.features);
-        if (hasDefaults(this.settings.judge, "0.7") && !this.features.has("defaults")) return this.#leaveOlderHost(ending);
+        if (!message.features?.includes("defaults")) return this.#leaveOlderHost(ending);
         ending.worked = true;
       }
       if (kind !== "bye") worker.receive(kind, message, line);
@@ -305,9 +301,9 @@ export class Link {
     this.#flushSoon(); // so the answers to turns need no further round of the event loop
   }
 
-  /** Such a host would begin new runs with earlier defaults. */
+  /** Hosts name the feature "defaults" from 0.7.0 on. They also have all other features that the SDK uses. */
   #leaveOlderHost(ending: Partial<Ending>): void {
-    const message = `the host does not know the defaults ${this.settings.judge.defaults}: upgrade edri on the nodes and workflow hosts`;
+    const message = "the host is older than edri 0.7.0: upgrade edri on the nodes and workflow hosts";
     ending.bye = { code: "unavailable", message, retry: true };
     this.#open = false;
     this.#post({});

@@ -1,6 +1,5 @@
 // The due time and the options of delayed events.
 
-import { hasDefaults, type Judge } from "../defaults/judge.js";
 import type { Due, NewEvent } from "../types.js";
 
 /** The URLs of the test clusters that this process has open. Their clocks jump, so they must count a delay themselves. */
@@ -31,7 +30,7 @@ export function withDefaultId(event: NewEvent, id: string): NewEvent {
   return named;
 }
 
-/** Returns the options of an edri.v1.AppendLater that depend on the defaults. */
-export function laterOptions(event: NewEvent, judge: Judge): { idPerTime?: true } {
-  return event.id && !generated.has(event) && hasDefaults(judge, "0.7") ? { idPerTime: true } : {};
+/** Returns the options of an edri.v1.AppendLater. With an id that the program has chosen, each due time makes another event. */
+export function laterOptions(event: NewEvent): { idPerTime?: true } {
+  return event.id && !generated.has(event) ? { idPerTime: true } : {};
 }

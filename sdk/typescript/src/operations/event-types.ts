@@ -4,12 +4,10 @@
 
 import type { Arrived } from "../values/decoded-types.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import type { Judge } from "../defaults/judge.js";
-import { collecting, remember } from "../defaults/mistakes.js";
 import * as rules from "../checks/options.js";
-import { checked, lenientShape, text } from "../checks/rules.js";
+import { checked, shape, text } from "../checks/rules.js";
 import type { NewEvent, Recorded } from "../types.js";
-import { unsendable } from "../defaults/refusals.js";
+import { unsendable } from "../checks/refusals.js";
 
 /** A validator that follows Standard Schema (standardschema.dev), such as those of Zod, Valibot and ArkType. */
 export interface Schema<In = unknown, Out = In> {
@@ -89,8 +87,7 @@ export interface Visit {
 
 /** Defines a type of events. Without a schema, only the compiler checks the data. */
 export function eventType<In = unknown, Out = Arrived<In>>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
-  const judge = collecting();
-  return define(type, "notification", checked(rules.schema, schema, "schema of eventType", judge), {}, judge);
+  return define(type, "notification", checked(rules.schema, schema, "schema of eventType"), {});
 }
 
 /**
@@ -101,10 +98,9 @@ export function requestType<In = unknown, Answer = unknown, Out = Arrived<In>, R
   type: string,
   options: { data?: Schema<In, Out>; response?: Schema<Answer, Response>; recorded?: boolean } = {},
 ): RequestType<In, Out, Answer, Response> {
-  const judge = collecting();
-  const rule = lenientShape<typeof options>({ data: rules.schema, response: rules.schema, recorded: rules.flag });
-  const { data, response, recorded } = checked(rule, options, "options of requestType", judge);
-  return define(type, "request", data, { response, recorded }, judge);
+  const rule = shape<typeof options>({ data: rules.schema, response: rules.schema, recorded: rules.flag });
+  const { data, response, recorded } = checked(rule, options, "options of requestType");
+  return define(type, "request", data, { response, recorded });
 }
 
 /** Defines the request of a gateway's guard. Its handler admits the client with a user, or throws a Problem. */
@@ -117,10 +113,9 @@ export function tunnelType<In = unknown, Out = unknown, Data = unknown>(
   type: string,
   options: Messages<In, Out> & { data?: Schema<unknown, Data> } = {},
 ): TunnelType<In, Out, Data> {
-  const judge = collecting();
-  const rule = lenientShape<typeof options>({ data: rules.schema, input: rules.schema, output: rules.schema, kept: rules.flag });
-  const { data, ...messages } = checked(rule, options, "options of tunnelType", judge);
-  return define(type, "tunnel", data, { messages }, judge);
+  const rule = shape<typeof options>({ data: rules.schema, input: rules.schema, output: rules.schema, kept: rules.flag });
+  const { data, ...messages } = checked(rule, options, "options of tunnelType");
+  return define(type, "tunnel", data, { messages });
 }
 
 function define<T, Own extends object, Kind>(
@@ -128,15 +123,14 @@ function define<T, Own extends object, Kind>(
   kind: Kind,
   schema: Schema<unknown, T> | undefined,
   own: Own,
-  judge: Judge,
 ) {
   type = checked(text, type, "type of a definition");
-  const make = (data?: unknown, more: More = {}) => remember(judge, { ...more, ...own, type, data, schema });
+  const make = (data?: unknown, more: More = {}) => ({ ...more, ...own, type, data, schema });
   const parseEvent = async (event: Recorded): Promise<Recorded<T>> => {
     if (event.type !== type) throw new TypeError(`the event has the type ${event.type}, and not ${type}`);
     return { ...event, data: await parse(schema, event.data, type) };
   };
-  return remember(judge, Object.assign(make, own, { type, kind, schema, parse: parseEvent }));
+  return Object.assign(make, own, { type, kind, schema, parse: parseEvent });
 }
 
 export function nameOf(type: Named): string {

@@ -14,7 +14,7 @@ export async function commitOnce(
   ops: readonly Op[],
   encoded: Message[],
 ): Promise<Message> {
-  const stable = encoded.map((op, i) => withoutDefaults(ops[i], Object.values(op)[0]));
+  const stable = encoded.map((op, i) => stablePart(ops[i], Object.values(op)[0]));
   const digest = createHash("sha256").update(toJSON(stable)).digest("base64");
   try {
     return await batcher.addCommit([{ once: { key, digest } }, ...encoded]);
@@ -33,9 +33,12 @@ export async function commitOnce(
   }
 }
 
-/** Leaves out the parts of an operation that differ in a repeat: new ids, traces, times from the clock, and defaults. */
-function withoutDefaults(op: Op, body: Message): Message {
-  if (op.op === "start") return { ...body, id: op.id, sameWorkflow: undefined, traceparent: undefined, tracestate: undefined };
+/**
+ * Leaves out the parts of an operation that differ in a repeat: new ids, traces and times from the clock.
+ * Stored digests lack the flags follow and missingOk.
+ */
+function stablePart(op: Op, body: Message): Message {
+  if (op.op === "start") return { ...body, id: op.id, traceparent: undefined, tracestate: undefined };
   if (!("event" in op)) return { ...body, follow: undefined, missingOk: undefined };
   const { type, binaryData, attributes } = body.event;
   return { op: op.op, stream: op.stream, type, binaryData, subject: attributes.subject };

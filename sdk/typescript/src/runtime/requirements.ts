@@ -7,11 +7,15 @@ import { runInThisContext } from "node:vm";
 /** The process that emits unhandled rejections. Jest gives each test file a copy, which emits none. */
 export const realProcess = process.env.JEST_WORKER_ID ? (runInThisContext("process") as typeof process) : process;
 
-export const isBun = "Bun" in globalThis;
+const isBun = "Bun" in globalThis;
 export const isDeno = "Deno" in globalThis;
 
 /** Throws if this runtime cannot run workflow code safely. */
 export async function checkRuntime(): Promise<void> {
+  if (isBun) {
+    const reason = "it reports unhandled rejections too late, so a failed step could end the process";
+    throw new Error(`edri: Bun cannot run workflows safely, because ${reason}: run the worker with Node.js`);
+  }
   if (isDeno) await checkCallbackOrder();
 }
 

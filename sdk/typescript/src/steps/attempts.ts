@@ -5,19 +5,20 @@ import type { Client } from "../client.js";
 import { describe, Failure, Reject, Retry } from "../errors.js";
 import { canceled, encodeFailure, encodeValue } from "../operations/failures.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import { followingRun, hasDefaults, type Judge } from "../defaults/judge.js";
+import type { Judge } from "../checks/judge.js";
 import { type Link, maxLineBytes } from "../host/link.js";
 import { callInside, type Middleware } from "../deliveries/middleware.js";
 import { OutputWriter } from "./output-writer.js";
 import { hasEffects } from "./returned-effects.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "../workflows/declared-errors.js";
+import { hasOlderRules } from "../workflows/rules-stored.js";
 import { executing } from "../connection/traces.js";
 import { checkValue } from "../values/round-trip.js";
-import { isUnsendable } from "../defaults/refusals.js";
-import { warn, warnOnce } from "../defaults/warnings.js";
+import { isUnsendable } from "../checks/refusals.js";
+import { warn, warnOnce } from "../checks/warnings.js";
 import type { Message } from "../wire.js";
-import { type Attempt, encodeRetry, type Step, type Write } from "../workflows/definitions.js";
+import type { Attempt, Step, Write } from "../workflows/definitions.js";
 import { Writes } from "../host/effects.js";
 
 // A step may call heartbeat for each row. Only the last of this time is sent.
@@ -155,7 +156,8 @@ export class Attempts {
 
   async #run(kept: Kept, message: Message): Promise<void> {
     const { name, memo, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
-    const judge = { ...this.judge, defaults: message.defaults };
+    // A refusal would come after the step's side effect, so a run with older rules keeps its tolerance.
+    const judge = { ...this.judge, toleratesLoss: hasOlderRules(message) };
     const writes = new Writes(judge);
     kept.effectId = effectId;
     let hasReturned = false;
@@ -185,12 +187,12 @@ export class Attempts {
       },
     });
     try {
-      const value = await followingRun(this.judge, message.defaults, () => this.#call(message, attempt));
+      const value = await this.#call(message, attempt);
       takesOutput = false;
       if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();
       hasReturned = true;
-      if (hasDefaults(judge, "0.7") && hasEffects(value)) {
+      if (hasEffects(value)) {
         kept.mayHaveEffects = true;
         refuseResult(`step ${name} returns effects, which would not be committed: pass them to attempt.commit, or wrap them in an object if they are data`);
       }
@@ -220,17 +222,16 @@ export class Attempts {
     if (ref && !json) throw new MissingInput("edri.not_found", `the worker has lost the input of step ${name}`, { final: true });
     const input: unknown = ref ? fromJSON(json) : message.input;
     const work = { name, run, memo };
-    if (!this.link.features.has("memo")) [work, attempt].forEach(refuseMemo);
     const call = () => step.run(input as never, attempt);
     return executing(message, this.judge, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
   }
 
   /** Sets the result of a failed attempt. hasWorked says that its function has returned, and may have had effects. */
   #fail(kept: Kept, message: Message, thrown: unknown, hasWorked: boolean): void {
-    const { name, attempt: number, run: runId } = message;
+    const { name, attempt: number, run: runId, maxAttempts } = message;
     const options = this.#steps.get(name)?.options;
     let error = asFailure(thrown, options?.throws ?? [], (text) => warn(this.judge, "error-field-lost", text, { detail: thrown }));
-    const verdict = hasDefaults({ ...this.judge, defaults: message.defaults }, "0.7") ? error : undefined;
+    const verdict = error;
     if (verdict instanceof Retry || (verdict instanceof Reject && !isUnsendable(verdict))) {
       error = new Failure(verdict.name, verdict.message, { final: verdict instanceof Reject });
     }
@@ -251,7 +252,6 @@ export class Attempts {
     if (verdict instanceof Retry && Number.isFinite(verdict.delayMs)) kept.result += members({ retryMs: verdict.delayMs });
     // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
     const isRefused = error instanceof Failure && error.type === "edri.invalid";
-    const maxAttempts = message.maxAttempts ?? encodeRetry(options?.retry)?.attempts; // an older host sends no limit
     if ((isRefused && hasWorked) || (cannotPass && !maxAttempts) || error instanceof MissingInput) kept.result += ',"pause":true';
     if (!expected) this.judge.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
   }
@@ -286,14 +286,6 @@ function isAbort(error: unknown, reason: unknown, depth = maxCauses): boolean {
   if (error instanceof Failure) return error === reason || error.name === "AbortError";
   const names = [error.name, (error as { code?: unknown }).code, error.constructor.name];
   return names.some((name) => abortNames.has(name)) || isAbort(error.cause, reason, depth - 1);
-}
-
-/** An older host sends no memo. Reading it then throws, because undefined would look like a run without a memo. */
-function refuseMemo(owner: object): void {
-  const get = () => {
-    throw new Error("the memo of a step needs a newer node: upgrade edri");
-  };
-  Object.defineProperty(owner, "memo", { get, enumerable: false });
 }
 
 function refuseResult(message: string): never {

@@ -28,7 +28,6 @@ export class OutputWriter {
     private readonly client: Client,
     private readonly step: Message,
   ) {
-    if (!step.origin) throw new Error("output needs a newer node: upgrade edri");
     this.#stream = `output/${step.run}`;
   }
 

@@ -8,7 +8,6 @@ import { check, type Messages, parse } from "../operations/event-types.js";
 import { EdriError, hasCode, Problem } from "../errors.js";
 import { uniqueId } from "../runtime/guards.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import { hasDefaults, type Judge } from "../defaults/judge.js";
 import { streamPackets } from "./packets.js";
 import { decodeError } from "../server.js";
 import { type Transport, Tries } from "../transport.js";
@@ -53,7 +52,7 @@ export interface Tunnel<In = unknown, Out = unknown> extends AsyncIterable<Out> 
   /** Drops further output, and waits for the tunnel's end. Throws Problem or EdriError unless it has ended well. */
   wait(): Promise<void>;
   /**
-   * Leaves the tunnel. With the defaults of 0.7, a kept tunnel's handler finishes all messages that were sent.
+   * Leaves the tunnel. A kept tunnel's handler finishes all messages that were sent.
    * Any other tunnel is aborted, unless it has ended or both directions have.
    */
   close(): Promise<void>;
@@ -78,13 +77,11 @@ export async function openTunnel<In, Out>(
   event: Message | undefined,
   options: TunnelOptions & Messages<In, Out>,
   closed: AbortSignal,
-  judge: Judge,
 ): Promise<OpenedTunnel<In, Out>> {
   const { key = uniqueId(), kept, stream } = options;
   const ticket = toBase64(randomBytes(16));
   const request = { key, ticket, event, kept, stream, timeout: nanoseconds(options.timeoutMs) };
-  const declared = hasDefaults(judge, "0.7");
-  return new Caller(transport, await transport.call("Tunnels/Open", request), key, ticket, options, closed, declared);
+  return new Caller(transport, await transport.call("Tunnels/Open", request), key, ticket, options, closed);
 }
 
 const closedError = () => new EdriError("broken", "this end has closed the tunnel");
@@ -130,7 +127,6 @@ class Caller<In, Out> implements OpenedTunnel<In, Out> {
     private readonly ticket: string,
     private readonly options: TunnelOptions & Messages<In, Out>,
     closed: AbortSignal,
-    private readonly declared: boolean,
   ) {
     this.id = Number(opened.id);
     this.#kept = !!opened.kept;
@@ -197,7 +193,7 @@ class Caller<In, Out> implements OpenedTunnel<In, Out> {
 
   async close(): Promise<void> {
     const finished = this.#out.closed && this.#in.closed && this.#in.queue.length === 0;
-    if (this.#over || !(finished || (this.#kept && this.declared))) return this.abort();
+    if (this.#over || !(finished || this.#kept)) return this.abort();
     try {
       await this.closeSend();
       await (this.#kept ? this.flush() : this.wait());
@@ -359,8 +355,7 @@ class Caller<In, Out> implements OpenedTunnel<In, Out> {
     // The half-close can always be sent again.
     const forgotten = resume ? out.sent - (out.queue.length || Number(out.closed)) : 0;
     const window = this.#kept ? windowBytes - held : windowBytes;
-    // Nodes before feature level 7 do not know this field.
-    const restarts = (this.#kept && (this.declared || !!this.options.onRestart)) || undefined;
+    const restarts = this.#kept || undefined;
     this.#write({ round: this.#round, ack: { have, taken, window, resume, closed, forgotten, restarts } });
   }
 

@@ -5,7 +5,7 @@ import { check, type Defined, type Messages, parse } from "../operations/event-t
 import { EdriError, Problem } from "../errors.js";
 import type { ServedConversation, TunnelCommitOptions } from "../handlers/definitions.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import { hasDefaults, type Judge } from "../defaults/judge.js";
+import type { Judge } from "../checks/judge.js";
 import { checkLine } from "../host/link.js";
 import * as is from "../checks/rules.js";
 import type { Delivery } from "../types.js";
@@ -36,8 +36,6 @@ export class HandlerTunnel implements ServedConversation {
   readonly #queue: { frame: Message; bytes: number }[] = [];
   #waiters: (() => void)[] = [];
   #inputEnded = false;
-  /** The defaults of 0.7 apply. */
-  readonly #strict: boolean;
   /** The last frame that was taken from the queue. */
   #read = 0;
   /** The last two messages that the iteration gave. */
@@ -59,7 +57,6 @@ export class HandlerTunnel implements ServedConversation {
   ) {
     ({ event: this.event, attempt: this.attempt, effectId: this.effectId, signal: this.signal } = delivery);
     this.kept = kept;
-    this.#strict = kept && hasDefaults(judge, "0.7");
     this.resumed = next > 1;
     this.#next = next;
     this.#had = sent;
@@ -82,7 +79,7 @@ export class HandlerTunnel implements ServedConversation {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<unknown, void> {
-    if (this.#strict) await this.#commitLateReplies();
+    if (this.kept) await this.#commitLateReplies();
     for (;;) {
       await this.#until(() => this.#queue.length > 0 || this.#inputEnded);
       const next = this.#queue.shift();
@@ -125,12 +122,12 @@ export class HandlerTunnel implements ServedConversation {
     writes.add(effects as Write[]);
     if (through !== undefined && (through < 0 || through > this.received))
       throw new RangeError(`through is ${through}, but the last message that was received is ${this.received}`);
-    if (through === undefined && this.#strict && this.#receivedBefore > this.#committed.read) {
+    if (through === undefined && this.kept && this.#receivedBefore > this.#committed.read) {
       const several = `the handler has received several messages that no commit covers, up to message ${this.received}`;
       const refusal = new EdriError("invalid", `${several}; name the last one that is handled with the option through`);
       return this.#enqueue(() => Promise.reject(refusal)); // so the attempt fails, also if the handler catches it
     }
-    const read = through ?? (this.#strict ? this.received : this.#read);
+    const read = through ?? (this.kept ? this.received : this.#read);
     const frames = this.#numbered(replies);
     this.#committed = { read: Math.max(read, this.#committed.read), next: this.#next };
     return this.#enqueue(async () => {
@@ -153,7 +150,7 @@ export class HandlerTunnel implements ServedConversation {
   /** Encodes the replies of a commit at once, since the handler may change them afterwards. */
   #numbered(replies: readonly unknown[]): unknown {
     if (replies.length === 0) return undefined;
-    const first = this.#strict ? this.#next : Math.max(this.#next, this.#had + 1); // only a comparison drops them
+    const first = this.kept ? this.#next : Math.max(this.#next, this.#had + 1); // only a comparison drops them
     const frames = fromJSON(toJSON(replies.map((reply, i) => ({ n: first + i, ...contentOf(reply) }))));
     this.#next = first + replies.length;
     return frames;

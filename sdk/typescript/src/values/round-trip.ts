@@ -1,9 +1,9 @@
 // Values that JSON holds, but gives back as another type. Types do not exist at run time, so nothing restores them.
 
 import { ExactNumber, fromJSON, toJSON } from "./exact-json.js";
-import { type Judge, onConsole } from "../defaults/judge.js";
+import { type Judge, onConsole } from "../checks/judge.js";
 import type { Start } from "../types.js";
-import { isError, warn, warnOnce } from "../defaults/warnings.js";
+import { warn, warnOnce } from "../checks/warnings.js";
 
 interface Target {
   name: string;
@@ -64,10 +64,11 @@ function find(fault: Fault, value: unknown, parents: object[] = []): string {
 export function checkValue(value: unknown, what: string, judge: Judge): void {
   const change = find(changes, value);
   if (!change) return;
-  const loss = isError(judge, "lossy-value", true) ? "" : find(vanishes, value);
-  const found = loss || change;
+  const describe = (found: string) => what + (found.startsWith("/") ? ": " : "") + found;
+  if (!judge.toleratesLoss) return judge.refuse(describe(change));
+  const loss = find(vanishes, value);
   const once = loss ? `${what} vanishes` : what; // the warning of a Date must not hide a later loss
-  warn(judge, "lossy-value", what + (found.startsWith("/") ? ": " : "") + found, { strict: true, once });
+  warn(judge, "lossy-value", describe(loss || change), { once });
 }
 
 /** Encodes the data of an event, response or key. Lost private fields only cause a warning, since they may be caches. */

@@ -1,10 +1,10 @@
-// The calls that a worker with the defaults 0.7 makes before it takes work, and after a restore.
+// The calls that a worker makes before it takes work, and after a restore.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { describe, hasCode, NoToken, OutcomeUnknown } from "../errors.js";
 import type { Settings } from "../connection/client-settings.js";
-import { LevelTooLow } from "../connection/feature-level.js";
+import { NodeTooOld } from "../connection/node-version.js";
 import { encodeLimits, type Queue } from "../client/queues.js";
 import { withoutUndefined } from "../checks/rules.js";
 import type { Message } from "../wire.js";
@@ -25,12 +25,12 @@ export function limitsOf(queues: readonly (Queue | undefined)[]): Map<string, Me
   return all;
 }
 
-/** Waits for the cluster and its feature level, and then sets the code's limits of the queues. */
+/** Waits for a node that is new enough, and then sets the code's limits of the queues. */
 export async function startUp({ transport, sessions }: Settings, queues: Map<string, Message>, stop: AbortSignal): Promise<void> {
   let lastReason = "";
   while (!stop.aborted) {
     try {
-      await transport.call("Cluster/Status", {}, { signal: stop }); // any call checks the level
+      await transport.checkVersion(stop);
       for (const [name, limits] of queues) {
         await sessions.commit([{ declareQueue: { name, limits } }]).catch((error: unknown) => {
           if (!hasCode(error, "denied")) throw error;
@@ -49,5 +49,5 @@ export async function startUp({ transport, sessions }: Settings, queues: Map<str
 }
 
 function mayPass(error: unknown): boolean {
-  return [LevelTooLow, NoToken, OutcomeUnknown].some((type) => error instanceof type) || hasCode(error, "unavailable", "no_space");
+  return [NodeTooOld, NoToken, OutcomeUnknown].some((type) => error instanceof type) || hasCode(error, "unavailable", "no_space");
 }

@@ -10,18 +10,19 @@ import { type Duration, milliseconds } from "../values/duration.js";
 import { EdriError } from "../errors.js";
 import type { Subscriber } from "../handlers/definitions.js";
 import { judgeOfClient, settingsOf } from "../connection/client-settings.js";
-import { hasDefaults, type Judge, newestDefaults } from "../defaults/judge.js";
+import type { Judge } from "../checks/judge.js";
 import { Link, NoHost } from "../host/link.js";
 import { type Middleware, wrapHandler } from "../deliveries/middleware.js";
 import * as rules from "../checks/options.js";
 import { declared, type Queue } from "../client/queues.js";
+import { oldestDefaults } from "../checks/releases.js";
 import { checked, only, shape } from "../checks/rules.js";
-import { checkRuntime, isBun } from "../runtime/requirements.js";
+import { checkRuntime } from "../runtime/requirements.js";
 import { limitsOf, startUp } from "./startup.js";
 import { Subscriptions } from "../handlers/subscriptions.js";
 import type { ClientOptions } from "../types.js";
 import { VERSION } from "../version.js";
-import { warn } from "../defaults/warnings.js";
+import { warn } from "../checks/warnings.js";
 import type { Message } from "../wire.js";
 import type { Step, Workflow } from "../workflows/definitions.js";
 
@@ -32,7 +33,7 @@ export interface WorkOptions extends ClientOptions {
   steps?: readonly Step[];
   /** The handlers of the subscriptions that this worker consumes. */
   handlers?: readonly Subscriber[];
-  /** The queues that only calls of ctx.run name. With the defaults 0.7, the worker sets their limits too when it starts. */
+  /** The queues that only calls of ctx.run name. The worker sets their limits too when it starts. */
   queues?: readonly Queue[];
   /** Middleware that wraps each attempt of a step or handler. The first is the outermost. */
   around?: readonly Middleware[];
@@ -59,19 +60,14 @@ const goodbyeMs = 5000;
 
 /** Works until it is stopped, and then lets running work finish. It throws if the cluster refuses the worker. */
 export async function work(options: WorkOptions): Promise<void> {
-  const declaration = rules.judgeOf(options, judgeOfClient(options?.client));
-  options = checked(shape(rules.worker), options, "options of work", declaration);
+  const ofOptions = rules.judgeOf(options, judgeOfClient(options?.client));
+  options = checked(shape(rules.worker), options, "options of work", ofOptions);
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
   const client = options.client ?? new Client(only(rules.client, options));
   const { judge } = settingsOf(client);
-  judge.hasWorker = true;
-  judge.defaults = declaration.defaults;
-  judge.silence = declaration.silence;
-  if (workflows.length > 0) {
-    if (isBun) warnOfBun(judge);
-    await checkRuntime();
-  }
+  judge.silence = ofOptions.silence;
+  if (workflows.length > 0) await checkRuntime();
   const signals = options.signal ? undefined : onSignals();
   const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
   const subscriptions = new Subscriptions(client, handlers, workflows.length > 0);
@@ -87,18 +83,13 @@ export async function work(options: WorkOptions): Promise<void> {
   }
 }
 
-function warnOfBun(judge: Judge): void {
-  const reason = "it reports unhandled rejections too late, so a failed step could end the process";
-  warn(judge, "workflows-on-bun", `Bun cannot run workflows safely, because ${reason}: run the worker with Node.js`);
-}
-
 /** Works on a host. */
 async function serve(client: Client, options: WorkOptions, subscriptions: Subscriptions, stop: AbortSignal): Promise<void> {
   const { workflows = [], steps = [], handlers = [], around, inherit } = options;
   const settings = settingsOf(client);
   const { judge } = settings;
   const used = [...workflows, ...steps].map((definition) => definition.options?.queue).concat(options.queues);
-  const queues = hasDefaults(judge, "0.7") ? limitsOf(used) : undefined;
+  const queues = limitsOf(used);
   const link = new Link(settings, queues);
   const copies = new Copies(workflows, link, judge.warn, judge.silence);
   const attempts = new Attempts(steps, link, client, judge, around);
@@ -106,8 +97,7 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
   const graceMs = milliseconds(options.grace ?? "5s");
   const hello = {
     sdk: `typescript ${VERSION}`,
-    newestDefaults,
-    defaults: hasDefaults(judge, "0.7") ? judge.defaults : undefined,
+    defaults: oldestDefaults,
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
     ...{ steps: options.concurrency, runs: options.runs, graceMs },
     workflows: workflows.map(({ name, version, options }) => {
@@ -126,12 +116,9 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
       const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
       judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
       // The backup may have the limits of an earlier deploy.
-      if (queues) startUp(settings, queues, ended.signal).catch((error) => judge.warn("edri: the restored queues keep their limits", error));
+      startUp(settings, queues, ended.signal).catch((error) => judge.warn("edri: the restored queues keep their limits", error));
     }
     lastEpoch = epoch;
-    if (inherit?.length && workflows.length > 0 && !link.features.has("memo")) {
-      throw new EdriError("invalid", "the option inherit needs a newer node: upgrade edri");
-    }
     options.onReady?.();
   };
   const receive = (kind: string, message: Message, line: string) => {
@@ -152,7 +139,7 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
   };
   const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
 
-  if (queues) await startUp(settings, queues, stop);
+  await startUp(settings, queues, stop);
   await subscriptions.define(stop);
   if (stop.aborted) return;
   const abort = new AbortController();
@@ -166,7 +153,7 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
     const busy = () => attempts.held.length > 0;
     const silent = (ms: number) => attempts.silent(ms);
     const greeting = () => ({ ...hello, subscriptions: subscriptions.inHello(deliveries.subscriptions), held: attempts.held });
-    const restored = () => subscriptions.restored(stop);
+    const restored = () => subscriptions.define(stop); // the backup may lack them
     await link.run({ hello: greeting, receive, disconnected, restored, silent, busy }, abort.signal);
   } finally {
     stop.removeEventListener("abort", onStop);
@@ -184,8 +171,7 @@ function log(judge: Judge, { message, fields: { code, ...fields } = {} }: Messag
   if (failedAttempts.has(message)) return;
   const details = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
   const headline = `${message}: ${details.join(" ")}`;
-  // The host has decided by the run's defaults that this is no error.
-  if (code) warn({ ...judge, defaults: undefined }, code, message, { headline });
+  if (code) warn(judge, code, message, { headline });
   else judge.warn(`edri: ${headline}`, new Error(message));
 }
 

@@ -20,7 +20,7 @@ export function checkRetry(copy: Copy, step: string, own?: RetryPolicy, given?: 
 
 /** Warns if a call uses a queue whose limits the worker could not set at its start, because it did not know the queue. */
 export function checkQueue(copy: Copy, { name, limits }: Queue): void {
-  if (copy.host.queues?.has(name) !== false || Object.values(limits).every((limit) => limit === undefined)) return;
+  if (copy.host.queues.has(name) || Object.values(limits).every((limit) => limit === undefined)) return;
   copy.advise("unlisted-queue", `changed limits of queue ${name} will not apply: list the queue in the option queues of work`);
 }
 

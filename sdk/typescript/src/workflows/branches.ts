@@ -15,7 +15,7 @@ export interface Awaited {
   onClose?: string;
   canceled?: boolean;
   promise?: object;
-  /** A compensation has used the promise. Without the defaults of 0.7, nothing shows whether it has lost a race. */
+  /** A compensation has used the promise. In a run with older rules, nothing shows whether it has lost a race. */
   isUsed?: boolean;
   /** Ends the wait for a child that is left to its close policy. */
   release?: () => void;

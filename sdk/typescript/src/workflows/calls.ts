@@ -114,7 +114,6 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#checkInput(workflow, value);
     this.#copy.mustArrive(options.firstSignal?.input, `input of signal ${options.firstSignal?.name}`);
     const passSignal = encodePassSignal({ ...options, signal: options.firstSignal });
-    if (passSignal && !this.#copy.host.features.has("passSignal")) throw this.#copy.forbid("passSignal needs a newer node: upgrade edri");
     const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
     return this.#waits.operation(
       { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal, passSignal },

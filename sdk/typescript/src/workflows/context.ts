@@ -49,8 +49,8 @@ export interface ChildOptions
   /** If a run with this id is open, "fail" (the default) fails the child, and "terminate" replaces the open run. */
   conflict?: "fail" | "terminate";
   /**
-   * What happens to the child if this run ends first. Without it and with the defaults 0.7, a run that returns waits
-   * for the child, and a run that fails cancels it. Earlier defaults terminate the child.
+   * What happens to the child if this run ends first. Without it, a run that returns waits
+   * for the child, and a run that fails cancels it.
    */
   onClose?: "terminate" | "cancel" | "abandon";
   /** How long the run waits before it begins. */
@@ -99,7 +99,7 @@ type Arguments<In, Options> = undefined extends In
 
 /**
  * All waits throw Failure. They begin at the call, so Promise.all and Promise.race work.
- * The loser of a race keeps waiting until you cancel it. With the defaults 0.7, it takes no signal until you await it again.
+ * The loser of a race keeps waiting until you cancel it. It takes no signal until you await it again.
  */
 export interface Context {
   readonly info: RunInfo;

@@ -10,21 +10,21 @@ import { canceled, checkLength, encodeFailure, encodeValue, failureOf, shorten }
 import { type Guarded, isPlaying, placeOf } from "../runtime/guards.js";
 import { CopyInputs } from "../host/kept-inputs.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import { hasDefaults, type Judge } from "../defaults/judge.js";
+import type { Judge } from "../checks/judge.js";
 import type { Link } from "../host/link.js";
 import { GlobalRandom, Random } from "./random.js";
+import { hasOlderRules, rulesThatAdopt } from "./rules-stored.js";
 import { Scope, type Waiter } from "./scope.js";
 import { checkSent, checkValue } from "../values/round-trip.js";
 import { Unfinished } from "./unfinished.js";
-import type { WarningCode } from "../defaults/warning-codes.js";
-import { warnOnce } from "../defaults/warnings.js";
+import type { WarningCode } from "../checks/warning-codes.js";
+import { warnOnce } from "../checks/warnings.js";
 import type { Message } from "../wire.js";
 
 const maxCommands = 10_000;
 const maxReports = 100;
 const maxReportLength = 1000;
 const maxLineLength = 2 << 20;
-const rulesThatAdopt = 5;
 const valuesMark = "edri.values";
 
 export interface UpdateHandler {
@@ -66,10 +66,10 @@ export class Copy implements Guarded {
   readonly random: Random;
   /** Ends the code with the command continue. */
   onContinue?: (command: Message) => void;
-  /** Has the run's defaults, which may differ from the worker's. */
   readonly judge: Judge;
+  /** A wait takes a signal only while the code awaits it. This is false in a run with older rules. */
   readonly tracksInterest: boolean;
-  /** The run follows the rules for endings of the defaults 0.7. */
+  /** The run waits for its open work when it ends. This is false in a run with older rules. */
   readonly settles: boolean;
   /** The run has exceeded its timeout, so its function cannot succeed any more. */
   timedOut = false;
@@ -93,12 +93,13 @@ export class Copy implements Guarded {
     readonly program: Program,
     private readonly send: (line: string) => void,
     warn: Judge["warn"],
-    readonly host: Pick<Link, "features" | "inputs" | "queues">,
+    readonly host: Pick<Link, "inputs" | "queues">,
     silence?: Judge["silence"],
   ) {
-    this.judge = { defaults: start.defaults, silence, warn, refuse: (message) => this.#refuse(message) };
-    this.tracksInterest = hasDefaults(this.judge, "0.7");
-    this.settles = hasDefaults(this.judge, "0.7");
+    const isOlder = hasOlderRules(start);
+    this.judge = { toleratesLoss: isOlder, silence, warn, refuse: (message) => this.#refuse(message) };
+    this.tracksInterest = !isOlder;
+    this.settles = !isOlder;
     this.random = new Random(BigInt(start.seed ?? 0));
     this.#globalRandom = new GlobalRandom(this.random);
   }
@@ -277,7 +278,7 @@ export class Copy implements Guarded {
     warnOnce(this.judge, code, `workflow ${this.start.workflow}: ${message}`);
   }
 
-  /** Pauses the run if a value is refused. A replay lets it pass, and so does a run with earlier rules. */
+  /** Pauses the run if a value is refused. A replay lets it pass, and so does a run with older rules. */
   mustArrive(value: unknown, what: string): void {
     if (!this.start.rules || this.turn.replay) return;
     const refuse = (message: string) => {

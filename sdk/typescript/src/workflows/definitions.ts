@@ -5,7 +5,6 @@ import type { Context } from "./context.js";
 import type { Schema } from "../operations/event-types.js";
 import { type Duration, milliseconds } from "../values/duration.js";
 import { placeOf } from "../runtime/guards.js";
-import { collecting, remember } from "../defaults/mistakes.js";
 import * as rules from "../checks/options.js";
 import { declared, type Queue } from "../client/queues.js";
 import { callback, checked, integer, text } from "../checks/rules.js";
@@ -82,7 +81,7 @@ export interface Attempt {
   readonly details: unknown;
   /** Aborted when the step is canceled or timed out, or the worker has lost the run. */
   readonly signal: AbortSignal;
-  /** The worker's client, with the defaults of the step's run. Its calls take effect at once, and again in each attempt. */
+  /** The worker's client. Its calls take effect at once, and again in each attempt. */
   readonly client: Client;
   /** Adds effects. They are committed once, with the step's result. */
   commit(...effects: Write[]): void;
@@ -119,11 +118,10 @@ export function step<In = void, Out = void>(
 ): Step<In, Out>;
 export function step(name: string, ...rest: [Step["run"]] | [StepDefinition, Step["run"]]): Step {
   const [given, run] = rest.length === 1 ? [{}, ...rest] : rest;
-  const judge = collecting();
-  const options = checked(rules.stepDefinition, given, "options of step", judge);
+  const options = checked(rules.stepDefinition, given, "options of step");
   encodeOptions(options); // a wrong duration shows at once
   checkClasses(options.throws);
-  return remember(judge, { name: checked(text, name, "name of step"), options, run: checked(callback, run, "run of step") });
+  return { name: checked(text, name, "name of step"), options, run: checked(callback, run, "run of step") };
 }
 
 /** Defines one version of a workflow, from 1. Its code waits only for promises that come from its context. */
@@ -146,14 +144,13 @@ export function workflow(
   ...rest: [Workflow["code"]] | [WorkflowOptions, Workflow["code"]]
 ): Workflow {
   const [options, code] = rest.length === 1 ? [{}, ...rest] : rest;
-  const judge = collecting();
-  return remember(judge, {
+  return {
     name: checked(text, name, "name of workflow"),
     version: checked(integer, version, "version of workflow"),
-    options: checked(rules.workflowDefinition, options, "options of workflow", judge),
+    options: checked(rules.workflowDefinition, options, "options of workflow"),
     code: checked(callback, code, "code of workflow"),
     place: placeOf(new Error()),
-  });
+  };
 }
 
 export function encodeOptions({

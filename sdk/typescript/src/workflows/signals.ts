@@ -5,7 +5,7 @@ import type { Copy } from "./copy.js";
 import { Failure } from "../errors.js";
 import { timedOut } from "../operations/failures.js";
 import { isAwaited } from "../runtime/awaited-promises.js";
-import { receiveEagerly } from "./signals-older-histories.js";
+import { receiveEagerly } from "./signals-stored.js";
 import type { Waiter } from "./scope.js";
 import type { Waits } from "./waits.js";
 import type { Message } from "../wire.js";

@@ -83,7 +83,7 @@ export class Unfinished {
     return `,"unfinished":${JSON.stringify(taken.map(([, change]) => change))}`;
   }
 
-  /** The host ignores this count in a run without the defaults 0.7. */
+  /** The host ignores this count in a run with older rules. */
   #branchFailed(failure: Failure, promise: object): void {
     if (failure.type === canceled || this.#cancellations?.has(failure) || this.#branches?.has(promise)) return;
     const type = String(failure.type ?? "");

@@ -6,16 +6,13 @@ export type WarningCode =
   | "changed-call-input"
   | "changed-value"
   | "changed-wait"
-  | "cron-step-too-large"
   | "deleted-events"
-  | "doubtful-option"
   | "doubtful-start"
   | "doubtful-subscription"
   | "doubtful-wait"
   | "doubtful-where"
   | "dropped-cookies"
   | "dropped-step-option"
-  | "empty-value"
   | "error-field-lost"
   | "heartbeat-details-lost"
   | "ignored-effects"
@@ -25,7 +22,6 @@ export type WarningCode =
   | "malformed-problem"
   | "missing-await"
   | "outer-context"
-  | "query-of-old-run"
   | "repair-risk"
   | "reverse-start"
   | "schedule-limit-restarts"
@@ -47,21 +43,10 @@ export type WarningCode =
   | "tunnel-reply-before-commit"
   | "unlisted-queue"
   | "unnamed-error"
-  | "validator-returns-false"
-  | "workflows-on-bun";
-
-/** The version of the defaults from which each mistake is an error. */
-export const errorFrom: Partial<Record<WarningCode, string>> = {
-  "cron-step-too-large": "0.7",
-  "doubtful-option": "0.7",
-  "empty-value": "0.7",
-  "lossy-value": "0.7",
-  "workflows-on-bun": "0.7",
-};
+  | "validator-returns-false";
 
 /** The messages that several languages share. */
 export const texts = {
   "catch-up-skipped": "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)",
-  "cron-step-too-large": "a cron step exceeds its field, so the schedule fires more often: use an interval",
   "schedule-limit-restarts": "the new limit does not count the fires so far",
 };

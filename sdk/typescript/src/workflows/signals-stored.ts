@@ -1,4 +1,4 @@
-// Only runs from before the defaults 0.7 need this file.
+// Only runs with older rules need this file.
 
 import type { WaitOptions } from "./context.js";
 import type { Waits } from "./waits.js";
