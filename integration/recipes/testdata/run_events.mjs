@@ -2,7 +2,7 @@
 import process from "node:process";
 import { Client, Failure, parseRunEvent, runEventTypes } from "edri";
 
-const client = new Client({ defaults: "0.7" });
+const client = new Client();
 const rows = [];
 for await (const event of client.read({ types: runEventTypes })) {
   const e = parseRunEvent(event);

@@ -40,7 +40,8 @@ func TestTypeScriptWorkers(t *testing.T) {
 			typeSDKPage(t, s, "typescript/quickstart", "", pipeline...)
 		},
 		"options":     runsTestFile("test/options.mjs"),
-		"defaults":    runsTestFile("test/defaults.mjs"),
+		"behavior":    runsTestFile("test/behavior.mjs"),
+		"older runs":  runsTestFile("test/older-runs.mjs"),
 		"consumers":   runsTestFile("test/consumers.mjs"),
 		"declaration": runsTestFile("test/declaration.mjs"),
 		"reference": func(t *testing.T, sdk harness.TypeScriptSDK) {

@@ -12,6 +12,6 @@ function handle({ event: order }: Delivery<{ total: number }>): Effect[] {
   ];
 }
 
-const client = new Client({ defaults: "0.7" });
+const client = new Client();
 await client.subscribe("billing", { types: ["order.placed", "price.asked"] });
 await client.consume("billing", handle, { concurrency: 4 });

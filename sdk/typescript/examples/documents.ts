@@ -9,7 +9,7 @@ import { Client, work } from "edri";
 import { review, steps } from "./pipeline.js";
 
 const [command, id, file] = argv.slice(2);
-const client = new Client({ defaults: "0.7", source: "/documents" });
+const client = new Client({ source: "/documents" });
 
 if (command === "work") {
   await work({ client, workflows: [review], steps });

@@ -42,8 +42,8 @@ export class Transport {
   readonly warn: Judge["warn"];
   readonly #chooser: Chooser;
   #current = 0;
-  /** A node has shown a version that is new enough. */
-  #knowsVersion = false;
+  /** A node has passed the check of its version. */
+  #isChecked = false;
 
   constructor(
     readonly servers: Server[],
@@ -88,13 +88,13 @@ export class Transport {
   attempt(path: string, body: string | Uint8Array | undefined, options: AttemptOptions): AsyncGenerator<string> {
     this.#current = this.servers.indexOf(this.#chooser.choose(this.server));
     const pieces = this.#exchange(path, body, options);
-    return this.#knowsVersion || path === statusPath ? pieces : this.#afterVersionCheck(pieces, options);
+    return this.#isChecked || path === statusPath ? pieces : this.#afterVersionCheck(pieces, options);
   }
 
   /** Throws NodeTooOld unless a node is new enough. The first call that is no status call checks that by itself. */
   async checkVersion(signal: AbortSignal): Promise<void> {
     const tries = new Tries(this.timeoutMs);
-    while (!this.#knowsVersion) await this.#askVersion(tries, signal).catch((error: unknown) => this.backOff(tries, error));
+    while (!this.#isChecked) await this.#askVersion(tries, signal).catch((error: unknown) => this.backOff(tries, error));
   }
 
   async *#afterVersionCheck(pieces: AsyncGenerator<string>, { tries, signal }: AttemptOptions): AsyncGenerator<string> {
@@ -109,7 +109,7 @@ export class Transport {
     try {
       const options = { tries, signal, headers: { "Content-Type": "application/json" } };
       checkNodeVersion(server.url, await join(this.#exchange(statusPath, "{}", options)));
-      this.#knowsVersion = true;
+      this.#isChecked = true;
     } catch (error) {
       tries.inDoubt = inDoubt; // the call itself was not sent
       if (error instanceof EdriError && server === this.server) this.failOver();

@@ -254,7 +254,7 @@ export interface SubscribeOptions {
   /** Also selects all types with this beginning. */
   typePrefix?: string;
   streamPrefix?: string;
-  /** Applies only to a new subscription. Default: "first". */
+  /** Applies only to a new subscription. Default: "first". With a target, you must choose a start if matching events are stored. */
   start?: "first" | "now" | number | Date;
   orderingKey?: string;
   ackWaitMs?: number;

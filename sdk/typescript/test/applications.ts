@@ -81,7 +81,7 @@ test("large inputs reach their steps as they are, and are freed", async () => {
 
 /** Returns the digest that a copy sends for an input with this many bytes. */
 function digestSent(bytes: number, isMarked: boolean): { bytes: number } | undefined {
-  const copy = { host: { features: new Set(["digests"]), inputs: new InputStore() }, program: {}, adopts: () => isMarked };
+  const copy = { host: { inputs: new InputStore() }, program: {}, adopts: () => isMarked };
   const command = { op: "step", name: "measure", value: "x".repeat(bytes - 2) };
   return JSON.parse(new CopyInputs(copy as never).shrink(1, command, JSON.stringify(command))).digest;
 }

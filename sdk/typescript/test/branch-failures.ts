@@ -2,7 +2,7 @@
 import { deepEqual } from "node:assert/strict";
 import { test } from "node:test";
 import { Failure, workflow } from "edri";
-import { testCluster } from "edri/testing";
+import { clusterWithRules, currentRules, olderRules } from "./rules.js";
 
 const background = workflow("background", 1, async (ctx, how: string) => {
   const controller = new AbortController();
@@ -24,16 +24,16 @@ const limited = workflow("limited", 1, async (ctx, how: string) => {
   await ctx.sleep("5s");
 });
 
-for (const defaults of ["0.6", "0.7"] as const) {
-  test(`the unread failure of a promise, with the defaults ${defaults}`, async () => {
-    const cluster = await testCluster({ defaults, workflows: [background, limited] });
+for (const rules of [olderRules, currentRules]) {
+  test(`the unread failure of a promise, with the rules ${rules}`, async () => {
+    const cluster = await clusterWithRules(rules, { workflows: [background, limited] });
     try {
       for (const id of ["canceled", "canceled with a reason", "loser", "read", "unread"]) await cluster.client.start(background, id, { id });
       for (const id of ["read timeout", "timeout"]) await cluster.client.start(limited, id, { id });
       await cluster.advance(60_000);
       const listed = [];
       for await (const run of cluster.client.runs("unresolved = true")) listed.push(`${run.id} ${run.status}`);
-      deepEqual(listed.sort(), defaults === "0.7" ? ["timeout completed", "unread completed"] : []);
+      deepEqual(listed.sort(), rules === currentRules ? ["timeout completed", "unread completed"] : []);
     } finally {
       await cluster.close();
     }

@@ -2,10 +2,10 @@
 import { deepEqual } from "node:assert/strict";
 import { test } from "node:test";
 import { step, workflow } from "edri";
-import { testCluster } from "edri/testing";
+import { clusterWithRules, currentRules, olderRules } from "./rules.js";
 
-for (const defaults of ["0.6", "0.7"] as const) {
-  test(`a canceled loop starts no step, with the defaults ${defaults}`, async () => {
+for (const rules of [olderRules, currentRules]) {
+  test(`a canceled loop starts no step, with the rules ${rules}`, async () => {
     const lines: string[] = [];
     const book = step("book", (line: string) => void lines.push(line));
     const loop = workflow("loop", 1, async (ctx) => {
@@ -14,7 +14,7 @@ for (const defaults of ["0.6", "0.7"] as const) {
       void ctx.withoutCancel().run(book, "protected");
       return ctx.continueAsNew();
     });
-    const cluster = await testCluster({ defaults, workflows: [loop], steps: [book] });
+    const cluster = await clusterWithRules(rules, { workflows: [loop], steps: [book] });
     try {
       await cluster.client.start(loop, undefined, { id: "loop" });
       await cluster.advance(1000);
@@ -23,7 +23,7 @@ for (const defaults of ["0.6", "0.7"] as const) {
       await cluster.client.cancel("loop");
       await cluster.client.resume("loop");
       await cluster.advance(600_000);
-      deepEqual(lines, defaults === "0.7" ? ["protected"] : []);
+      deepEqual(lines, rules === currentRules ? ["protected"] : []);
     } finally {
       await cluster.close();
     }

@@ -241,4 +241,4 @@ workflows.push(...valueFlows(traced, write, record));
 workflows.push(...raceFlows(record), ...errorFlows(traced, slow, echo, add));
 workflows.push(...applicationFlows(traced, record));
 
-await work({ defaults: env.EDRI_CONFORM_DEFAULTS || undefined, workflows, steps, inherit: ["tenant"], around: [setScope], warn() {} });
+await work({ workflows, steps, inherit: ["tenant"], around: [setScope], warn() {} });

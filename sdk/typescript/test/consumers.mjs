@@ -1,16 +1,9 @@
-// Deleted subscriptions, hung handlers and watches, without and with the declaration.
+// Deleted subscriptions, hung handlers and watches.
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { eventType, handler, work, workflow } from "edri";
 import { testCluster } from "edri/testing";
-import { cluster, connect, idle, startProxy, unique, until } from "./rig.mjs";
-
-function row(title, body) {
-  for (const defaults of [undefined, "0.7"]) {
-    test(`${title} (${defaults ?? "undeclared"})`, (t) => body({ t, defaults, client: connect(t, { defaults }), name: unique() }));
-  }
-}
+import { cluster, connect, idle, startProxy, unique, until, withClient } from "./rig.mjs";
 
 /** Starts a worker behind a proxy. Each of its handlers notes the data of the events of the type `name`. */
 async function startHandlers(t, name, suffixes, { refusesHosts, ...options }) {
@@ -33,23 +26,21 @@ async function startHandlers(t, name, suffixes, { refusesHosts, ...options }) {
 }
 
 for (const refusesHosts of [false, true]) {
-  row(`deleted subscriptions${refusesHosts ? " of handlers that fetch" : ""}`, async ({ t, defaults, client, name }) => {
-    const worker = await startHandlers(t, name, ["mail", "audit", "bill"], { defaults, refusesHosts });
+  withClient(`deleted subscriptions${refusesHosts ? " of handlers that fetch" : ""}`, async ({ t, client, name }) => {
+    const worker = await startHandlers(t, name, ["mail", "audit", "bill"], { refusesHosts });
     await worker.send(client, 1, "mail", "audit", "bill");
     await client.unsubscribe(name + "mail");
-    if (defaults) {
-      await worker.reportsEnd("mail");
-      await worker.send(client, 2, "audit", "bill");
-      worker.proxy.refusesHosts = "for now";
-      worker.disconnect();
-      await client.unsubscribe(name + "audit");
-      worker.proxy.refusesHosts = false;
-      await worker.reportsEnd("audit");
-      await worker.send(client, 3, "bill");
-      equal(await client.unsubscribe(name + "mail"), false);
-      equal(await client.unsubscribe(name + "audit"), false);
-      await client.unsubscribe(name + "bill");
-    }
+    await worker.reportsEnd("mail");
+    await worker.send(client, 2, "audit", "bill");
+    worker.proxy.refusesHosts = "for now";
+    worker.disconnect();
+    await client.unsubscribe(name + "audit");
+    worker.proxy.refusesHosts = false;
+    await worker.reportsEnd("audit");
+    await worker.send(client, 3, "bill");
+    equal(await client.unsubscribe(name + "mail"), false);
+    equal(await client.unsubscribe(name + "audit"), false);
+    await client.unsubscribe(name + "bill");
     equal((await worker.ended).code, "not_found");
   });
 }
@@ -58,7 +49,7 @@ test("workflows outlive the last handler", async (t) => {
   const client = connect(t);
   const name = unique();
   const seven = workflow(name, 1, () => 7);
-  const worker = await startHandlers(t, name, ["mail"], { defaults: "0.7", workflows: [seven] });
+  const worker = await startHandlers(t, name, ["mail"], { workflows: [seven] });
   await worker.send(client, 1, "mail");
   await client.unsubscribe(name + "mail");
   await worker.reportsEnd("mail");
@@ -67,7 +58,7 @@ test("workflows outlive the last handler", async (t) => {
 
 test("a worker creates its subscriptions in a cluster that replaces its own", async (t) => {
   const name = unique();
-  const worker = await startHandlers(t, name, ["mail", "bill"], { defaults: "0.7" });
+  const worker = await startHandlers(t, name, ["mail", "bill"], {});
   await worker.send(connect(t), 1, "mail", "bill");
   const other = await testCluster({ workflows: [idle] });
   t.after(() => other.close());
@@ -76,7 +67,7 @@ test("a worker creates its subscriptions in a cluster that replaces its own", as
   await worker.send(connect(t, { servers: other.url }), 2, "mail", "bill");
 });
 
-row("hung handlers", async ({ t, defaults, client, name }) => {
+withClient("hung handlers", async ({ t, client, name }) => {
   let release;
   const hanging = new Promise((resolve) => (release = resolve));
   t.after(release);
@@ -100,18 +91,13 @@ row("hung handlers", async ({ t, defaults, client, name }) => {
   await client.append(name, { type: name });
   await until(() => consumers.every(({ began }) => began));
   stopped.stop.abort();
-  if (!defaults) {
-    await sleep(1500);
-    ok(consumers.every(({ outcome }) => !outcome));
-    return;
-  }
   await until(() => one.outcome && stopped.outcome);
   deepEqual([one.outcome, two.outcome, stopped.outcome], ["deadline_exceeded", undefined, "stopped"]);
   await client.append(name, { type: name });
   await until(() => two.outcome === "deadline_exceeded");
 });
 
-row("writes before a watch's first iteration", async ({ defaults, client, name }) => {
+withClient("writes before a watch's first iteration", async ({ client, name }) => {
   await client.put(name + "earlier", 1);
   const changes = client.watch(name);
   const withKeys = client.watch(name + "first", { initial: true });
@@ -119,11 +105,11 @@ row("writes before a watch's first iteration", async ({ defaults, client, name }
   let firsts;
   void Promise.all([changes.next(), withKeys.next()]).then((results) => (firsts = results));
   await until(async () => (await client.put(name + "first", 2)) && firsts);
-  for (const { value: change } of firsts) deepEqual([change.key, change.value], [name + "first", defaults ? 1 : 2]);
+  for (const { value: change } of firsts) deepEqual([change.key, change.value], [name + "first", 1]);
 });
 
 test("a watch that cannot begin fails alone", async (t) => {
-  const client = connect(t, { defaults: "0.7" });
+  const client = connect(t);
   const bucket = unique();
   const early = client.watch(undefined, { bucket });
   await client.createBucket(bucket);
@@ -133,7 +119,7 @@ test("a watch that cannot begin fails alone", async (t) => {
   equal((await changes.next()).value.kind, "bucket_deleted");
 });
 
-row("a watch ends with its client", async ({ client, name }) => {
+withClient("a watch ends with its client", async ({ client, name }) => {
   const start = await client.put(name, 1);
   await client.put(name, 2);
   const unused = client.watch(name);
@@ -146,16 +132,10 @@ row("a watch ends with its client", async ({ client, name }) => {
   for (const next of [waiting, unused.next(), paused.next()]) ok((await next).done);
 });
 
-row("follow after its client is closed", async ({ defaults, client, name }) => {
+withClient("follow after its client is closed", async ({ client, name }) => {
   await client.commit([1, 2].map((data) => ({ op: "append", stream: name, event: { type: name, data } })));
   const [unused, paused, busy] = [1, 2, 3].map(() => client.follow({ stream: name }));
   const batches = client.followBatches({ stream: name });
-  if (!defaults) {
-    await client.close();
-    equal((await unused.next()).value.data, 1);
-    await unused.return();
-    return;
-  }
   for (const events of [paused, busy, busy]) await events.next();
   const waiting = busy.next();
   await client.close();

@@ -3,7 +3,7 @@ import { argv, stdin, stdout } from "node:process";
 import { createInterface } from "node:readline";
 import { Client, handler, tunnelType, work } from "edri";
 
-const [name, declared] = argv.slice(2);
+const [name] = argv.slice(2);
 const Talk = tunnelType(name);
 
 async function serve(tunnel) {
@@ -68,17 +68,16 @@ async function call(client, plan) {
 
 const lines = createInterface(stdin)[Symbol.asyncIterator]();
 const plans = JSON.parse((await lines.next()).value);
-const client = new Client({ defaults: declared || undefined });
-const older = new Client();
+const client = new Client();
 const stop = new AbortController();
 let working;
 await new Promise((onReady, reject) => {
   const handlers = [handler(name, { maxDeliver: 10, backoffMs: [1] }).serve(Talk, serve)];
   working = work({ client, handlers, onReady, signal: stop.signal }).catch(reject);
 });
-const heard = await Promise.all(plans.map((plan) => call(plan.caller === "older" ? older : client, plan)));
+const heard = await Promise.all(plans.map((plan) => call(client, plan)));
 stdout.write(JSON.stringify(heard) + "\n");
 await lines.next();
 stop.abort();
 await working;
-await Promise.all([client.close(), older.close()]);
+await client.close();

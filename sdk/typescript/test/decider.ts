@@ -17,7 +17,7 @@ function counter(options: Partial<DeciderOptions<unknown, Withdraw, Change>>) {
 
 /** Opens an account with 100 cents. */
 async function open(t: Case) {
-  const client = t.connect({ defaults: "0.7" });
+  const client = t.connect();
   await client.createBucket(bucket);
   await client.append(t.name, deposited(100));
   return {

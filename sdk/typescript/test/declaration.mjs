@@ -1,89 +1,55 @@
-// How clients, workers and runs get their defaults, and how warnings are logged.
+// The releases that a program, its nodes and its hosts must have, and how warnings are logged.
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { test } from "node:test";
-import { Client, eventType, handler, Problem, queue, Reject, step, workflow } from "edri";
-import { testCluster } from "edri/testing";
-import { cluster, connect, idle, startProxy, startWorker, unique, until } from "./rig.mjs";
+import { Client, eventType, handler, Problem, queue, Reject, step, VERSION, workflow } from "edri";
+import { cluster, connect, startProxy, startWorker, unique, until } from "./rig.mjs";
 
-const defaults = "0.7";
-const slip = (client) => client.put("slip", 1, { expected: undefined });
 const someWorkflows = (options = {}) => [workflow(unique(), 1, options, async () => {})];
+const statusPath = "/edri.v1.Cluster/Status";
 
-test("a worker and its client share one known version", async (t) => {
-  for (const unknown of ["0.8", "0.7.0", "", 0.7]) throws(() => new Client({ defaults: unknown }), /defaults/);
-  const workflows = someWorkflows();
-  const earlier = connect(t, { defaults: "0.6" });
-  await rejects(startWorker(t, { defaults, workflows, client: earlier }), /declare one version/);
-  await rejects(startWorker(t, { workflows, client: connect(t, { defaults }), concurency: 1 }), /doubtful-option/);
-  const client = connect(t);
-  await startWorker(t, { defaults, workflows, client });
-  await rejects(slip(client), /empty-value/);
-  await slip(earlier);
-  await slip(connect(t));
-});
-
-test("a test cluster takes the declaration", async (t) => {
-  const { client, close } = await testCluster({ defaults, workflows: [idle] });
-  t.after(close);
-  await rejects(slip(client), /empty-value/);
-});
-
-for (const [first, second] of [[undefined, defaults], [defaults, undefined]]) {
-  test(`a run keeps the defaults ${first} on a worker with the defaults ${second}`, async (t) => {
-    const calls = step("calls", { retry: { attempts: 1 } }, (_, { client }) => slip(client));
-    const own = connect(t);
-    const others = step("others", { retry: { attempts: 1 } }, async () => {
-      await slip(cluster.client);
-      await (second && slip(connect(t, { defaults })));
-      await slip(own);
-    });
-    const dated = step("dated", () => new Date());
-    const cases = [(ctx) => ctx.run(calls), (ctx) => ctx.run(others), (ctx) => ctx.run(dated), () => new Date()];
-    const job = workflow(unique(), 1, (ctx, i) => ctx.receive("go").then(() => cases[i](ctx)));
-    const code = { workflows: [job], steps: [calls, others, dated] };
-    const stop = await startWorker(t, { defaults: first, ...code });
-    const runs = await Promise.all(cases.map((_, i) => cluster.client.start(job, i)));
-    await cluster.advance();
-    await stop();
-    await startWorker(t, { defaults: second, client: own, ...code });
-    for (const run of runs) {
-      await cluster.client.signal(run, "go");
-      await (first ? rejects(cluster.result(run), /\[\w+-value\]/) : cluster.result(run));
-    }
-  });
-}
-
-test("an idempotency key stays valid when a deploy adds the declaration", async (t) => {
-  const id = unique();
-  const ops = [{ op: "append", stream: id, event: { type: "t", id } }, { op: "start", workflow: idle, id, conflict: "use" }];
-  for (const options of [{}, { defaults }]) await connect(t, options).commit(ops, { idempotencyKey: id });
-});
-
-test("below feature level 7, a client fails and a worker waits", async (t) => {
-  const proxy = await startProxy(t, { level: 6 });
-  const client = connect(t, { defaults, servers: proxy.url });
-  let said = "";
-  const ready = startWorker(t, { defaults, servers: proxy.url, workflows: someWorkflows(), warn: (line) => (said += line) });
-  for (const call of [() => client.put("k", 1), () => client.read().next()]) {
-    await rejects(call, { code: "invalid", message: /need feature level 7, and the cluster has level 6/ });
+test("the option defaults takes the releases from 0.7 up to the SDK's, and selects nothing", async (t) => {
+  for (const defaults of [undefined, "0.7", "0.8"]) {
+    const client = connect(t, { defaults });
+    await startWorker(t, { defaults: "0.7", workflows: someWorkflows(), client });
+    await rejects(client.put("slip", 1, { expected: undefined }), /sets no condition/);
   }
-  await until(() => said.includes("has level 6"));
-  deepEqual([[...new Set(proxy.paths)], proxy.sockets], [["/edri.v1.Cluster/Status"], []]);
-  await connect(t, { servers: proxy.url }).put("k", 1);
-  proxy.level = 7;
+  const older = /defaults "0.6" is not supported: every program has the behavior of 0.7, so remove the option$/;
+  throws(() => new Client({ defaults: "0.6" }), older);
+  await rejects(startWorker(t, { defaults: "0.6", workflows: someWorkflows(), client: connect(t) }), older);
+  const newer = new RegExp(`defaults "0.99" needs edri 0.99 or later, but this is edri ${VERSION}: upgrade edri$`);
+  throws(() => new Client({ defaults: "0.99" }), newer);
+  for (const defaults of ["0.7.0", "", "latest"]) throws(() => new Client({ defaults }), /is not supported/);
+});
+
+test("with a node of 0.7.0, a client fails and a worker waits", async (t) => {
+  const proxy = await startProxy(t, { version: "v0.7.0" });
+  const client = connect(t, { servers: proxy.url });
+  let said = "";
+  const ready = startWorker(t, { servers: proxy.url, workflows: someWorkflows(), warn: (line) => (said += line) });
+  const message = /node http\S+ runs edri 0.7.0, but this SDK needs 0.8 or later: upgrade the nodes first$/;
+  for (const call of [() => client.put("k", 1), () => client.read().next()]) await rejects(call, { code: "invalid", message });
+  await until(() => said.includes("runs edri 0.7.0"));
+  deepEqual([[...new Set(proxy.paths)], proxy.sockets], [[statusPath], []]);
+  proxy.version = "v0.10.0";
   await ready;
   await client.get("k");
-  proxy.level = 6; // the client does not ask again
-  await client.get("k");
 });
 
-test("a worker leaves a host that does not know the defaults", async (t) => {
+test("a client checks the node only once, also if the node hides its version", async (t) => {
+  for (const version of ["v0.8.0", undefined]) {
+    const proxy = await startProxy(t, { version });
+    const client = connect(t, { servers: proxy.url });
+    for (const key of ["a", "b", "c"]) await client.get(key);
+    equal(proxy.paths.filter((path) => path === statusPath).length, 1);
+  }
+});
+
+test("a worker leaves a host from before 0.7.0", async (t) => {
   const proxy = await startProxy(t, { edit: (text) => text.replace('"defaults"', '"whatever"') });
-  await startWorker(t, { hosts: proxy.url, workflows: someWorkflows() });
   let said = "";
-  const ready = startWorker(t, { defaults, hosts: proxy.url, workflows: someWorkflows(), warn: (line) => (said += line) });
+  const ready = startWorker(t, { hosts: proxy.url, workflows: someWorkflows(), warn: (line) => (said += line) });
   await Promise.race([ready, until(() => said)]);
-  match(said, /the host does not know the defaults 0.7/);
+  match(said, /the host is older than edri 0.7.0/);
   proxy.edit = undefined;
   await ready;
 });
@@ -92,34 +58,33 @@ test("a worker that reconnects sets its limits again only after a restore", asyn
   const proxy = await startProxy(t);
   const limited = (atOnce) => someWorkflows({ queue: queue("bank", { atOnce }) });
   let connections = 0;
-  void startWorker(t, { defaults, hosts: proxy.url, workflows: limited(4), onReady: () => connections++ });
+  void startWorker(t, { hosts: proxy.url, workflows: limited(4), onReady: () => connections++ });
   await until(() => connections === 1);
-  await startWorker(t, { defaults, workflows: limited(1) });
+  await startWorker(t, { workflows: limited(1) });
   proxy.sockets[0].destroy();
   await until(() => connections === 2);
   equal((await cluster.client.describeQueue("bank")).limits.atOnce, 1);
   proxy.edit = (text) => text.replace(/"epoch":"./, '"epoch":"z');
   proxy.sockets[1].destroy();
   await until(async () => (await cluster.client.describeQueue("bank")).limits.atOnce === 4);
-  await rejects(startWorker(t, { defaults, workflows: [1, 2].flatMap(limited) }), /two definitions of queue bank/);
+  await rejects(startWorker(t, { workflows: [1, 2].flatMap(limited) }), /two definitions of queue bank/);
 });
 
 test("a warning has a code, which silences the warning but no error", async (t) => {
   const codes = [];
   const warn = (line) => codes.push(/\[([\w-]+)\]$/.exec(line)?.[1]);
   const read = (options, query) => connect(t, { warn, ...options }).read({ ...query, limit: 0 }).next();
-  await read({}, { stream: "" });
-  await read({ defaults }, { stream: "a*" });
-  await read({ silence: ["literal-star", "unknown"] }, { stream: "a*", types: [] });
-  await rejects(read({ defaults, silence: ["empty-value"] }, { types: [] }), /empty-value/);
+  await read({}, { stream: "a*" });
+  await read({ silence: ["literal-star", "unknown"] }, { stream: "a*" });
+  await rejects(read({ silence: ["empty-value"] }, { types: [] }), /types .* is empty/);
   const nothing = step("nothing", () => {});
   const job = workflow(unique(), 1, async (ctx) => {
     await ctx.run(nothing, null, { queue: queue("mail", { atOnce: 1 }) });
     void ctx.receive("late");
   });
-  await startWorker(t, { defaults, workflows: [job], steps: [nothing], warn, silence: ["missing-await"] });
+  await startWorker(t, { workflows: [job], steps: [nothing], warn, silence: ["missing-await"] });
   await cluster.result(await cluster.client.start(job));
-  deepEqual(codes, ["literal-star", "empty-value", "unlisted-queue"]);
+  deepEqual(codes, ["literal-star", "unlisted-queue"]);
 });
 
 test("any silence applies to the warnings that belong to no client or worker", (t) => {

@@ -74,7 +74,7 @@ test("each gathered write has its own outcome", async (t) => {
   deepEqual(await data(t), [0, 1, 4]);
 });
 
-for (const plan of ["lose,502", "drop", "expire", "unsure", "deny", "lose,deny", "drop,deny", "missing", "lose,missing"]) {
+for (const plan of ["lose,502", "drop", "expire", "unsure", "deny", "lose,deny", "drop,deny"]) {
   for (const refused of [-1, 5]) {
     test(`faults change no outcome of gathered writes: ${plan}${refused < 0 ? "" : ", with a refusal"}`, async (t) => {
       await check(t, mixed(t, await t.faulty("CommitMany", plan), 12, refused), refused);

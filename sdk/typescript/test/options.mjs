@@ -12,13 +12,11 @@ import { Copy } from "../dist/src/workflows/copy.js";
 import { handlerOf } from "../dist/src/handlers/members.js";
 import { handle } from "../dist/src/deliveries/effects.js";
 import { enter, leave } from "../dist/src/runtime/guards.js";
-import { throwing } from "../dist/src/defaults/judge.js";
+import { throwing } from "../dist/src/checks/judge.js";
 import { Sessions } from "../dist/src/sessions.js";
 import { Transport } from "../dist/src/transport.js";
 import { Writes } from "../dist/src/host/effects.js";
 import { allOptions, echo, fits, neighbour } from "./reflection.mjs";
-
-env.EDRI_STRICT_VALUES = "1"; // a warning comes only once
 
 const oneLine = { depth: 9, compact: true, breakLength: Infinity };
 const day = new Date("2031-02-03");
@@ -62,7 +60,7 @@ const cases = [...allOptions()]
 /** Returns the commands that workflow code makes at once. */
 function commandsOf(code, turn = {}) {
   const lines = [];
-  const copy = new Copy(1, { rules: 5 }, { place: "" }, (line) => lines.push(line), () => {});
+  const copy = new Copy(1, { rules: 7 }, { place: "" }, (line) => lines.push(line), () => {});
   copy.turn = { now: 0, ...turn };
   enter(copy);
   try {
@@ -203,51 +201,19 @@ test("a replay repeats a wait that an earlier SDK has let pass", () => {
   deepEqual(commandsOf(wait, { replay: true }), [{ op: "event", name: "paid", match: { "/order": null } }]);
 });
 
-test("a condition without a value and an unknown option pass with one warning each", (t) => {
-  env.EDRI_STRICT_VALUES = "";
-  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
-  const said = [];
-  const client = new edri.Client({ warn: (message) => said.push(message) });
-  for (const query of [{}, { subject: undefined }, { subject: undefined }, { subjekt: "a" }]) client.read(query);
-  client.entries(undefined);
-  deepEqual(said.map((message) => /options\.mjs:\d+: (\w+)/.exec(message)[1]), ["subject", "subjekt", "prefix"]);
+test("a replay repeats the calls whose odd options an earlier SDK has let pass", () => {
+  const wire = edri.step("wire", { retry: { attempts: 1 } }, () => {});
+  for (const options of [false, { retry: false }, { timout: 5 }]) {
+    const [command] = commandsOf((ctx) => ctx.run(wire, 1, options), { replay: true });
+    deepEqual([command.name, command.retry?.attempts], ["wire", 1]);
+  }
+  const wait = (ctx) => ctx.nextEvent("paid", { match: { "/order": 2, "/shop": undefined } });
+  deepEqual(commandsOf(wait, { replay: true }), [{ op: "event", name: "paid", match: { "/order": 2 } }]);
 });
 
-test("calls take the odd options that have worked with earlier SDKs", async (t) => {
-  env.EDRI_STRICT_VALUES = "";
-  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
-  const { client, close } = await testCluster({ workflows: [neighbour], warn() {} });
-  t.after(close);
-  for (const data of [1, 2]) await client.append("s", { type: "counted", data });
-  await client.subscribe("counter", { stream: "s" });
-  const stop = new AbortController();
-  await client.consume("counter", () => stop.abort(), { concurrency: 3 / 2, signal: stop.signal });
-  equal((await client.read({ stream: "s", reverse: "1", limit: 1 }).next()).value.data, 2);
-  deepEqual(await Promise.all(["a", "b"].map(client.delete, client)), [false, false]);
-  equal(await client.get("absent", "default"), undefined);
-  equal((await client.read({ stream: ["s"], reverse: "True" }).next()).value.data, 2);
-  await client.subscribe("tenants", { filter: { exact: { subject: "a", tenant: undefined } } });
-  await new edri.Client("127.0.0.1:1").close();
-});
-
-test("a worker starts although some of its arguments have no effect", async (t) => {
-  env.EDRI_STRICT_VALUES = "";
-  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
-  const warn = t.mock.method(console, "warn", () => {});
-  const one = edri.step("one", { retry: 3 }, () => 1);
-  const odd = edri.workflow("odd", 1, (ctx) => ctx.run(one, undefined, false));
-  const cluster = await testCluster({ workflows: [odd], steps: [one, function one() {}], warn() {} });
-  t.after(() => cluster.close());
-  equal(await cluster.result(await cluster.client.start(odd)), 1);
-  equal(warn.mock.callCount(), 2);
-  match(warn.mock.calls[0].arguments[0], /options\.mjs:\d+: retry/);
-});
-
-test("an option without a value keeps the step's own option", (t) => {
-  env.EDRI_STRICT_VALUES = "";
-  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
+test("an option without a value keeps the step's own option", () => {
   const wire = edri.step("wire", { retry: { attempts: 1 }, timeout: 5, slotTimeout: 7 }, () => {});
-  for (const options of [{ retry: undefined, timeout: undefined, queueTimeout: undefined }, { timeout: null }, { retry: false }]) {
+  for (const options of [{ retry: undefined, timeout: undefined, queueTimeout: undefined }, { timeout: null }]) {
     const [command] = commandsOf((ctx) => ctx.run(wire, 1, options));
     deepEqual([command.retry?.attempts, command.timeoutMs, command.waitMs], [1, 5, 7]);
   }

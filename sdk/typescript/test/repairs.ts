@@ -63,7 +63,6 @@ test("a step with an unknown outcome can be given its result", async (t) => {
   await rejects(t.client.retry(run), { code: "check_failed" });
   const [name] = Object.keys((await t.client.previewRetry(run)).undecided);
   const results = { [name]: 7 };
-  await rejects((await t.faulty("Repairs/Preview", "missing")).retry(run, { results }), { code: "unimplemented" });
   deepEqual([await finish(t, await t.client.retry(run, { results })), paid.length], [7, 1]);
 });
 
@@ -79,9 +78,8 @@ test("a paused step with an unknown outcome must be named", async (t) => {
 test("a risk refuses a strict repair until it is accepted", async (t) => {
   const { run, reaches } = await begin(t, "declined", { attempts: 1 });
   await reaches("failed");
-  match(String((await t.client.previewRetry(run)).risks?.repeat), /at most once/);
+  match(String((await t.client.previewRetry(run)).risks.repeat), /at most once/);
   await rejects(t.client.retry(run, { strict: true }), { code: "check_failed" });
-  await rejects((await t.faulty("Repairs/Preview", "missing")).retry(run, { strict: true }), { code: "unimplemented" });
   const again = await t.client.retry(run, { strict: true, accept: ["repeat"] });
   await t.client.terminate(again);
   await rejects(t.client.reset(again, { step: "pay", strict: true }), { code: "check_failed" });

@@ -2,14 +2,11 @@
 import { once } from "node:events";
 import http from "node:http";
 import net from "node:net";
-import { env } from "node:process";
 import { json } from "node:stream/consumers";
-import { after } from "node:test";
+import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, work, workflow } from "edri";
 import { testCluster } from "edri/testing";
-
-delete env.EDRI_STRICT_VALUES;
 
 export const idle = workflow("idle", 1, (ctx) => ctx.receive("go"));
 export const cluster = await testCluster({ workflows: [idle] });
@@ -21,6 +18,11 @@ export function connect(t, options) {
   const client = new Client({ servers: cluster.url, warn() {}, ...options });
   t.after(() => client.close());
   return client;
+}
+
+/** Defines a test that has a client and a unique name. */
+export function withClient(title, body) {
+  test(title, (t) => body({ t, client: connect(t), name: unique() }));
 }
 
 /** Waits until a new worker is ready, and returns the function that stops it. */
@@ -44,7 +46,7 @@ export async function until(condition) {
 }
 
 /**
- * Starts a proxy to `target` that notes the requests. It shows the cluster with `level`, and passes its host's messages
+ * Starts a proxy to `target` that notes the requests. It shows the node with `version`, and passes its host's messages
  * through `edit`. With `refusesHosts`, it takes no WebSocket, either "for now" or at all.
  */
 export async function startProxy(t, settings) {
@@ -53,7 +55,7 @@ export async function startProxy(t, settings) {
     const { method, headers, url } = request;
     proxy.paths.push(url);
     const passed = http.request(proxy.target + url, { method, headers }, async (answer) => {
-      if (url.endsWith("/Status") && proxy.level) response.end(JSON.stringify({ ...(await json(answer)), featureLevel: proxy.level }));
+      if (url.endsWith("/Status") && "version" in proxy) response.end(JSON.stringify({ ...(await json(answer)), version: proxy.version }));
       else answer.pipe(response.writeHead(answer.statusCode, answer.headers));
     });
     request.pipe(passed).on("error", () => response.destroy());

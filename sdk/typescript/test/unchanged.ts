@@ -1,9 +1,9 @@
-// Values arrive as they were sent, or with a warning, or are refused. It needs the program edri, on the PATH or in EDRI_BINARY.
+// Values arrive as they were sent, or are refused. It needs the program edri, on the PATH or in EDRI_BINARY.
 import { deepEqual, match, rejects } from "node:assert/strict";
-import { env } from "node:process";
 import { after, test } from "node:test";
 import { type Attempt, type Context, eventType, handler, Problem, type Recorded, type Step, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
+import { clusterWithRules, olderRules } from "./rules.js";
 
 class Money {
   readonly #cents = 70;
@@ -64,38 +64,31 @@ const mailer = handler("mailer", { maxDeliver: 2, deadLetterStream: "dead" }).on
   return [measured];
 });
 
-const warnings: string[] = [];
-const warn = (message: string) => void warnings.push(message);
 const cluster = await testCluster({
   workflows: [gets, lowered, mails, mailsThrice, other, parses, pays, sends],
   steps: [give, mail, mailThrice, pay, take],
   handlers: [mailer],
-  warn,
+  warn() {},
 });
 after(() => cluster.close());
 const { client } = cluster;
 const outcome = ({ id }: { id: string }) => cluster.result(id).then(String, (error: Error) => error.message);
 
-function strictTest(name: string, run: () => Promise<void>): void {
-  test(name, async () => {
-    env.EDRI_STRICT_VALUES = "1";
-    await run().finally(() => delete env.EDRI_STRICT_VALUES);
-  });
-}
-
-test("a Date arrives in its JSON form, with one warning", async () => {
-  for (let i = 0; i < 2; i++)
-    deepEqual(await cluster.result(await client.start(gets, "dated")), { lines: [{ at: "1970-01-01T00:00:00.000Z" }] });
-  deepEqual(warnings.filter((text) => text.includes("step give: /lines/0/at: a Date")).length, 1);
+test("in an older run, a Date and an object with private fields arrive in their JSON form, with one warning", async () => {
+  const said: string[] = [];
+  const older = await clusterWithRules(olderRules, { workflows: [gets], steps: [give], warn: (line) => void said.push(line) });
+  try {
+    const get = async (name: string) => older.result(await older.client.start(gets, name));
+    for (let i = 0; i < 2; i++) deepEqual(await get("dated"), { lines: [{ at: "1970-01-01T00:00:00.000Z" }] });
+    deepEqual(said.filter((text) => text.includes("step give: /lines/0/at: a Date")).length, 1);
+    deepEqual(await get("money"), [{}]);
+    match(said.join("\n"), /step give: \/0: a Money would arrive as {}, without its private fields/);
+  } finally {
+    await older.close();
+  }
 });
 
-test("an object with private fields arrives without them, with a warning", async () => {
-  deepEqual(await cluster.result(await client.start(gets, "money")), [{}]);
-  match(warnings.join("\n"), /step give: \/0: a Money would arrive as {}, without its private fields/);
-  deepEqual(await outcome(await client.start(mails, "start")), "1");
-});
-
-strictTest("a refusal in a step is not retried", async () => {
+test("a refusal in a step is not retried", async () => {
   for (const name of Object.keys(refused)) match(await outcome(await client.start(mails, name)), /paused.*step mail/s);
   await rejects(cluster.result(await client.start(mailsThrice, "event")), { type: "edri.invalid" });
 });
@@ -104,7 +97,7 @@ test("a refusal fails a step whose call limits its attempts", async () => {
   await rejects(cluster.result(await client.start(lowered)), { type: "edri.invalid" });
 });
 
-strictTest("a Problem converts its fields, and keeps those that it cannot convert", async () => {
+test("a Problem converts its fields, and keeps those that it cannot convert", async () => {
   const { status, title, detail } = new Problem("404" as never, 4711 as never, [1] as never);
   deepEqual([status, title, detail], [404, "4711", [1]]);
 });
@@ -115,30 +108,30 @@ test("a refusal in a handler is not retried", async () => {
   deepEqual(handled, 1);
 });
 
-strictTest("a result whose data would be lost fails its step, or pauses the run if the step may have had effects", async () => {
+test("a result whose data would be lost fails its step, or pauses the run if the step may have had effects", async () => {
   await rejects(cluster.result(await client.start(gets, "money")), { type: "edri.invalid" });
   match(await outcome(await client.start(pays)), /paused.*step pay: \/1: a Money/s);
 });
 
-strictTest("a client refuses a Date in signals, queries and updates", async () => {
+test("a client refuses a Date in signals, queries and updates", async () => {
   for (const call of ["signal", "query", "update"] as const) await rejects(client[call]("r", "s", dated), /a Date/);
   await rejects(client.start(other, 1, { signal: { name: "s", input: dated } }), /a Date/);
 });
 
-strictTest("a step fails if its result would change", async () => {
+test("a step fails if its result would change", async () => {
   match(await outcome(await client.start(gets, "dated")), /step give: \/lines\/0\/at: a Date .* toISOString/);
   match(await outcome(await client.start(gets, "money")), /\/0: a Money would arrive without its methods/);
   match(await outcome(await client.start(gets, "big")), /bigint would arrive as a number/);
   deepEqual(await cluster.result(await client.start(gets, "row")), [{ id: 7 }, 2n ** 70n, ""]);
 });
 
-strictTest("code that sends such a value is paused", async () => {
+test("code that sends such a value is paused", async () => {
   for (const name of Object.keys(senders)) {
     match(await outcome(await client.start(sends, name)), /paused.*\/lines\/0\/at: a Date/s);
   }
 });
 
-strictTest("a start needs a schema that restores a Date", async () => {
+test("a start needs a schema that restores a Date", async () => {
   await rejects(client.start(other, dated), TypeError);
   deepEqual(await cluster.result(await client.start(parses, new Date(7))), 7);
 });

@@ -1,8 +1,7 @@
 // Conditions on the data of events.
 import { deepEqual, match, rejects } from "node:assert/strict";
-import { env } from "node:process";
 import { eventType, handler, type Recorded, work } from "edri";
-import { type Case, control, take, test } from "./harness.js";
+import { type Case, take, test } from "./harness.js";
 
 const where = 'data.total > 2 and data.shop = "a&b +ü"';
 
@@ -36,18 +35,8 @@ test("a doubtful read warns", async (t) => {
   await take(client.read({ stream: t.name, where: "data.Total > 2" }));
   match(String(warnings), /no event has data.Total \(2 events searched\)/);
   deepEqual(totals(await take(client.read({ stream: t.name, reverse: true, start: 1 }))), [3, 1]);
-  await take(client.read({ stream: `${t.name}*`, subject: "" }));
-  match(String(warnings), /ends at start.*not a wildcard.*subject is empty/);
-});
-
-test("a read with where passes an older node", async (t) => {
-  await order(t, 1, 3);
-  const mixed = t.connect({ servers: `http://${env.EDRI_TEST_PROXY},${await control("/servers")}` });
-  await control("/faults?path=/v1/events&plan=no-where");
-  deepEqual(totals(await take(mixed.read({ stream: t.name, where }))), [3]);
-  deepEqual(await control("/faults"), "");
-  const older = await t.faulty("/v1/events", "no-where");
-  await rejects(take(older.follow({ stream: t.name, where })), { code: "invalid", message: /upgrade/ });
+  await take(client.read({ stream: `${t.name}*` }));
+  match(String(warnings), /ends at start.*not a wildcard/);
 });
 
 test("a handler gets only events that match where, until it is removed", async (t) => {
@@ -65,7 +54,7 @@ test("a handler gets only events that match where, until it is removed", async (
   await t.client.subscribe(t.name, { ...settings, maxDeliver: 7 });
   await order(t, 2, 4);
   deepEqual(await handled(2), [3, 4]);
-  await t.client.subscribe(t.name, { ...settings, maxDeliver: 7, where: "" });
+  await t.client.subscribe(t.name, { ...settings, maxDeliver: 7, remove: ["where"] });
   await order(t, 0, 5);
   deepEqual(await handled(3), [3, 4, 0]);
 });
@@ -74,7 +63,7 @@ test("a stored selector that the program omits warns", async (t) => {
   const warnings: string[] = [];
   const client = t.connect({ warn: (w) => warnings.push(w) });
   await client.subscribe(t.name, { typePrefix: "x", stream: "o/1", where: "data.n > 5" });
-  await client.subscribe(t.name, { where: "" });
-  await client.subscribe(t.name, { types: ["a", "b"], stream: "" });
+  await client.subscribe(t.name, { remove: ["where"] });
+  await client.subscribe(t.name, { types: ["a", "b"], remove: ["stream"] });
   deepEqual(warnings.join().match(/stored \w+/g), ["stored stream", "stored filter"]);
 });

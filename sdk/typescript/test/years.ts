@@ -13,7 +13,7 @@ const monthly = workflow("monthly", 1, async (ctx, left: number): Promise<string
 const render = step("render", (size: number) => "x".repeat(size));
 const report = workflow("report", 1, async (ctx, size: number) => (await ctx.run(render, size)).length);
 
-const cluster = await testCluster({ defaults: "0.7", workflows: [monthly, report], steps: [render], warn() {} });
+const cluster = await testCluster({ workflows: [monthly, report], steps: [render], warn() {} });
 after(() => cluster.close());
 
 test("a result outlives the retention of its run", async () => {

@@ -33,11 +33,13 @@ export async function setSchedule(
     catchUpWindow: nanoseconds(catchUpWindowMs),
     action: encodeAction(action, source, transport.judge),
   };
+  // A stored schedule may have a cron step that the node refuses in a new schedule, so its update comes first.
+  const [first, second] = before.spec ? ["updateSchedule", "createSchedule"] : ["createSchedule", "updateSchedule"];
   try {
-    await sessions.commit([{ createSchedule: { name, spec } }]);
+    await sessions.commit([{ [first]: { name, spec } }]);
   } catch (error) {
-    if (!hasCode(error, "exists")) throw error;
-    await sessions.commit([{ updateSchedule: { name, spec } }]);
+    if (!hasCode(error, before.spec ? "not_found" : "exists")) throw error;
+    await sessions.commit([{ [second]: { name, spec } }]);
   }
   warnOfSchedule(transport, name, schedule, before);
 }

@@ -39,7 +39,7 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types: givenTypes, typePrefix, start = "first", target, remove, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, target, start = target ? undefined : "first", remove, ...options }: SubscribeOptions,
 ): Promise<void> {
   if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
   const types = givenTypes ?? [];
@@ -49,12 +49,8 @@ export async function subscribe(
   }
   const get = (): Promise<Subscription> => transport.call("Subscriptions/Get", { name });
   const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
-  const first =
-    typeof start === "string"
-      ? { [start]: true }
-      : start instanceof Date
-        ? { time: encodeTime(start) }
-        : { position: start };
+  // Only the procedure Create finds the position of a time, and checks that a missing start does no harm.
+  const needsCreate = start === undefined || start instanceof Date;
   const tries = new Tries(transport.timeoutMs);
   let found: Subscription;
   for (;;) {
@@ -87,10 +83,9 @@ export async function subscribe(
     const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? (named[k] === 0 ? 0 : ""));
     if (was && Object.keys(named).every(same) && (!target || isStored(target, was.target))) break;
     // Without a target the cluster keeps the stored one, and its maker.
-    const createSubscription = { name, config: { ...was, ...named, target }, start: first, ensure: was !== undefined };
+    const createSubscription = { name, config: { ...was, ...named, target }, start: encodeStart(start), ensure: was !== undefined };
     try {
-      // A commit cannot start at a time.
-      if (start instanceof Date) await transport.call("Subscriptions/Create", createSubscription);
+      if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
       else await sessions.commit([{ createSubscription }]);
       found = await get().catch(() => ({})); // the write has taken effect
       break;
@@ -103,7 +98,7 @@ export async function subscribe(
             "until its pending and held events are finished, and then deploy the new key",
         );
       }
-      if (hasCode(error, "not_found") && start instanceof Date) return; // it was created, and deleted before the answer
+      if (hasCode(error, "not_found") && needsCreate) return; // it was created, and deleted before the answer
       if (!hasCode(error, "exists")) throw error;
       if (hidden) return advise("subscription-unreadable", "keeps its settings: the caller needs the right to read them");
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
@@ -156,6 +151,12 @@ function givenSettings(options: SubscribeOptions): Config {
   const hold = { maxHoldAge: nanoseconds(options.maxHoldAgeMs), maxHoldBytes: options.maxHoldBytes?.toString() };
   const all = { stream, maxInFlight, maxPending, priority, onDead, deadLetterStream, description, version, ...hold };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+}
+
+function encodeStart(start: SubscribeOptions["start"]): object | undefined {
+  if (start === undefined) return undefined;
+  if (typeof start === "string") return { [start]: true };
+  return start instanceof Date ? { time: encodeTime(start) } : { position: start };
 }
 
 /** A stored target that signals runs may lack sameWorkflow. The node sets that flag when the target is written. */

@@ -7,15 +7,19 @@ const oldestNode = "0.8";
 
 export class NodeTooOld extends EdriError {}
 
-/** Takes the JSON of a node's status, and throws unless the node is new enough. */
+/**
+ * Takes the JSON of a node's status, and throws if the node is too old. A status without a version passes, since a node
+ * hides its version from a caller without the right to read the status.
+ */
 export function checkNodeVersion(url: string, status: string): void {
-  let version;
+  let version: string | undefined;
   try {
     version = JSON.parse(status).version;
   } catch {
     throw new EdriError("unavailable", `${url}: the status is not JSON`);
   }
-  if (!isAtLeast(version, oldestNode)) {
-    throw new NodeTooOld("invalid", `node ${url} runs edri ${version}, but this SDK needs ${oldestNode} or later: upgrade the nodes first`);
+  if (version && !isAtLeast(version, oldestNode)) {
+    const problem = `node ${url} runs edri ${version.replace(/^v/, "")}, but this SDK needs ${oldestNode} or later`;
+    throw new NodeTooOld("invalid", `${problem}: upgrade the nodes first`);
   }
 }

@@ -278,7 +278,7 @@ export class Copy implements Guarded {
     warnOnce(this.judge, code, `workflow ${this.start.workflow}: ${message}`);
   }
 
-  /** Pauses the run if a value is refused. A replay lets it pass, and so does a run with older rules. */
+  /** Pauses the run if a value is refused. A replay lets it pass, and a run with older rules at most warns. */
   mustArrive(value: unknown, what: string): void {
     if (!this.start.rules || this.turn.replay) return;
     const refuse = (message: string) => {

@@ -34,7 +34,7 @@ exports.useWorker = async ({ Client, Failure, handler, step, tunnelType, work, w
   const awaited = workflow(name + "-awaited", 1, async (ctx) => ctx.run(echo, await ctx.run(fail).catch((error) => error.type)));
   const Chat = tunnelType(name);
   const greeter = handler(name).serve(Chat, (tunnel) => tunnel.send("hello"));
-  const client = new Client({ defaults: process.argv.find((arg) => arg === "0.7"), warn() {} });
+  const client = new Client({ warn() {} });
   const stop = new AbortController();
   const workflows = process.argv.includes("handlers") ? [] : [awaited, job, buggy];
   let working;
@@ -43,8 +43,8 @@ exports.useWorker = async ({ Client, Failure, handler, step, tunnelType, work, w
       working = work({ workflows, steps: [fail, echo], handlers: [greeter], client, signal: stop.signal, onReady });
       working.catch(reject);
     });
-    if (workflows.length > 0) expect(await client.wait(await client.start(awaited)), "down");
-    if (workflows.length > 0 && !process.argv.includes("awaited")) {
+    if (workflows.length > 0) {
+      expect(await client.wait(await client.start(awaited)), "down");
       expect(await client.wait(await client.start(job)), ["down", 0]);
       expect(await client.wait(await client.start(buggy)).catch((error) => error.message.includes("a slip")), true);
     }
