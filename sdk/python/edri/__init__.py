@@ -3,7 +3,7 @@
 Begin with Client, AsyncClient or App. All durations are in seconds.
 """
 
-from . import _pickles, flow
+from . import flow
 from ._internal.aggregates.aggregate import Aggregate
 from ._app import App
 from ._async_client import AsyncClient
@@ -16,7 +16,7 @@ from ._internal.client.runs import RunInfo
 from ._internal.client.uploads import Upload
 from ._client import Client
 from ._internal.aggregates.decider import Decider
-from ._internal.defaults.declaration import ANY
+from ._internal.checks.options import ANY
 from ._internal.workflows.definitions import Queue, RetryPolicy, Step, Workflow
 from ._internal.deliveries.effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
@@ -49,8 +49,6 @@ from ._internal.tunnels.end import File
 from ._internal.operations.event_types import event
 from ._values import Batch, Entry, Event, Recorded, Run
 from ._version import __version__ as __version__
-
-_pickles.alias_modules()
 
 __all__ = [
     "ANY",

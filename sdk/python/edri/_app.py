@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overloa
 
 from ._async_client import AsyncClient
 from ._internal.checks.options import checked
-from ._internal.defaults.declaration import Following
-from ._internal.defaults.warnings import declaration_of
+from ._internal.checks.releases import check_defaults
+from ._internal.warnings.scope import Within, new_scope
 from ._internal.deliveries.middleware import Middleware
 from ._internal.deliveries.runners import run_until_stopped
 from ._internal.handlers.definitions import Handlers
@@ -89,7 +89,7 @@ class App(Handlers):
     grace:       how long running work may continue after a stop. Then it is canceled, and has as long again.
     stuck_after: how long a workflow's code may run without waiting. Then its run is paused.
     inherit:     the members of a run's memo that its child workflows and spawned runs get too, such as a tenant.
-    defaults:    the release whose defaults apply to handlers, new runs and app.client. Pass "0.7" in a new program.
+    defaults:    the oldest release whose behavior the program needs. It selects no behavior.
     silence:     the codes of warnings that are not logged.
     """
 
@@ -111,7 +111,8 @@ class App(Handlers):
         if min(steps, runs, grace, stuck_after) <= 0:
             raise ValueError("steps, runs, grace and stuck_after must be above 0")
         super().__init__()
-        self._declaration = declaration_of(self, defaults, silence)
+        check_defaults(defaults)
+        self._scope = new_scope(silence)
         self._queues: set[Queue] = set()
         self._access = servers, tls, token
         self._hello = {"steps": steps, "runs": runs, "graceMs": milliseconds(grace)}
@@ -148,9 +149,9 @@ class App(Handlers):
         max_waiting: int | None = None,
         alarm_after: Seconds | None = None,
     ) -> Queue:
-        """Declares a queue for steps or workflows. With the defaults of 0.7, these limits apply when the worker starts.
+        """Declares a queue for steps or workflows. These limits apply when the worker starts.
 
-        A limit that an operator has set wins. With earlier defaults, the limits apply only if the queue does not exist.
+        A limit that an operator has set wins.
 
         at_once: How many runs or steps may execute at a time (the concurrency limit).
         at_once_per_key: How many runs or steps with the same key may execute at a time.
@@ -233,7 +234,7 @@ class App(Handlers):
         description: A description of the workflow for operators.
         grace_period: How long a run waits for its open work after the function has returned, and how long it may
             clean up after its timeout. If a paused child delays its compensations, it waits up to a day longer.
-            The default is one minute. It applies only with the defaults 0.7.
+            The default is one minute.
         """
         _check_name(name, "workflow")
         self._add_queue(queue)
@@ -252,7 +253,7 @@ class App(Handlers):
         }
 
         def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:
-            with Following(self._declaration):
+            with Within(self._scope):
                 workflow: Workflow[Any, Any] = Workflow(name or function.__name__, version, function, options, queue)
             if self._workflows.setdefault((workflow.name, version), workflow) is not workflow:
                 raise ValueError(f"the App has version {version} of the workflow {workflow.name!r} already")
@@ -313,11 +314,8 @@ class App(Handlers):
 
     @cached_property
     def client(self) -> AsyncClient:
-        """A client with the App's servers, credentials and defaults."""
-        declared = self._declaration
-        client = AsyncClient(cast(Any, self._servers), defaults=declared.version, silence=list(declared.silence))
-        client._declaration.worker = declared
-        return client
+        """A client with the App's servers, credentials and silenced warnings."""
+        return AsyncClient(cast(Any, self._servers), silence=list(self._scope.silence))
 
     def _add_queue(self, queue: Queue | None) -> None:
         if isinstance(queue, Queue) and not self._workers:  # workflow code may make any number of queues
@@ -370,14 +368,11 @@ class App(Handlers):
             parts.append(Copies(self._workflows, self._steps, self._stuck_after))
             parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers)))
         if self._handlers:
-            parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows), self._declaration))
+            parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows), self._scope))
         if not parts:
             raise ValueError("the App has nothing to do: declare a workflow or a handler before it runs")
-        hello: dict[str, Any] = dict(self._hello)
-        if self._declaration.has("0.7"):
-            hello["defaults"] = self._declaration.version
-            parts.insert(0, Startup(self._servers, self._declaration, self._queues))
-        worker = Worker(self._hosts, parts, loop, hello, self._declaration)
+        startup = Startup(self._servers, self._scope, self._queues)
+        worker = Worker(self._hosts, [startup, *parts], loop, self._hello, self._scope)
         self._workers.add(worker)
         return worker
 

@@ -13,6 +13,7 @@ from dataclasses import replace
 from ._consumer import Consumer
 from ._errors import Error
 from ._internal.checks.options import checked
+from ._internal.checks.releases import check_defaults
 from ._internal.client.definitions import DefiningCalls
 from ._internal.client.events import EventCalls
 from ._internal.client.keys import KeyCalls
@@ -23,11 +24,11 @@ from ._internal.client.runs import RunCalls
 from ._internal.client.uploads import UploadCalls
 from ._internal.connection.batcher import Batcher
 from ._internal.connection.io_asyncio import OnLoop, PerLoop
-from ._internal.defaults.warnings import declaration_of
 from ._internal.deliveries.effects import Handler
 from ._internal.deliveries.runners import Code, is_async, runner_for
 from ._internal.tunnels.caller_end import AsyncTunnel
 from ._internal.values.duration import Seconds, in_seconds
+from ._internal.warnings.scope import new_scope
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
@@ -58,8 +59,9 @@ class AsyncClient(Calls):
         defaults: str | None = None,
         silence: Sequence[str] = (),
     ) -> None:
-        declaration = declaration_of(self, defaults, silence)
-        super().__init__(Transport(find_servers(servers, tls, token), in_seconds(timeout), OnLoop(), declaration), source)
+        check_defaults(defaults)
+        scope = new_scope(silence)
+        super().__init__(Transport(find_servers(servers, tls, token), in_seconds(timeout), OnLoop(), scope), source)
         self._batcher = PerLoop(self._new_batcher)
 
     async def __aenter__(self) -> AsyncClient:  # noqa: PYI034 (Python 3.9 lacks Self)
@@ -83,8 +85,8 @@ class AsyncClient(Calls):
 
         timeout: How long a handler may work on one event. The default is 30 seconds.
         """
-        code = Code(subscription, handler, declaration=self._declaration)
-        runner = runner_for(code, is_async(handler), concurrency, daemon=True)
+        code = Code(subscription, handler, scope=self._scope)
+        runner = runner_for(code, is_async(handler), concurrency)
         try:
             runner.start()
             await Consumer(self._transport, runner, concurrency, in_seconds(timeout), (stop or threading.Event()).is_set).run()

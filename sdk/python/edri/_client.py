@@ -17,7 +17,8 @@ from ._internal.values.duration import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport
 from ._values import AnyEvent, Result, Run
-from ._internal.defaults.warnings import declaration_of
+from ._internal.checks.releases import check_defaults
+from ._internal.warnings.scope import new_scope
 
 T = TypeVar("T")
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ class Client:
     token:   a token, or a function that returns it. Default: EDRI_TOKEN, else the file EDRI_TOKEN_FILE.
     source:  the source of events that have none.
     timeout: how long a call is retried.
-    defaults: the release whose defaults the client follows. Pass "0.7" in a new program.
+    defaults: the oldest release whose behavior the program needs. It selects no behavior.
     silence: the codes of warnings that are not logged.
 
     Calls raise Error if they fail. Writes may also raise OutcomeUnknown.
@@ -75,8 +76,9 @@ class Client:
         defaults: str | None = None,
         silence: Sequence[str] = (),
     ) -> None:
-        self._declaration = declaration_of(self, defaults, silence)
-        self._transport = Transport(find_servers(servers, tls, token), in_seconds(timeout), Blocking(), self._declaration)
+        check_defaults(defaults)
+        self._scope = new_scope(silence)
+        self._transport = Transport(find_servers(servers, tls, token), in_seconds(timeout), Blocking(), self._scope)
         self._calls = Calls(self._transport, source)
         self._source = source
 
@@ -171,11 +173,10 @@ class Client:
         The effects that the handler returns are committed with the acknowledgement, exactly once.
         If it raises, the event is delivered again. Its lease is renewed for timeout seconds.
         A plain function runs on threads, and an async one on a loop that belongs to this call.
-        With the defaults of 0.7, it raises "deadline_exceeded" if all handlers have run for twice the timeout.
+        It raises "deadline_exceeded" if all handlers have run for twice the timeout.
         """
-        daemon = threading.current_thread().daemon or self._declaration.has("0.7")  # a hung one must not prevent an exit
-        code = Code(subscription, handler, declaration=self._declaration)
-        runner = runner_for(code, is_async(handler), concurrency, daemon)
+        code = Code(subscription, handler, scope=self._scope)
+        runner = runner_for(code, is_async(handler), concurrency)
         consume(self._transport, runner, concurrency, in_seconds(timeout), stop or threading.Event())
 
     def open_tunnel(

@@ -48,7 +48,6 @@ class Consumer:
         self._leases: dict[asyncio.Task[None], Lease] = {}
         self._acks = Batcher(self._commit)
         self._changed = asyncio.Event()  # a slot is free, or a handler hangs
-        self._abandons = runner.code.declaration.has("0.7")  # handlers that hang
         self._renewer: asyncio.Task[None] | None = None
         self._interval: float = _RENEW_SECONDS
         self._ended = False
@@ -95,7 +94,7 @@ class Consumer:
                 self._renewer.cancel()
 
     def _abandoned(self) -> int:
-        return sum(lease.hangs() for lease in self._leases.values()) if self._abandons else 0
+        return sum(lease.hangs() for lease in self._leases.values())
 
     async def _await_change(self) -> None:
         self._changed.clear()
@@ -158,7 +157,7 @@ class Consumer:
         """Raises Error if the cluster refuses the effects."""
         if effects:
             trace = _traces.trace_of(lease.delivery.event.attributes)
-            effects = await _traces.carry_in_starts(effects, trace, self._transport)
+            effects = _traces.carry_in_starts(effects, trace)
         ops = [encode({"settle": {"subscription": self._subscription, **lease.held, **failure}}), *map(encode, effects)]
         epochs = self._transport.epochs
         if self._runner.shares_client and (refusal := epochs.refusal(epochs.current, ops)):

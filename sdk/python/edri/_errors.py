@@ -31,8 +31,8 @@ class NoToken(Error):
     """The token function failed, so nothing was sent. Its issuer may be back soon."""
 
 
-class LevelTooLow(Error):
-    """The cluster lacks the feature level that the declared defaults need."""
+class NodeTooOld(Error):
+    """The node runs an older release than this SDK needs."""
 
 
 class OutcomeUnknown(Exception):

@@ -7,10 +7,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, Union
 
-from ._internal.defaults.declaration import current
 from ._internal.operations.delayed import AppendLater as AppendLater
 from ._internal.operations.delayed import CancelLater as CancelLater
-from ._internal.operations.delayed import cancel_options, encode_later
+from ._internal.operations.delayed import encode_later
 from ._internal.values.encode import encode_input, to_json
 from ._internal.checks.options import checked
 from ._internal.operations.run_names import encode_followed, encode_run
@@ -156,7 +155,7 @@ def encode_op(op: Op, source: str) -> Message:
     if isinstance(op, AppendLater):
         return {"appendLater": encode_later(op, source)}
     if isinstance(op, CancelLater):
-        return {"cancelLater": {"source": op.source or source, "id": op.id, **cancel_options()}}
+        return {"cancelLater": {"source": op.source or source, "id": op.id, "missingOk": True}}
     if isinstance(op, Start):
         root = "effect/" if op.cause else ""  # effect ids begin with the run's id up to its first slash
         return {"startRun": {**encode_start(op), "id": op.id or f"{root}{uuid.uuid4()}"}}
@@ -182,10 +181,9 @@ def encode_start(op: Start) -> Message:
         "memo": None if op.memo is None else to_json(op.memo),
         "correlation": op.correlation,
         "signal": op.signal and {"name": op.signal[0], "input": to_json(op.signal[1])},
-        **({"priority": op.priority} if op.priority else {}),  # an older node refuses even an empty field
+        **({"priority": op.priority} if op.priority else {}),  # an empty field would change the digests of idempotency keys
         **({"cause": op.cause} if op.cause else {}),
         **({"passSignal": True} if op.pass_signal else {}),
-        **({"sameWorkflow": True} if op.conflict == "use" and current().has("0.7") else {}),
     }
 
 

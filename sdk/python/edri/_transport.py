@@ -10,10 +10,11 @@ from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
-from ._internal.defaults.declaration import UNDECLARED, Declaration
+from ._internal.checks.releases import is_before
+from ._internal.warnings.scope import PROCESS, Scope
 from ._internal.connection.distance import Chooser, least_patience
 from ._internal.connection.epochs import Epochs
-from ._errors import Error, LevelTooLow, OutcomeUnknown
+from ._errors import Error, NodeTooOld, OutcomeUnknown
 from ._internal.connection.http import Response, request
 from ._internal.connection.io import IO, UNLIMITED, Connection, Receiver
 from ._internal.connection.node_monitor import stop_watching, watching
@@ -38,9 +39,8 @@ _MAX_IDLE_SECONDS = 15
 _MAX_SHORT_CALLS = 64
 # No node reads a larger request, and its refusal could be lost while the client still writes.
 _MAX_REQUEST_BYTES = (8 << 20) + (64 << 10)
-# The feature level that the defaults of 0.7 need, and how long a new cluster may take to reach it.
-_LEVEL = 7
-_LEVEL_SECONDS = 5
+# Older nodes do not apply the rules that make commits and reads safe.
+_OLDEST_NODE = "0.8"
 
 _JSON = {"Content-Type": "application/json"}
 _HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
@@ -66,9 +66,9 @@ def with_ops(commit: Message, ops: list[bytes]) -> bytes:
 class Transport:
     """Stays with one node until that node fails, or the chooser finds a better one."""
 
-    def __init__(self, servers: list[Server], timeout: float, io: IO, declaration: Declaration = UNDECLARED) -> None:
-        self.declaration = declaration
-        self.needs_level = declaration.has("0.7")
+    def __init__(self, servers: list[Server], timeout: float, io: IO, scope: Scope = PROCESS) -> None:
+        self.scope = scope
+        self.has_checked_version = False
         self.servers, self.timeout, self.io = servers, timeout, io
         self.current = servers[0]
         self.chooser = Chooser(servers)
@@ -84,8 +84,8 @@ class Transport:
             raise Error("too_large", f"the request has {len(body)} bytes, and the limit is {_MAX_REQUEST_BYTES}")
         await self.watches.begin_before(procedure, self.timeout)
         tries = tries or Tries(self.timeout + wait)
-        if self.needs_level and procedure != "Cluster/Status":
-            await self.require_level(tries)
+        if not self.has_checked_version and procedure != "Cluster/Status":
+            await self.check_version(tries)
         while True:
             try:
                 async with UNLIMITED if wait else self.io.limit("calls", _MAX_SHORT_CALLS):
@@ -97,25 +97,17 @@ class Transport:
             except Error as error:
                 await self.back_off(tries, error)
 
-    async def require_level(self, tries: Tries) -> None:
-        """Raises LevelTooLow unless the cluster supports the declared defaults."""
+    async def check_version(self, tries: Tries) -> None:
+        """Raises NodeTooOld if the node is older than this SDK needs. After one success, it asks no more."""
+        if self.has_checked_version:
+            return
         asking = Tries(tries.left(), tries.stopping)  # a lost answer here casts no doubt on the caller's write
-        deadline = None
-        while self.needs_level:
-            status = await self.call("Cluster/Status", {}, asking)
-            level = status.get("featureLevel", 0)
-            if level >= _LEVEL:
-                self.needs_level = False
-                return
-            self.fail_over(self.current)  # this node may lag
-            if not status.get("epoch"):
-                await self.back_off(asking, Error("unavailable", "the node has not joined a cluster"))
-                continue
-            deadline = deadline or time.monotonic() + _LEVEL_SECONDS
-            if time.monotonic() > deadline:
-                need = f"the defaults of 0.7 need feature level {_LEVEL}, but the cluster has level {level}"
-                raise LevelTooLow("invalid", f"{need}: finish the upgrade of all nodes, or remove the option defaults")
-            await self.io.sleep(0.1)
+        status = await self.call("Cluster/Status", {}, asking)
+        version = status.get("version", "").removeprefix("v")  # it is empty if the caller may not read the status
+        if version and is_before(version, _OLDEST_NODE):
+            problem = f"node {self.current.url} runs edri {version}, but this SDK needs {_OLDEST_NODE} or later"
+            raise NodeTooOld("invalid", f"{problem}: upgrade the nodes first")
+        self.has_checked_version = True
 
     async def ask(self, procedure: str, request: Message, tries: Tries, wait: float = 0) -> Message:
         """Like call, for a write without a session. The request has an id, so a repeat joins the first."""

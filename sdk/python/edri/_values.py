@@ -17,8 +17,7 @@ from ._internal.values.encode import from_json, to_json
 from ._internal.checks.options import checked
 from ._internal.values.duration import Seconds, in_seconds
 from ._internal.values.from_plain import from_plain
-from ._internal.operations.event_types import type_name, type_of
-from ._internal.defaults.warnings import keep_mistake, mistake_in
+from ._internal.operations.event_types import type_name
 
 T = TypeVar("T")
 if TYPE_CHECKING:
@@ -54,10 +53,7 @@ class Event:
     @classmethod
     def of(cls, data: AnyEvent, *, id: str = "", source: str = "", **attributes: Attribute) -> Event:
         """Returns the event of a dataclass or a Pydantic model, with an id, a source or attributes."""
-        found = type_of(type(data))
-        event = cls(found.name, data, id, source, attributes)
-        keep_mistake(event, mistake_in(found))
-        return event
+        return cls(type_name(type(data)), data, id, source, attributes)
 
 
 class _Dataclass(Protocol):

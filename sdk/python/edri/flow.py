@@ -33,7 +33,7 @@ from ._internal.workflows.event_wait import EventWait
 from ._internal.workflows.function import Function, decode
 from ._internal.workflows.futures import Future, Operation, Sending, Task
 from ._internal.workflows.loop import running_loop
-from ._internal.workflows.older_compensations import warn_if_arguments_change
+from ._internal.workflows.compensations_stored import warn_if_arguments_change
 from ._internal.workflows.replay_checks import condition_holds
 from ._internal.workflows.signals import receive_batch, take_signal
 from ._internal.workflows.unfinished import OWED, compensation_name, mark_losers
@@ -259,15 +259,14 @@ def drain_updates() -> Future[None]:
 def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> None:
     """Has a step or a function called if the run fails or is canceled. The last compensation runs first.
 
-    With the defaults 0.7, a step gets its arguments as they are now. A function gets the objects themselves.
+    A step gets its arguments as they are now. A function gets the objects themselves.
     """
     copy = _copy("compensate")
     copy.check_playing()
     name = compensation_name(function)
     start: Callable[[], Any] = partial(copy.call, function, *args, **kwargs)
     if isinstance(function, Step):
-        encodes_now = copy.declaration.has("0.7")
-        start = function._prepare(args, kwargs) if encodes_now else warn_if_arguments_change(name, start, (args, kwargs))
+        start = warn_if_arguments_change(name, start, (args, kwargs)) if copy.is_older_run else function._prepare(args, kwargs)
     copy.compensations.append((name, start))
     copy.unfinished.add(OWED, name, 1)
 
@@ -314,8 +313,7 @@ def child(
 ) -> Future[T]:
     """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first.
 
-    Without on_close and with the defaults 0.7, a run that returns waits for the child, and a run that fails cancels it.
-    Earlier defaults terminate the child.
+    Without on_close, a run that returns waits for the child, and a run that fails cancels it.
 
     See Client.start for the options.
     """
@@ -350,8 +348,6 @@ def spawn(
     options.update({"with": {"name": signal[0], "input": signal[1]}} if signal else {})
     if pass_signal:
         check_pass_signal(id, signal, conflict, reuse)
-        if "passSignal" not in _copy("spawn").features:
-            _copy("spawn").crash_here("the worker's host is too old for pass_signal: upgrade the nodes and hosts")
         options["passSignal"] = True
     name = workflow if isinstance(workflow, str) else workflow.name
     value = inside_run(encode_input, workflow, input)

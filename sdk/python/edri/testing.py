@@ -20,7 +20,7 @@ from ._app import App
 from ._client import Client
 from ._errors import Error
 from ._internal.checks.options import checked
-from ._internal.defaults.warnings import declaration_of, keep_mistake
+from ._internal.checks.releases import check_defaults
 from ._internal.operations.delayed import test_clusters
 from ._internal.values.duration import Seconds, in_seconds
 from ._internal.workflows.definitions import Step, Workflow, milliseconds
@@ -42,7 +42,7 @@ class Cluster:
 
     steps:   functions that run instead of some steps.
     timeout: how much real time each call may take.
-    defaults: the defaults for an App that declares none. Otherwise the cluster and its client follow the App.
+    defaults: the oldest release whose behavior the program needs. It selects no behavior.
     """
 
     client: Client
@@ -57,11 +57,7 @@ class Cluster:
         timeout: Seconds = 60,
         defaults: str | None = None,
     ) -> None:
-        declared = app._declaration
-        keep_mistake(self, None if declared.has("0.7") else declared.tolerated)  # as in a decorator's options
-        if defaults and declared.version and defaults != declared.version:
-            raise ValueError(f"defaults is {defaults!r}, but the App declares {declared.version!r}: leave one of them out")
-        self._declaration = declaration_of(self, declared.version if defaults is None else defaults, list(declared.silence))
+        check_defaults(defaults)
         self._app, self._steps, self._timeout = app, steps or {}, in_seconds(timeout)
 
     def __enter__(self) -> Cluster:  # noqa: PYI034
@@ -70,9 +66,8 @@ class Cluster:
             test_clusters.append(self.url)
             stack.callback(test_clusters.remove, self.url)
             self._server = Server(self.url, None, None)
-            declared = self._declaration
             servers = cast(Any, [self._server])  # unlike a URL, they take no credentials from the environment
-            client = Client(servers, timeout=self._timeout, defaults=declared.version, silence=list(declared.silence))
+            client = Client(servers, timeout=self._timeout, silence=list(self._app._scope.silence))
             self.client = stack.enter_context(client)
             self._start_app(stack)
             self._stack = stack.pop_all()
@@ -103,7 +98,6 @@ class Cluster:
         before = dict(vars(app))
         stack.callback(_restore, app, before)
         app._servers = app._hosts = [self._server]
-        app._declaration = self._declaration
         vars(app).pop("client", None)
         app._steps = {**app._steps, **{step.name: step._replaced(function) for step, function in self._steps.items()}}
         for step in app._steps.values():
@@ -152,7 +146,7 @@ def execute(
 
     input: The workflow's argument.
     steps: Functions that run instead of some steps (mocks).
-    defaults: The defaults for an App that declares none.
+    defaults: The oldest release whose behavior the program needs. It selects no behavior.
     """
     with Cluster(app, steps=steps, defaults=defaults) as cluster:
         return cluster.result(cluster.client.start(workflow, cast(In, input)))

@@ -9,7 +9,7 @@ from typing import Any, Generic, TypeVar
 from ..._errors import Error
 from ..._ops import Append, Put
 from ..._values import Event, Message, as_event
-from ..defaults.refusals import Unsendable
+from ..values.refusals import Unsendable
 from ..operations.event_types import type_name
 from ..values.encode import encode_as, from_json, to_json
 from ..values.from_plain import from_plain

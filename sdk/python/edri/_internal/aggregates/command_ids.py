@@ -89,7 +89,7 @@ def read_quietly(calls: Calls, query: Message, warnings: list[str]) -> AsyncGene
         if mark.get("warning"):
             warnings.append(mark["warning"])
 
-    return events_of(read_batches(calls._transport, {**query, "consistency": "linearizable"}, None, "", on_mark=collect))
+    return events_of(read_batches(calls._transport, query, None, "", on_mark=collect))
 
 
 def _id_of(attributes: Mapping[str, Any], position: int) -> Message:

@@ -35,7 +35,7 @@ async def load(rules: Rules[S], calls: Calls, stream: str) -> Aggregate[S]:
 
 async def _last_revision(calls: Calls, stream: str) -> int:
     """Returns 0 also for a stream that the caller may not read. Only a read tells the difference."""
-    request = {"prefix": stream, "limit": 1, "consistency": "CONSISTENCY_LINEARIZABLE"}
+    request = {"prefix": stream, "limit": 1}
     heads = (await calls._transport.call("Events/ListStreams", request)).get("streams", [])
     return int(heads[0]["revision"]) if heads and heads[0]["name"] == stream else 0
 

@@ -1,7 +1,7 @@
 """Converts the arguments of public calls to their annotated types, or refuses them at the caller's line.
 
 So the code behind a checked call may rely on its annotations. option_types.py has the rule of each annotation.
-A checked method follows the declaration of its client or App.
+A checked method runs in the scope of its client or App.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from collections.abc import Callable, Mapping
 from types import FrameType, FunctionType
 from typing import Any, TypeVar, cast
 
-from ..defaults.corrections import corrects, refuse_strictly, replays_refusals
-from ..defaults.declaration import ANY, Following, current
-from ..defaults.warnings import keep_mistake, meet, mistake_in, reduce_with_mistake, refuse_mistake
 from ..runtime.interpreter import first_argument, frame_at, module_of
+from ..values.corrections_stored import corrects, replays_refusals
+from ..values.refusals import refuse
+from ..warnings.scope import Within, current_scope
 from .option_types import rule_of
 from .rules import Refused, anything, doubt, is_matcher, is_mock, refusal
 
@@ -38,6 +38,18 @@ _NOT_WIDENED = {"reset", "preview_reset", "with_"}
 _ALTERNATIVES = {"types": "type_prefix", "type_prefix": "types"}
 
 
+class _Any:
+    def __repr__(self) -> str:
+        return "edri.ANY"
+
+    def __reduce__(self) -> str:
+        return "ANY"
+
+
+ANY: Any = _Any()
+"""Says that a condition is left out on purpose, as in `expected=edri.ANY` or `stream=name or edri.ANY`."""
+
+
 def checked(target: F) -> F:
     """Checks the arguments of a function, or of a class's constructor and public methods."""
     if not isinstance(target, type):
@@ -46,16 +58,9 @@ def checked(target: F) -> F:
         is_public = name == "__init__" or not name.startswith("_")
         # A method with a borrowed signature passes its arguments on to a checked one.
         if is_public and isinstance(member, FunctionType) and not hasattr(member, "__signature__"):
-            wrap = _building if name == "__init__" and not issubclass(target, BaseException) else _checking
+            wrap = _constructing if name == "__init__" else _checking
             setattr(target, name, wrap(member, target.__name__ if name == "__init__" else name))
-    if not issubclass(target, BaseException):
-        cast(Any, target).__reduce_ex__ = reduce_with_mistake
     return cast(F, target)
-
-
-def builds_value(function: F) -> F:
-    """Checks a function like a constructor: its result keeps a mistake until a client or a worker meets it."""
-    return cast(F, _building(function, function.__name__))
 
 
 class _Option:
@@ -81,7 +86,7 @@ class _Option:
         if self.narrows and self._widens(taken, others):
             remedy = "0 for a new key or stream" if self._name == "expected" else "a value"
             shown = "None" if value is None else "empty"
-            refuse_mistake("empty-value", f"{self._title} is {shown}: pass {remedy}, or edri.ANY for no condition")
+            doubt(Refused(f"{self._title} is {shown}: pass {remedy}, or edri.ANY for no condition"))
         return taken
 
     def _widens(self, value: Any, others: dict[str, Any]) -> bool:
@@ -93,7 +98,6 @@ class _Option:
     def _convert(self, value: Any) -> Any:
         if value is self.default and value is not None:
             return value
-        meet(value)
         try:
             return self._take_none() if value is None else self.rule(value, self._title)
         except Refused as error:
@@ -102,7 +106,7 @@ class _Option:
             if self._may_work(value) or is_matcher(error.value):
                 doubt(error)
             elif replays_refusals():  # the run has an earlier SDK's mark, so its history cannot record this refusal
-                refuse_strictly(str(error))
+                refuse(str(error))
             elif corrects():  # a replay repeats what an earlier SDK has let pass
                 raise error.with_traceback(None) from None
             return value
@@ -124,7 +128,7 @@ class _Option:
         if is_required or (self._kind in ("int", "float") and self.default):
             return self.rule(None, self._title)
         if self._is_condition:
-            doubt(refusal(None, self._title, "that sets no condition, so pass a value or leave it out"), "empty-value")
+            doubt(refusal(None, self._title, "that sets no condition, so pass a value or leave it out"))
         return None if self._kind in ("str", "int", "bool") else self.default  # a digest tells None from ""
 
 
@@ -183,42 +187,31 @@ def _checking(function: Callable[..., Any], call: str) -> Callable[..., Any]:
         return function(*taken, **kwargs)
 
     def method(self: Any, *args: Any, **kwargs: Any) -> Any:
-        with Following(getattr(self, "_declaration", None) or current()):
+        with Within(getattr(self, "_scope", None) or current_scope()):
             return plain(self, *args, **kwargs)
 
     async def awaiting(self: Any, *args: Any, **kwargs: Any) -> Any:
-        with Following(getattr(self, "_declaration", None) or current()):
+        with Within(getattr(self, "_scope", None) or current_scope()):
             return await plain(self, *args, **kwargs)
 
     return functools.wraps(function)(awaiting if inspect.iscoroutinefunction(function) else method if is_method else plain)
 
 
-def _building(function: Callable[..., Any], call: str) -> Callable[..., Any]:
+def _constructing(function: Callable[..., Any], call: str) -> Callable[..., Any]:
     signature = _Signature(function, call)
-    is_constructor = function.__name__ == "__init__"
 
-    def build(*args: Any, **kwargs: Any) -> Any:
+    def construct(*args: Any, **kwargs: Any) -> Any:
         if kwargs.get("expected", ANY) is None and _copies_unconditional(frame_at(1)):
             del kwargs["expected"]
-        unknown = current().with_version(None)
-        with Following(unknown):
-            taken = signature.convert(args, kwargs)
-        if is_constructor:
-            keep_mistake(args[0], unknown.tolerated)
-        built = function(*taken, **kwargs)
-        keep_mistake(built, unknown.tolerated)
-        return built
+        taken = signature.convert(args, kwargs)
+        return function(*taken, **kwargs)
 
-    return functools.wraps(function)(build)
+    return functools.wraps(function)(construct)
 
 
 def _copies_unconditional(caller: FrameType) -> bool:
     """dataclasses.replace passes every field. So it passes expected=None for an operation that leaves expected out."""
-    if module_of(caller) != "dataclasses":
-        return False
-    original = first_argument(caller)
-    mistake = mistake_in(original)
-    return original.expected is None and not (mistake and mistake.code == "empty-value")
+    return module_of(caller) == "dataclasses" and first_argument(caller).expected is None
 
 
 def or_any(expected: Any) -> Any:

@@ -18,12 +18,11 @@ from pathlib import PurePath
 from typing import Any
 from uuid import UUID
 
-from ..defaults.corrections import refuse_strictly
-from ..defaults.refusals import Unsendable
-from ..defaults.warning_codes import Code
-from ..defaults.warnings import is_strict, warn_here
+from ..values.corrections_stored import is_code_of_older_run
+from ..values.refusals import Unsendable, refuse
 from ..values.round_trip import find_secret
 from ..values.to_plain import is_model, to_plain
+from ..warnings.warn import warn_here
 
 Rule = Callable[[Any, str], Any]
 
@@ -52,11 +51,10 @@ def refusal(value: object, name: str, remedy: str) -> Refused:
     return error
 
 
-def doubt(error: Refused, code: Code = "doubtful-option") -> None:
-    """Warns once of a value that some programs pass on purpose. The defaults of 0.7 and the strict mode refuse it."""
-    if is_strict():
-        refuse_strictly(str(error))
-    warn_here(code, str(error))
+def doubt(error: Refused) -> None:
+    """Refuses a value with which the call could work, but would probably not do what the program means."""
+    if not is_code_of_older_run():
+        refuse(str(error))
 
 
 def tolerate(rule: Rule, value: Any, name: str) -> Any:

@@ -28,8 +28,8 @@ _UNWIND_SECONDS = 1
 
 class _Background:
     def __init__(self, blocking: Transport, name: str) -> None:
-        self.transport = Transport(blocking.servers, blocking.timeout, OnLoop(), blocking.declaration)
-        self.transport.needs_level = blocking.needs_level
+        self.transport = Transport(blocking.servers, blocking.timeout, OnLoop(), blocking.scope)
+        self.transport.has_checked_version = blocking.has_checked_version
         self.transport.current = blocking.current
         self.transport.epochs = blocking.epochs
         self._loop = asyncio.new_event_loop()
@@ -100,7 +100,7 @@ def consume(blocking: Transport, runner: Runner, concurrency: int, timeout: floa
             raise error
     finally:
         runner.close()
-        background.close(_UNWIND_SECONDS if blocking.declaration.has("0.7") else None)
+        background.close(_UNWIND_SECONDS)
 
 
 def _exit_gracefully(process: int) -> Callable[[int, object], None]:
@@ -174,7 +174,7 @@ class Tunnel:
         self._background.run(self._end.wait())
 
     def close(self) -> None:
-        """Leaves the tunnel. With the defaults of 0.7, a kept tunnel's handler finishes. Any other tunnel is aborted."""
+        """Leaves the tunnel. A kept tunnel's handler finishes. Any other tunnel is aborted."""
         self._finish(self._end.close)
 
     def abort(self) -> None:

@@ -12,16 +12,13 @@ from ..._errors import Error
 from ..._ops import Append, Delete, Put, Start, encode_op, encode_start
 from ..._transport import Tries
 from ..._values import Event, Message, encode_event, encode_time, nanoseconds
-from ..checks.cron import check_steps
 from ..checks.options import checked
-from ..defaults.warning_codes import TEXTS
-from ..defaults.warnings import meet, warn
+from ..warnings.warning_codes import TEXTS
+from ..warnings.warn import warn
 from ..operations.event_types import Types, type_names, type_of
 from ..values.duration import Seconds, in_seconds
 from .events import Base
 from .subscribe import Selection, Target, subscribe, target_settings
-
-_LINEARIZABLE = {"consistency": "CONSISTENCY_LINEARIZABLE"}
 
 # A long wait is made of several calls, so that a silent node is noticed.
 _WAIT_SECONDS = 10
@@ -36,7 +33,7 @@ class DefiningCalls(Base):
         types: Types = (),
         type_prefix: str | Sequence[str] = (),
         stream_prefix: str = "",
-        start: Literal["first", "now"] | int | datetime = "first",
+        start: Literal["first", "now"] | int | datetime | None = None,
         ordering_key: str = "",
         ack_wait: Seconds | None = None,
         max_deliver: int | None = None,
@@ -64,7 +61,8 @@ class DefiningCalls(Base):
         types: Selects the events that have one of these types.
         type_prefix: Also selects the events whose type starts with this prefix.
         stream_prefix: Selects the events of all streams whose names start with this prefix.
-        start: Where a new subscription starts: `"first"` (the default), `"now"`, a position or a time.
+        start: Where a new subscription starts: `"first"` (the default), `"now"`, a position or a time. With
+            `target`, there is no default if matching events are stored.
         ordering_key: Events with the same key are delivered one at a time, in order. Use `partitionkey`, `stream`,
             `subject` or a JSON pointer into the data.
         ack_wait: How long a consumer has to acknowledge an event. The default is 30 seconds.
@@ -87,7 +85,7 @@ class DefiningCalls(Base):
         version: The version of this definition. If programs define the subscription differently, the highest version
             wins.
         on_loss: If retention deletes unhandled events, `"alarm"` raises an alarm, and `"allow"` only lists the loss.
-            With the defaults of 0.7, the default is `"alarm"`.
+            The default is `"alarm"`.
         """
         optional = {
             "where": where,
@@ -112,19 +110,15 @@ class DefiningCalls(Base):
             **{setting: value for setting, value in optional.items() if value is not None},
         }
         if target is not None:
-            named.update(target_settings(target, ordering_key, self._declaration.has("0.7")))
-        first: Message
-        if isinstance(start, datetime):
-            first = {"time": encode_time(start)}
-        else:
-            first = {start: True} if isinstance(start, str) else {"position": start}
+            named.update(target_settings(target, ordering_key))
+        first = _encode_first_event("first" if start is None and target is None else start)
         selection = Selection(type_names(types), [prefix for prefix in type_names(type_prefix) if prefix], filter)
         await subscribe(self._transport, self._sessions, name, selection, named, first)
 
     async def unsubscribe(self, name: str) -> bool:
         """Deletes a subscription with its progress and dead letters, and reports whether it existed."""
         with suppress(Error):  # a caller may delete a subscription that it cannot read
-            found = await self._transport.call("Subscriptions/Get", {"name": name, **_LINEARIZABLE}, Tries(2))
+            found = await self._transport.call("Subscriptions/Get", {"name": name}, Tries(2))
             if found.get("members") and not found["config"].get("target"):
                 warn(
                     "subscription-has-members",
@@ -137,11 +131,9 @@ class DefiningCalls(Base):
         """Waits until a subscription has handled its events up to a position, by default all so far.
 
         Returns the positions of lost events, of dead letters, and of events that these hold back; at most 100 of each.
-        Without the defaults of 0.7, a lost event is listed only if you pass its position.
 
         timeout: How long the client waits before it raises `TimeoutError`. The default is 30 seconds.
         """
-        given_position = position
         tries = Tries(in_seconds(timeout))
         while True:
             wait = max(0.001, min(_WAIT_SECONDS, tries.left()))
@@ -152,10 +144,7 @@ class DefiningCalls(Base):
                 raise Error("epoch_changed", "the cluster was restored, so the position may belong to another event")
             position = int(answer.get("position", 0))
             if answer.get("handled"):
-                lost = {int(each) for each in answer.get("lost", [])}
-                if not self._declaration.has("0.7"):  # such a program may take any listed position for a dead letter
-                    lost &= {given_position}
-                return sorted(lost | {int(each) for kind in ("dead", "held") for each in answer.get(kind, [])})
+                return sorted({int(each) for kind in ("lost", "dead", "held") for each in answer.get(kind, [])})
             if tries.left() <= 0:
                 raise TimeoutError(
                     f"subscription {subscription} has not handled position {position} within {timeout} s"
@@ -201,9 +190,6 @@ class DefiningCalls(Base):
         catch_up_window: Missed times that are older than this duration do not fire.
         description: A description of the schedule for operators.
         """
-        meet(action)
-        for expression in filter(None, (cron, *(exclude_cron or ()))):
-            check_steps(name, expression)
         optional = {
             "zone": zone,
             "excludeDates": exclude_dates,
@@ -222,7 +208,7 @@ class DefiningCalls(Base):
         named.update(cron=cron, every=nanoseconds(every), at=encode_time(at))
         tries = Tries(self._transport.timeout)
         while True:
-            found = await self._transport.find("Schedules/Get", {"name": name, **_LINEARIZABLE})
+            found = await self._transport.find("Schedules/Get", {"name": name})
             was = found.get("spec", {})
             spec = {**was, **named, "action": _encode_action(action, self._source, was.get("action", {}))}
             try:
@@ -257,6 +243,15 @@ class DefiningCalls(Base):
         return await self._remove({"deleteSchedule": {"name": name}})
 
 
+def _encode_first_event(start: str | int | datetime | None) -> Message | None:
+    """Returns an edri.v1.Start."""
+    if start is None:
+        return None
+    if isinstance(start, datetime):
+        return {"time": encode_time(start)}
+    return {start: True} if isinstance(start, str) else {"position": start}
+
+
 def _warn_of_schedule(name: str, spec: Message, before: Message) -> None:
     """Warns of settings that probably make a schedule fire more or less often than intended."""
     was = before.get("spec", {})
@@ -275,7 +270,7 @@ def _warn_of_schedule(name: str, spec: Message, before: Message) -> None:
 
 def _encode_action(action: Append | Start | Put | Delete, source: str, was: Message) -> Message:
     if isinstance(action, Start):
-        kept = {name: value for name, value in was.get("start", {}).items() if name != "sameWorkflow"}
+        kept = {name: value for name, value in was.get("start", {}).items() if name != "sameWorkflow"}  # the node sets it
         return {"start": {**kept, **encode_start(action)}}
     if isinstance(action, (Put, Delete)):
         [change] = encode_op(action, source).values()

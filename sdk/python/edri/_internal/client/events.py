@@ -6,7 +6,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from datetime import datetime
 
 from ..._errors import Error
-from ..._ops import Append, Appended, AppendLater, Check, CheckStream, Op, encode_op
+from ..._ops import Append, Appended, AppendLater, Op, encode_op
 from ..._reader import read_batches, read_events
 from ..._transport import Transport, Tries, encode
 from ..._values import (
@@ -25,7 +25,7 @@ from ..._values import (
 from ..checks.options import checked, or_any
 from ..connection import traces
 from ..connection.commit_many import SharingSessions
-from ..defaults.warnings import meet, warn
+from ..warnings.warn import warn
 from ..operations.event_types import Types, definition, type_name, type_names
 from ..operations.failures import decode_problem
 from ..operations.idempotency import digest
@@ -37,7 +37,7 @@ from .follow_reads import follow_batches, follow_events
 class Base:
     def __init__(self, transport: Transport, source: str) -> None:
         self._transport = transport
-        self._declaration = transport.declaration
+        self._scope = transport.scope
         self._sessions = SharingSessions(transport)
         self._source = source
 
@@ -67,7 +67,7 @@ class Base:
         if not (span := traces.is_on() and traces.sending(ops)):
             return await commit([*map(encode, ops)])
         with span.current():
-            ops = await traces.carry_in_starts(traces.carry_in_events(ops, span.trace), span.trace, self._transport)
+            ops = traces.carry_in_starts(traces.carry_in_events(ops, span.trace), span.trace)
             return await commit([*map(encode, ops)])
 
     async def _remove(self, op: Op | Message) -> bool:
@@ -87,7 +87,7 @@ class EventCalls(Base):
         """Executes all operations or none. Returns the history's last position after them.
 
         A repeat with the same idempotency key does nothing, and returns the position of the first commit's first event.
-        With the defaults of 0.7, a commit fails if it has a duplicate event and any change other than appends.
+        A commit fails if it has a duplicate event and any change other than appends.
 
         idempotency_key: A repeated commit with the same key has no effect.
         """
@@ -169,7 +169,7 @@ class EventCalls(Base):
     ) -> AsyncGenerator[Recorded, None]:
         """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable.
 
-        With the defaults of 0.7, it ends when the client is closed.
+        It ends when the client is closed.
 
         See Client.read for the options.
         """
@@ -265,12 +265,8 @@ class EventCalls(Base):
         await self._transport.ask("Types/Apply", request, Tries(self._transport.timeout))
 
     async def _commit(self, ops: list[Op], key: str) -> Message:
-        for op in ops:
-            meet(op)
         once = [{"once": {"key": key, "digest": digest(ops, self._source)}}] if key else []
         encoded = [encode_op(op, self._source) for op in ops]
-        if self._declaration.has("0.7") and not all(isinstance(op, (Append, Check, CheckStream)) for op in ops):
-            encoded = [{"append": {**op["append"], "failIfDuplicate": True}} if "append" in op else op for op in encoded]
         try:
             return await self._in_span([*once, *encoded], self._write_all)
         except Error as error:
@@ -287,7 +283,7 @@ def _finite(query: Message, reverse: bool) -> Message:
             "reverse-start",
             "a reverse read begins at the newest event and ends at start: to page backwards, use a batch's cursor",
         )
-    return {**query, "reverse": reverse, "consistency": "linearizable"}
+    return {**query, "reverse": reverse}
 
 
 def _query(
@@ -300,11 +296,7 @@ def _query(
     where: str,
     start: int,
 ) -> Message:
-    if not types and types not in ((), "") and not type_prefix:
-        warn("empty-value", "types is empty, so the read returns events of all types: skip the read, or omit types")
     names = type_names(types)
-    if names and not any(names) and not type_prefix:
-        warn("empty-value", "types has only an empty name, so the read returns events of all types")
     for name in (stream, stream_prefix, type_prefix, *names):
         if str(name).endswith("*"):
             warn("literal-star", f"the * in {name!r} is not a wildcard: use stream_prefix or type_prefix, without the *")

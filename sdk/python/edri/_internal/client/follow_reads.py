@@ -1,4 +1,4 @@
-"""Reads that wait for new events. With the defaults of 0.7, they end when their client is closed."""
+"""Reads that wait for new events. They end when their client is closed."""
 
 from __future__ import annotations
 
@@ -12,13 +12,11 @@ from ..connection.open_watches import Lifetime
 
 def follow_events(transport: Transport, query: Message) -> AsyncGenerator[Recorded, None]:
     events = events_of(follow_batches(transport, query, ""))
-    return Lifetime(transport.watches).iterate(events) if transport.declaration.has("0.7") else events
+    return Lifetime(transport.watches).iterate(events)
 
 
 def follow_batches(transport: Transport, query: Message, cursor: str) -> AsyncGenerator[Batch, None]:
     query = {**query, "follow": True}
-    if not transport.declaration.has("0.7"):
-        return read_batches(transport, query, None, cursor)
     life = Lifetime(transport.watches)
 
     async def read() -> AsyncGenerator[Batch, None]:

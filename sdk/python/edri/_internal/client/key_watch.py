@@ -91,7 +91,7 @@ class KeyWatch:
     async def _messages(self, tries: Tries) -> AsyncGenerator[tuple[str, Message], None]:
         """Yields the node's messages with their epochs."""
         place = self._place
-        await self._transport.require_level(tries)
+        await self._transport.check_version(tries)
         while True:
             try:
                 with Attempt(self._transport, tries) as attempt, self._life.receiver() as receive:

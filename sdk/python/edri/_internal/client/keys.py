@@ -11,7 +11,7 @@ from ..._transport import Tries
 from ..._values import Entry, Message, decode_entry, nanoseconds
 from ..checks.options import checked, or_any
 from ..connection.io import Blocking, finish
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 from ..values.duration import Seconds, in_seconds
 from .events import Base
 from .key_watch import Change, KeyWatch
@@ -20,7 +20,7 @@ from .key_watch import Change, KeyWatch
 @checked
 class KeyCalls(Base):
     async def get(self, key: str, *, bucket: str = "default") -> Entry | None:
-        """Returns a key, or None if it does not exist. With the defaults of 0.7, a missing bucket raises "not_found"."""
+        """Returns a key, or None if it does not exist. A missing bucket raises "not_found"."""
         message = await self._find("Keys/Get", {"bucket": bucket, "key": key})
         return decode_entry(message) if message else None
 
@@ -61,22 +61,20 @@ class KeyCalls(Base):
     def watch(self, prefix: str = "", *, key: str = "", bucket: str = "default", start: int = 0) -> AsyncGenerator[Change, None]:
         """Yields the changes of a key or of the keys with a prefix, from revision start on, until the client is closed.
 
-        With the defaults of 0.7, a watch without start reports every later write of this client. With earlier
-        defaults, it begins when you first ask for a change. It reconnects without gaps or repeats.
+        A watch without start reports every later write of this client. It reconnects without gaps or repeats.
 
         bucket: The name of the bucket. The default is `"default"`.
         """
         if str(key or prefix).endswith("*"):
             warn("literal-star", f"the * in {key or prefix!r} is not a wildcard: use prefix, without the *")
-        is_declared = self._declaration.has("0.7")
 
         async def check_bucket(tries: Tries) -> None:
-            if is_declared and bucket != "default":  # a node also watches a deleted bucket
+            if bucket != "default":  # a node also watches a deleted bucket
                 watched: Message = {"key": key} if key else {"prefix": prefix, "limit": 1}
                 await self._find("Keys/Get" if key else "Keys/List", {"bucket": bucket, **watched}, tries)
 
         watch = KeyWatch(self._transport, {"bucket": bucket, "key": key, "prefix": prefix}, start, check_bucket)
-        if is_declared and not start:
+        if not start:
             watch.begin_before_next_write()
             if isinstance(self._transport.io, Blocking):  # it can wait here, and so sees other clients' writes too
                 finish(watch.begin(Tries(self._transport.timeout)))
@@ -123,6 +121,6 @@ class KeyCalls(Base):
             return await self._transport.call(procedure, request, tries)
         except Error as error:
             lacks_bucket = error._stream not in ("", "kv/default")
-            if error.code != "not_found" or (lacks_bucket and self._declaration.has("0.7")):
+            if error.code != "not_found" or lacks_bucket:
                 raise
             return {}

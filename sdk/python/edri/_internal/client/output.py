@@ -80,7 +80,7 @@ class _Reader:
                 yield part
 
     async def _read_stream(self, first: Message, follows: bool) -> AsyncGenerator[OutputPart, None]:
-        query = {"stream": "output/" + first["id"], "follow": follows, "consistency": "" if follows else "linearizable"}
+        query = {"stream": "output/" + first["id"], "follow": follows}
         batches = read_batches(self._transport, query, None, self._cursor, receiver=self._receive if follows else None)
         try:
             async for batch in batches:
@@ -123,7 +123,7 @@ class _Reader:
         return bool(self._run["status"] != "RUNNING")
 
     async def _get(self, request: Message, tries: Tries | None) -> None:
-        self._run = await self._transport.call("Workflows/Get", {**request, "consistency": "CONSISTENCY_LINEARIZABLE"}, tries)
+        self._run = await self._transport.call("Workflows/Get", request, tries)
         self._asked_at = time.monotonic()
 
 

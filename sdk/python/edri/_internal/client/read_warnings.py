@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ..._values import Message
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 
 
 def warn_of_read(name: str, mark: Message) -> None:

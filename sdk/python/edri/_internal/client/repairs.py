@@ -12,7 +12,7 @@ from ..._reader import read_events
 from ..._transport import Tries
 from ..._values import Message, Recorded, Run
 from ..checks.options import checked
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 from ..operations.run_names import encode_run
 from ..values.encode import to_json
 from .events import Base
@@ -143,7 +143,7 @@ class RepairCalls(Base):
         state = await self._state(run)
         for part in state.get("history", []):
             revision, last = int(part["from"]), int(part["to"])
-            query = {"stream": "run/" + state["id"], "from": part.get("since"), "consistency": "linearizable"}
+            query = {"stream": "run/" + state["id"], "from": part.get("since")}
             events = read_events(self._transport, query, None)
             try:
                 async for event in events:
@@ -158,8 +158,7 @@ class RepairCalls(Base):
                 raise Error("compacted", f"the history of run {state['id']} has lost its event {revision}")
 
     async def _state(self, run: Run | str) -> Message:
-        request = {**encode_run(run), "consistency": "CONSISTENCY_LINEARIZABLE"}
-        return await self._transport.call("Workflows/Get", request)
+        return await self._transport.call("Workflows/Get", encode_run(run))
 
     async def _point(self, run: Run | str, step: str, seq: int, revision: int) -> Message:
         if sum(map(bool, (step, seq, revision))) != 1:
@@ -177,15 +176,8 @@ class RepairCalls(Base):
             await events.aclose()
         raise Error("not_found", f"the history of run {state['id']} has no step {step or seq!r}")
 
-    async def _preview(self, request: Message, strict: bool = False) -> RepairPreview:
-        try:
-            answer = await self._transport.call("Repairs/Preview", request, wait=_WAIT_SECONDS)
-        except Error as error:
-            if error.message.startswith("HTTP 404"):
-                raise Error("unimplemented", "this needs all nodes to be upgraded") from error
-            raise
-        if strict and not answer.get("checksRisks"):
-            raise Error("unimplemented", "a strict repair needs all nodes to be upgraded")
+    async def _preview(self, request: Message) -> RepairPreview:
+        answer = await self._transport.call("Repairs/Preview", request, wait=_WAIT_SECONDS)
         risks: dict[str, list[str]] = {}
         for risk in answer.get("risks", []):
             risks.setdefault(risk["kind"], []).append(risk["why"])
@@ -194,15 +186,9 @@ class RepairCalls(Base):
 
     async def _repair(self, run: Run | str, kind: str, request: Message) -> Run:
         """Retries or resets a run, and warns of the risks that the request does not accept."""
-        try:
-            risks = (await self._preview({kind: request}, "strict" in request)).risks
-        except Error as error:
-            # An older node would ignore results and strict, and repeat the work.
-            if error.code != "unimplemented" or request.get("results") or "strict" in request:
-                raise
-            risks = {}
+        risks = (await self._preview({kind: request})).risks
         repaired = await self._replace(run, "Workflows/" + kind.title(), request)
-        _warn(risks, request.get("accept", []) + (["repeat"] if kind == "reset" else []))
+        _warn(risks, request["accept"] + (["repeat"] if kind == "reset" else []))
         return repaired
 
     async def _check_decided(self, run: Message, repeat: Sequence[str]) -> None:
@@ -210,7 +196,7 @@ class RepairCalls(Base):
         try:
             preview = await self._preview(request)
         except Error as error:
-            if error.code in ("check_failed", "unimplemented"):  # no failure has paused it, or the node cannot tell
+            if error.code == "check_failed":  # no failure has paused it
                 return
             raise
         undecided = preview.undecided
@@ -243,9 +229,7 @@ def _choices(step: str, repeat: Sequence[str], results: Mapping[str, Any] | None
 
 
 def _policy(accept: Sequence[str], strict: bool = False) -> Message:
-    """Leaves out the defaults, since older nodes lack these fields."""
-    policy = {"accept": [accept] if isinstance(accept, str) else list(accept), "strict": strict}
-    return {name: value for name, value in policy.items() if value}
+    return {"accept": [accept] if isinstance(accept, str) else list(accept), "strict": strict}
 
 
 def _warn(risks: Mapping[str, list[str]], accepted: list[str]) -> None:

@@ -6,7 +6,6 @@ import math
 import time
 import uuid
 from collections.abc import AsyncGenerator, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, cast, overload
@@ -16,8 +15,7 @@ from ..._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op
 from ..._transport import Tries
 from ..._values import Message, Result, Run, decode_time, nanoseconds
 from ..checks.options import checked
-from ..defaults.declaration import current
-from ..defaults.warnings import warn, warn_here
+from ..warnings.warn import warn
 from ..operations.run_names import encode_followed, encode_run
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import from_json, to_json
@@ -168,23 +166,16 @@ class RunCalls(Base):
                 raise TimeoutError(f"run {request['id']} has not ended within {timeout} s")
             request["number"] = outcome["number"]  # a later run may reuse the id
 
-    async def query(self, run: Run | str, name: str, input: Any = None, *, returns: Any = Any) -> Any:
+    async def query(self, run: Run | str, name: str, input: Any = None, *, returns: Any = Any, follow: bool = True) -> Any:
         """Asks a run's code, without changing the run. Raises Failure if the code fails or has no such query.
 
         input: The argument of the query handler.
         returns: The Python type into which the client decodes the answer.
+        follow: Pass `False` to ask exactly this run, even if a later run has continued or replaced it.
         """
-        request = {**encode_followed(run), "name": name, "input": to_json(input)}
-        tries = Tries(self._transport.timeout)
-        outcome = await self._transport.call("Workflows/Query", request, tries, _WAIT_SECONDS)
-        if not isinstance(run, str) and "follow" not in request:
-            with suppress(Error):  # the answer counts even if the caller may not read the run
-                state = await self._transport.call("Workflows/Get", encode_run(run), tries)
-                if state["status"] == "CONTINUED":
-                    warn_here(
-                        "query-of-old-run",
-                        f"query {name} went to a run that has continued as new: pass run.id to ask the latest run",
-                    )
+        named = encode_followed(run) if follow else encode_run(run)
+        request = {**named, "name": name, "input": to_json(input)}
+        outcome = await self._transport.call("Workflows/Query", request, Tries(self._transport.timeout), _WAIT_SECONDS)
         return _answer(outcome, returns)
 
     async def update(self, run: Run | str, name: str, input: Any = None, *, id: str = "", returns: Any = Any) -> Any:
@@ -195,8 +186,6 @@ class RunCalls(Base):
         input: The argument of the update handler.
         """
         request = {**encode_followed(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
-        if current().has("0.7"):
-            request["sameName"] = True
         tries = Tries(self._transport.timeout)
         tries.if_unanswered = f"run {request['id']} has not answered update {name} yet: its handler may be slow, or it has no worker"
         return _answer(await self._transport.ask("Workflows/Update", request, tries, _WAIT_SECONDS), returns)
@@ -217,13 +206,12 @@ class RunCalls(Base):
 
     async def describe(self, run: Run | str) -> RunInfo | None:
         """Returns a run as it stands, or None if it is not known."""
-        request = {**encode_run(run), "consistency": "CONSISTENCY_LINEARIZABLE"}
-        message = await self._transport.find("Workflows/Get", request)
+        message = await self._transport.find("Workflows/Get", encode_run(run))
         return _decode_run(message) if message else None
 
     async def runs(self, filter: str = "") -> AsyncGenerator[RunInfo, None]:
         """Yields the runs that match a filter, such as 'status = "running"', the newest first."""
-        request = {"filter": filter, "consistency": "CONSISTENCY_LINEARIZABLE"}
+        request = {"filter": filter}
         while True:
             page = await self._transport.call("Workflows/List", request)
             for message in page.get("runs", []):

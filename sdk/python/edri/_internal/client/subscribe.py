@@ -18,7 +18,7 @@ from ..._sessions import Sessions
 from ..._transport import Transport, Tries, encode
 from ..._values import Message, nanoseconds
 from ..checks.options import checked
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 from ..values.encode import to_json
 
 # The cluster shows these in the place of missing settings. If they were wrong, each call would write.
@@ -62,7 +62,7 @@ class OrderingKeyBlocked(Error):
     """Unfinished events prevent a new ordering key, and no consumer is connected that could finish them."""
 
 
-def target_settings(target: Target, ordering_key: str, same_workflow: bool) -> Message:
+def target_settings(target: Target, ordering_key: str) -> Message:
     """Returns the settings that a target stands for, as the cluster shows them."""
     fields = {
         "push": target.push,
@@ -72,7 +72,7 @@ def target_settings(target: Target, ordering_key: str, same_workflow: bool) -> M
         "startWorkflow": target.start_workflow,
         "signal": target.signal,
         "runId": target.run_id,
-        "sameWorkflow": bool(same_workflow and target.start_workflow and target.signal),
+        "sameWorkflow": bool(target.start_workflow and target.signal),
     }
     return {
         "target": {name: value for name, value in fields.items() if value},
@@ -81,12 +81,14 @@ def target_settings(target: Target, ordering_key: str, same_workflow: bool) -> M
 
 
 async def subscribe(
-    transport: Transport, sessions: Sessions, name: str, selection: Selection, named: Message, start: Message
+    transport: Transport, sessions: Sessions, name: str, selection: Selection, named: Message, start: Message | None
 ) -> None:
-    async def get() -> Message:
-        return await transport.call("Subscriptions/Get", {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"})
+    """Without a start, the node refuses a new subscription that matches stored events."""
 
-    unless_stored: Message = {"onLoss": "alarm"} if transport.declaration.has("0.7") else {}
+    async def get() -> Message:
+        return await transport.call("Subscriptions/Get", {"name": name})
+
+    needs_call = start is None or "time" in start  # a commit takes no time, and does not check a missing start
     tries = Tries(transport.timeout)
     while True:
         found: Message = {}
@@ -102,15 +104,13 @@ async def subscribe(
             raise Error("exists", f"subscription {name} has the newer version {was['version']}")
         was.get("target", {}).pop("maker", None)
         kept = {k: v for k, v in was.items() if k != "target"}  # the cluster keeps the target, and its maker
-        config = {**unless_stored, **kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
-        compared = *unless_stored, *named, "filter"
-        if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in compared):
+        config = {**kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
+        is_complete = "onLoss" in was  # the node adds it when a subscription is defined
+        if is_complete and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
             break
-        if config.get("where") == "":
-            del config["where"]  # an older node refuses even an empty field
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
-            if "time" in start:  # a commit takes no time
+            if needs_call:
                 await transport.call("Subscriptions/Create", create)
             else:
                 await sessions.commit([encode({"createSubscription": create})])
@@ -121,7 +121,7 @@ async def subscribe(
                     "and held events are finished, and then deploy the new key"
                 )
                 raise OrderingKeyBlocked(error.code, f"{error.message}: {advice}") from None
-            if error.code == "not_found" and "time" in start:  # it was created, and deleted before the answer
+            if error.code == "not_found" and start and "time" in start:  # it was created, and deleted before the answer
                 return
             if error.code != "exists":
                 raise
@@ -139,17 +139,15 @@ async def subscribe(
         break
     for warning in found.get("warnings", []):
         warn("doubtful-subscription", f"subscription {name} has a warning: {warning}")
-    nothing = "edri.ANY" if transport.declaration.has("0.7") else "an empty value"
     for setting in _kept_selectors(config, named, selection):
         warn(
             "doubtful-subscription",
             "subscription %s keeps its stored %s %s, and skips the events that do not match; "
-            "pass %s to confirm it, or pass %s to remove it",
+            "pass %s to confirm it, or pass edri.ANY to remove it",
             name,
             setting,
             config[setting],
             setting,
-            nothing,
         )
 
 

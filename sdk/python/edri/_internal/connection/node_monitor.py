@@ -108,7 +108,7 @@ class _NodeMonitor:
             task.cancel()
 
     async def run(self) -> None:
-        """Asks one witness after the other. Older nodes do not know the question, so the pauses grow."""
+        """Asks one witness after the other. The pauses grow while none of them takes the question."""
         turn, pause = 0, _FIRST_PAUSE_SECONDS
         while self._is_needed():
             await self._hears()  # for the id: another node may stand at the address by now

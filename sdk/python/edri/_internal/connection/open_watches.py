@@ -1,6 +1,6 @@
 """The watches of one client. They begin before its next write, and end when it is closed.
 
-With the defaults of 0.7, an iteration of follow ends in the same way.
+An iteration of follow ends in the same way.
 """
 
 from __future__ import annotations

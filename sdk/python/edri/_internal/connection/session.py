@@ -18,6 +18,6 @@ class Session:
 
     def encode(self, ops: list[bytes], ahead: int = 0, each: bool = False) -> bytes:
         turn: Message = {"session": self.id, "sequence": self.done + 1 + ahead, "ackedThrough": self.done}
-        if ahead:  # an older node refuses even an empty option
+        if ahead:
             turn["afterSuccess"] = True
         return with_ops({"epoch": self.epoch, **turn, "each": each}, ops)

@@ -8,26 +8,18 @@ from __future__ import annotations
 
 import importlib
 import sys
-import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import cache
 from typing import Any
-from weakref import WeakKeyDictionary
 
 from ..._errors import Error, Failure
-from ..._transport import Transport, Tries
 from ..._values import Message, Recorded
 
 _NAMES = ("traceparent", "tracestate")
 _WITH_EVENT = ("append", "appendLater", "respond")
 _MAX_STATE_BYTES = 512
 _MAX_OTHER_ATTRIBUTES = 61
-
-# Older nodes refuse the start of a run that has a trace. A lower level is believed for a second.
-_LEVEL = 4
-_LEVEL_TIMEOUT_SECONDS = 5
-_levels: WeakKeyDictionary[Transport, tuple[int, float]] = WeakKeyDictionary()
 
 
 def is_on() -> bool:
@@ -158,13 +150,5 @@ def carry_in_events(
     return [{kind: change(kind, body) for kind, body in op.items()} for op in ops]
 
 
-async def carry_in_starts(ops: list[Message], trace: Mapping[str, str], transport: Transport) -> list[Message]:
-    if not trace or not any("startRun" in op for op in ops):
-        return ops
-    level, asked = _levels.get(transport, (0, float("-inf")))
-    if level < _LEVEL and time.monotonic() > asked + 1:
-        with suppress(Error):
-            tries = Tries(min(_LEVEL_TIMEOUT_SECONDS, transport.timeout))
-            level = (await transport.call("Cluster/Status", {}, tries)).get("featureLevel", 0)
-        _levels[transport] = level, time.monotonic()
-    return [{"startRun": {**op["startRun"], **trace}} if "startRun" in op and level >= _LEVEL else op for op in ops]
+def carry_in_starts(ops: list[Message], trace: Mapping[str, str]) -> list[Message]:
+    return [{"startRun": {**op["startRun"], **trace}} if "startRun" in op else op for op in ops]

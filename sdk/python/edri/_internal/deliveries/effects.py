@@ -17,8 +17,7 @@ from ..._ops import Append, AppendLater, CheckStream, Op, Respond, Start, encode
 from ..._transport import logger
 from ..._values import PROBLEM_TYPE, Event, Message, Recorded, as_event, encode_event, nanoseconds
 from ..checks.options import checked
-from ..defaults.refusals import Unsendable, refusal_in, refusing
-from ..defaults.warnings import meet
+from ..values.refusals import Unsendable, refusal_in, refusing
 from ..operations.idempotency import with_event
 from ..runtime.user_lines import is_in_runtime
 from ..values.duration import Seconds
@@ -50,12 +49,12 @@ class Delivery:
 
 
 class Reject(Exception):
-    """A retry cannot help: a handler's event goes to the dead letters, and a step fails (with the defaults of 0.7)."""
+    """A retry cannot help: a handler's event goes to the dead letters, and a step fails."""
 
 
 @checked
 class Retry(Exception):
-    """Try a handler, or a step with the defaults of 0.7, again after this delay instead of the backoff."""
+    """Try a handler or a step again after this delay instead of the backoff."""
 
     def __init__(self, reason: object, delay: Seconds | None) -> None:
         super().__init__(reason)
@@ -93,7 +92,6 @@ class Effects:
         checks: list[Message] = []
         others: list[Message] = []
         for effect in effects:  # a generator runs the handler's code here
-            meet(effect)
             with refusing():
                 if isinstance(effect, CheckStream):
                     checks.append(encode_op(effect, self._source))
@@ -147,6 +145,8 @@ class Effects:
             if effect.pass_signal and "cause" in defaults:  # two such starts with one id can make two runs
                 defaults["cause"] = f"{self._id}/{index}"
             start = encode_op(replace(effect, id=defaults["id"]), self._source)["startRun"]
+            if effect.conflict == "use":  # the node sets this option only for a client's start
+                start["sameWorkflow"] = True
             return {"startRun": {**defaults, **start}}
         op = encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)
         if isinstance(effect, AppendLater) and not as_event(effect.event).id:
@@ -226,7 +226,7 @@ def warn_of_handler_outcome(step: str, outcome: object) -> None:
             "step " + step,
             "the effects that a step returns are not committed: pass them to edri.attempt().commit",
         )
-    elif isinstance(outcome, (Reject, Problem)):
+    elif isinstance(outcome, Problem):
         warn_about(
             "handler-error-in-step",
             "step " + step,

@@ -9,12 +9,9 @@ from typing import Any, TypeVar, Union
 
 from ..._transport import logger
 from ..._values import Recorded
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 
 T = TypeVar("T")
-
-UNKNOWN_MEMO = object()
-"""Stands for the memo if the host is too old to send it."""
 
 
 class Work:
@@ -30,21 +27,10 @@ class Work:
         self.name = name
         self.run = run
         self.event = event
-        self._memo = memo
-
-    @property
-    def memo(self) -> Any:
-        """The memo of the step's run. It is None for a run without a memo, and for a handler."""
-        return known_memo(self._memo)
+        self.memo = memo
 
 
 Middleware = Callable[[Work], Union[Iterator[None], AsyncIterator[None]]]
-
-
-def known_memo(memo: Any) -> Any:
-    if memo is UNKNOWN_MEMO:
-        raise RuntimeError("the worker's host does not give the run's memo to steps: upgrade the nodes and hosts")
-    return memo
 
 
 def call_within(middleware: Sequence[Middleware], work: Work, function: Callable[[], T]) -> T:

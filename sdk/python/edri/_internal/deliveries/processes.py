@@ -34,7 +34,7 @@ class InProcesses(OnThreads):
     shares_client = False
 
     def __init__(self, code: Code, count: int) -> None:
-        super().__init__(code, count, daemon=True)
+        super().__init__(code, count)
         try:
             pickled = pickle.dumps(code)
         except Exception as error:

@@ -18,7 +18,7 @@ from ..._transport import logger
 from ..._values import Message
 from ..connection import traces
 from ..connection.io_asyncio import complete
-from ..defaults.declaration import UNDECLARED, Declaration, Following
+from ..warnings.scope import PROCESS, Scope, Within
 from ..values.loss_warnings import warn_about
 from .effects import Delivery, Effects
 from .middleware import Middleware, Work, await_within, call_within
@@ -55,7 +55,7 @@ class Code:
     returns_data: bool = False
     middleware: tuple[Middleware, ...] = ()
     is_async: bool = False
-    declaration: Declaration = UNDECLARED
+    scope: Scope = PROCESS
 
     def begin(self, delivery: Delivery) -> Any:
         """Returns the operations, or something for `end` to await. A plain function may wrap an async one."""
@@ -77,7 +77,7 @@ class Code:
         finally:
             for variable, value in contextvars.copy_context().items():
                 if before.get(variable) is not value and not isinstance(value, decimal.Context):  # any arithmetic sets it
-                    with Following(self.declaration):
+                    with Within(self.scope):
                         warn_about(
                             "context-variable-kept",
                             "handler " + self.subscription,
@@ -86,7 +86,7 @@ class Code:
 
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
-        with Following(self.declaration):
+        with Within(self.scope):
             try:
                 if not self.middleware:
                     return self._call(delivery, effects)
@@ -117,7 +117,7 @@ class Code:
                 ops = await self.end(delivery, begun)
             return traces.carry_in_events(ops, span.trace, traces.trace_of(delivery.event.attributes))
         effects = Effects(self.subscription, delivery, self.returns_data)
-        with Following(self.declaration):
+        with Within(self.scope):
             try:
                 if not self.middleware:
                     return await self._await(delivery, effects, begun)
@@ -156,10 +156,10 @@ class OnThreads(Runner):
 
     interruptible = False
 
-    def __init__(self, code: Code, count: int, daemon: bool, patience: float | None = None) -> None:
+    def __init__(self, code: Code, count: int, patience: float | None = None) -> None:
         """With patience, a new thread replaces one whose call still runs that many seconds after it was canceled."""
         super().__init__(code)
-        self._count, self._daemon, self._patience = count, daemon, patience
+        self._count, self._patience = count, patience
         self._threads: list[threading.Thread] = []
         self._jobs: SimpleQueue[Callable[[], None] | None] = SimpleQueue()
         self._unfinished: set[object] = set()  # the threads remove their jobs
@@ -211,7 +211,7 @@ class OnThreads(Runner):
 
     def _add_thread(self) -> None:
         name = f"edri-{self.code.subscription}_{len(self._threads)}"
-        self._threads.append(threading.Thread(target=self._work, name=name, daemon=self._daemon))
+        self._threads.append(threading.Thread(target=self._work, name=name, daemon=True))  # it may hang
         self._threads[-1].start()
 
     def _work(self) -> None:
@@ -219,7 +219,7 @@ class OnThreads(Runner):
             job()
 
 
-def runner_for(code: Code, asynchronous: bool, concurrency: int, daemon: bool, patience: float | None = None) -> Runner:
+def runner_for(code: Code, asynchronous: bool, concurrency: int, patience: float | None = None) -> Runner:
     if concurrency < 1:
         raise ValueError(f"concurrency {concurrency}: must be at least 1")
-    return Runner(code) if asynchronous else OnThreads(code, concurrency, daemon, patience)
+    return Runner(code) if asynchronous else OnThreads(code, concurrency, patience)

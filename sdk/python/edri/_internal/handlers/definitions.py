@@ -8,8 +8,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
 from ..._values import Recorded
-from ..checks.options import checked
-from ..defaults.declaration import ANY, Declaration, Following
+from ..checks.options import ANY, checked
+from ..warnings.scope import Scope, Within
 from ..deliveries.effects import Delivery, Reject
 from ..deliveries.runners import is_async
 from ..operations.event_types import Types, is_event_class, type_name, type_names
@@ -131,7 +131,7 @@ class Declared:
 class Handlers:
     """The decorators of App that make handlers."""
 
-    _declaration: Declaration
+    _scope: Scope
 
     def __init__(self) -> None:
         self._handlers: dict[str, Declared] = {}
@@ -162,7 +162,7 @@ class Handlers:
         self._check(subscription, settings)
 
         def declare(function: F) -> F:
-            with Following(self._declaration), needing_instance(function, "handler"):
+            with Within(self._scope), needing_instance(function, "handler"):
                 call, selecting = _bind(function, Delivery, settings)
             count = processes or concurrency
             self._handlers[subscription] = Declared(
@@ -187,7 +187,7 @@ class Handlers:
         def declare(function: AsyncF) -> AsyncF:
             if not is_async(function):
                 raise TypeError(f"the handler of the tunnels of {subscription} must be an async def")
-            with Following(self._declaration), needing_instance(function, "tunnel"):
+            with Within(self._scope), needing_instance(function, "tunnel"):
                 call, selecting = _bind(function, HandlerTunnel, settings)
             self._handlers[subscription] = Declared(subscription, selecting, call, True, 1, tunnels=tunnels)
             return function

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from ..._async_client import Calls
 from ..._consumer import Consumer
-from ..._errors import Error, LevelTooLow, NoToken, OutcomeUnknown, Problem
+from ..._errors import Error, NodeTooOld, NoToken, OutcomeUnknown, Problem
 from ..._ops import Op
 from ..._reader import decode_structured
 from ..._servers import Server
@@ -25,7 +25,7 @@ from ..._values import Message
 from ..client.subscribe import OrderingKeyBlocked
 from ..connection.io import Blocking, finish
 from ..connection.io_asyncio import OnLoop
-from ..defaults.declaration import UNDECLARED, Declaration, Following
+from ..warnings.scope import PROCESS, Scope, Within
 from ..deliveries.effect_ids import Keys
 from ..deliveries.effects import Delivery, Reject, encode_failure, log_failure
 from ..deliveries.middleware import Middleware, await_within
@@ -57,14 +57,14 @@ class Members(Part):
         servers: list[Server],
         middleware: tuple[Middleware, ...],
         has_workflows: bool,
-        declaration: Declaration = UNDECLARED,
+        scope: Scope = PROCESS,
     ) -> None:
-        self._declaration = declaration
+        self._scope = scope
         self._has_workflows = has_workflows
         self._handlers, self._servers = dict(handlers), servers
         self._running = dict(handlers)  # belongs to the link's thread, or to the loop while the handlers fetch
-        self._epochs: dict[str, str] = {}  # in which the subscriptions were defined; only with the defaults of 0.7
-        self._runners = {name: _runner(handler, middleware, declaration) for name, handler in handlers.items()}
+        self._epochs: dict[str, str] = {}  # in which the subscriptions were defined
+        self._runners = {name: _runner(handler, middleware, scope) for name, handler in handlers.items()}
         self._inbox: deque[tuple[str, Message, Outbox]] = deque()  # the host limits its open messages
         self._waking = False
         self._jobs: dict[int, _Job] = {}  # of the current connection
@@ -86,7 +86,7 @@ class Members(Part):
             self._define_all()
 
     def _define_all(self) -> None:
-        calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking(), self._declaration), "")
+        calls = Calls(Transport(self._servers, _CALL_SECONDS, Blocking(), self._scope), "")
         try:
             for handler in list(self._running.values()):
                 self._define(calls, handler)
@@ -98,7 +98,7 @@ class Members(Part):
         try:
             while not self._stopped.is_set() and not _subscribe(calls, handler):
                 self._stopped.wait(1)
-            if self._declaration.has("0.7") and not self._stopped.is_set():
+            if not self._stopped.is_set():
                 self._epochs[handler.subscription] = calls._transport.epochs.current
         except OrderingKeyBlocked as error:
             if self._is_only_work():
@@ -206,8 +206,8 @@ class Members(Part):
         delivery = Delivery(event, message["attempt"], message["effectId"], _keys=keys, subscription=name)
         if message.get("progress"):
             delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
-        tunnel = HandlerTunnel(outbox, message, delivery, self._declaration.has("0.7")) if "tunnel" in message else None
-        with Following(self._declaration):
+        tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
+        with Within(self._scope):
             task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)
         self._tasks.add(task)
@@ -268,26 +268,25 @@ async def await_members(transport: Transport, subscriptions: Iterable[str], serv
     tries = Tries(_JOIN_SECONDS)
     with suppress(Error):  # the caller may lack the right to read them
         for name in subscriptions:
-            request = {"name": name, "consistency": "CONSISTENCY_LINEARIZABLE"}
+            request = {"name": name}
             while tries.left() > 0 and not serving.done():
                 if "members" in await transport.call("Subscriptions/Get", request, tries):
                     break
                 await asyncio.sleep(0.02)
 
 
-def _runner(handler: Declared, middleware: tuple[Middleware, ...], declaration: Declaration) -> Runner:
+def _runner(handler: Declared, middleware: tuple[Middleware, ...], scope: Scope) -> Runner:
     code = Code(
         handler.subscription,
         handler.call,
         returns_data=True,
         middleware=middleware,
         is_async=handler.is_async,
-        declaration=declaration,
+        scope=scope,
     )
     if handler.processes:
         return InProcesses(code, handler.processes)
-    patience = handler.timeout if declaration.has("0.7") else None
-    return runner_for(code, handler.is_async, handler.concurrency, daemon=True, patience=patience)
+    return runner_for(code, handler.is_async, handler.concurrency, patience=handler.timeout)
 
 
 def _subscribe(calls: Calls, handler: Declared) -> bool:
@@ -295,7 +294,7 @@ def _subscribe(calls: Calls, handler: Declared) -> bool:
     try:
         finish(calls.subscribe(handler.subscription, **handler.settings))
     except (Error, OutcomeUnknown) as error:
-        if isinstance(error, Error) and error.code != "unavailable" and not isinstance(error, (LevelTooLow, NoToken)):
+        if isinstance(error, Error) and error.code != "unavailable" and not isinstance(error, (NodeTooOld, NoToken)):
             raise
         logger.warning("worker: defining subscription %s again: %s", handler.subscription, error)
         return False

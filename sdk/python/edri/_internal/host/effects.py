@@ -25,7 +25,6 @@ from ..._ops import (
     start_input,
 )
 from ..._values import Message, as_event, decode_time, encode_data
-from ..defaults.warnings import meet
 from ..operations.delayed import delay_for_cluster, encode_due
 from ..operations.run_names import encode_run
 
@@ -35,7 +34,6 @@ def worker_effects(ops: Iterable[Op]) -> Message:
     effects: Message = {}
     effect: Message
     for op in ops:
-        meet(op)
         if isinstance(op, (Append, AppendLater)):
             event = as_event(op.event)
             named = {"type": event.type, "id": event.id, "source": event.source}

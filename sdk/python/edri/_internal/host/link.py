@@ -19,8 +19,8 @@ from ..._version import __version__
 from ..connection.distance import REVIEW_SECONDS, Chooser
 from ..connection.io import Blocking
 from ..connection.node_monitor import watching
-from ..defaults.declaration import VERSIONS, Declaration, Following
-from ..defaults.warnings import warn
+from ..warnings.scope import Scope, Within
+from ..warnings.warn import warn
 from .kept_inputs import Inputs
 from .parts import Outbox, Part, Wire, decode_line
 from .websocket import Refused, WebSocket
@@ -29,6 +29,7 @@ _PING_SECONDS = 1
 _SILENCE_SECONDS = 5
 # The leader keeps a lost worker's runs for 2 s, so one dead address must not take all of that time.
 _HURRIED_SECONDS = 0.7
+_RULES_OF_NEW_RUNS = "0.7"
 _NO_HOST = (404, 405, 415)
 _PROXY_HINT = "a proxy must pass WebSockets: HTTP/1.1, and the headers Upgrade and Connection"
 
@@ -64,7 +65,7 @@ class Link:
         name = f"{socket.gethostname()}/{os.getpid()}"
         sdk = f"python {__version__}"
         self._hello = {"protocol": 1, "name": name, "sdk": sdk, "instance": os.urandom(16).hex(), **hello}
-        self._hello["newestDefaults"] = VERSIONS[-1]
+        self._hello["defaults"] = _RULES_OF_NEW_RUNS
         self._closed = threading.Event()
         self._stopping = False
         self._socket: WebSocket | None = None
@@ -137,7 +138,7 @@ class Link:
         """Repeats the request while another node is better. The host agrees when no work is running."""
         while not ended.wait(REVIEW_SECONDS):
             self._chooser.review(server)
-            if self._chooser.better not in (None, server) and "move" in self._wire.features:
+            if self._chooser.better not in (None, server):
                 outbox.send("move", {})
 
     def _connect(self, timeout: float) -> WebSocket | None:
@@ -177,7 +178,7 @@ class Link:
         if self.fetching:
             self.connected.set()
         elif all(status in _NO_HOST for status in lasting):
-            raise Error("not_found", f"no node hosts workers: upgrade the nodes; {_PROXY_HINT}; {reasons}")
+            raise Error("not_found", f"no node hosts workers: {_PROXY_HINT}; {reasons}")
         else:
             raise Error("invalid", f"no server takes a WebSocket: {_PROXY_HINT}; {reasons}")
 
@@ -248,14 +249,14 @@ class Link:
                     on_hello()
                     logger.info("worker: connected to %s", connection.url)
                 elif kind == "log":
-                    _log(message, self._wire.declaration)
+                    _log(message, self._wire.scope)
                 elif kind == "bye":
                     _end(message)
                     return bool(message.get("moved"))
 
     def _take_hello(self, hello: Message) -> None:
-        if "defaults" in self._hello and "defaults" not in (hello.get("features") or ()):
-            raise ConnectionError("the worker's host is too old for the App's option defaults: upgrade the nodes and hosts")
+        if "defaults" not in (hello.get("features") or ()):
+            raise ConnectionError("the worker's host is older than edri 0.7.0: upgrade the nodes and hosts")
         epoch = hello.get("epoch", self._epoch)
         if self._epoch and epoch != self._epoch:
             logger.warning(
@@ -265,20 +266,17 @@ class Link:
             for part in self._parts:
                 part.restored()
         self._epoch = epoch
-        self._wire.features = frozenset(hello.get("features") or ())
         self._wire.inputs = Inputs()
-        for part in self._parts:
-            part.welcomed()
         self._welcomes += 1
         self.connected.set()
 
 
-def _log(entry: Message, declaration: Declaration) -> None:
+def _log(entry: Message, scope: Scope) -> None:
     fields = dict(entry.get("fields", {}))
     code = fields.pop("code") if "-" in str(fields.get("code")) else None  # the codes of errors have no hyphen
     text = f"{entry.get('message')}:" + "".join(f" {name}={value!r}" for name, value in fields.items())
     if code:
-        with Following(declaration.with_version(None)):  # the host has already decided that this is no error
+        with Within(scope):
             warn(code, text)
     else:
         logger.log(logging.ERROR if entry.get("level") == "error" else logging.WARNING, "%s", text)

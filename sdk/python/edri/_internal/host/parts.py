@@ -10,7 +10,7 @@ from queue import Empty, SimpleQueue
 from typing import Union
 
 from ..._values import Message
-from ..defaults.declaration import UNDECLARED, Declaration
+from ..warnings.scope import PROCESS, Scope
 from ..values.encode import from_json, to_json
 from .kept_inputs import Inputs
 
@@ -91,11 +91,9 @@ class Outbox:
 class Wire:
     """What the parts of a running App share. Any thread may use it."""
 
-    def __init__(
-        self, loop: asyncio.AbstractEventLoop, fail: Callable[[BaseException], None], declaration: Declaration = UNDECLARED
-    ) -> None:
-        self.declaration = declaration
-        """The App's. A run takes only its silenced codes, and has its own version."""
+    def __init__(self, loop: asyncio.AbstractEventLoop, fail: Callable[[BaseException], None], scope: Scope = PROCESS) -> None:
+        self.scope = scope
+        """The App's. A run takes only its silenced codes."""
         self.loop = loop
         """Runs the async steps and handlers."""
         self.fail = fail
@@ -103,8 +101,6 @@ class Wire:
         self.outbox = Outbox()
         """The current connection's. Part.receive keeps it for an answer that comes later."""
         self.outbox.close()
-        self.features: frozenset[str] = frozenset()
-        """The features of the current host."""
         self.inputs = Inputs()
         """The large inputs of steps, for the current connection."""
         self.heard = 0
@@ -136,9 +132,6 @@ class Part:
     def hello(self) -> Message:
         """Returns fields for the next hello."""
         return {}
-
-    def welcomed(self) -> None:
-        """The host has answered hello. Raises Error if the host lacks a feature that the part needs."""
 
     def restored(self) -> None:
         """The host's hello has shown that the cluster was restored or replaced."""

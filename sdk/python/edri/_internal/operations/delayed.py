@@ -8,7 +8,6 @@ from datetime import datetime
 
 from ..._values import AnyEvent, Message, as_event, encode_event, encode_time, nanoseconds
 from ..checks.options import checked
-from ..defaults.declaration import current
 
 test_clusters: list[str] = []
 """The URLs of the test clusters that this process has open. Their clocks jump, so they must count a delay themselves."""
@@ -50,16 +49,11 @@ def encode_due(op: AppendLater) -> str | None:
 
 
 def encode_later(op: AppendLater, source: str) -> Message:
-    """Returns an edri.v1.AppendLater. An older node refuses even an empty option."""
+    """Returns an edri.v1.AppendLater."""
     event = as_event(op.event)
     later: Message = {"stream": op.stream, "event": encode_event(event, source), "at": encode_due(op)}
-    if event.id and current().has("0.7"):
+    if event.id:
         later["idPerTime"] = True
     if delay := delay_for_cluster(op.delay):
         later["delay"] = nanoseconds(delay)
     return later
-
-
-def cancel_options() -> Message:
-    """Returns the optional fields of an edri.v1.CancelLater."""
-    return {"missingOk": True} if current().has("0.7") else {}

@@ -6,8 +6,7 @@ import dataclasses
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal, TypeVar, Union
 
-from ..checks.options import builds_value
-from ..defaults.warnings import keep_mistake, meet, mistake_in
+from ..checks.options import checked
 from ..values.json_schema import json_schema
 from ..values.loss_warnings import warn_about
 from ..values.to_plain import is_model
@@ -29,7 +28,7 @@ class EventType:
     kept: bool = False
 
 
-@builds_value
+@checked
 def event(
     name: str,
     *,
@@ -52,9 +51,7 @@ def event(
     implied = "request" if response is not None or not recorded else "tunnel" if kept else "notification"
 
     def mark(cls: C) -> C:
-        marked = EventType(name, kind or implied, response, recorded, kept)
-        keep_mistake(marked, mistake_in(mark))
-        setattr(cls, _MARK, marked)
+        setattr(cls, _MARK, EventType(name, kind or implied, response, recorded, kept))
         return cls
 
     return mark
@@ -76,7 +73,6 @@ def type_of(cls: type) -> EventType:
             f"use {generic.__name__} without brackets, or a subclass with its own @edri.event",
         )
     found: EventType = vars(cls).get(_MARK) or EventType(cls.__name__)  # a subclass is another type
-    meet(found)
     return found
 
 

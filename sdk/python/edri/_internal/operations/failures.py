@@ -9,7 +9,7 @@ from ..._values import Message
 from ..values.encode import to_json
 
 MAX_VALUE_BYTES = 2 << 20
-"""The host refuses values from 1 MiB on. Far larger values would pause the run, or end an older host's connection."""
+"""The host refuses values from 1 MiB on. Far larger values would pause the run."""
 
 RECORDED = "_edri_failure"
 """The attribute in which a declared exception keeps its Failure, since its own fields may have the same names."""

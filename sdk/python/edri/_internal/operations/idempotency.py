@@ -20,7 +20,7 @@ def with_event(op: Op, change: Callable[[Event], Event]) -> Op:
 
 
 def digest(ops: Sequence[Op], source: str) -> str:
-    """Returns the data that an idempotency key stands for. Generated ids, the clock and the defaults do not count."""
+    """Returns the data that an idempotency key stands for. Generated ids, the clock and the client's own options do not count."""
     sha = hashlib.sha256()
     for op in ops:
         op = with_event(op, lambda event: replace(event, id=event.id or "-"))
@@ -29,7 +29,7 @@ def digest(ops: Sequence[Op], source: str) -> str:
             encoded["appendLater"]["at"] = nanoseconds(op.delay)
             encoded["appendLater"].pop("delay", None)
         [fields] = encoded.values()
-        for option in "sameWorkflow", "follow", "idPerTime", "missingOk":
+        for option in "follow", "idPerTime", "missingOk":
             fields.pop(option, None)
         sha.update(to_json(_filled(encoded)).encode())
     return base64.b64encode(sha.digest()).decode()

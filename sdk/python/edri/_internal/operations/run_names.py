@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from ..._values import Message, Run
-from ..defaults.declaration import current
 
 
 def encode_run(run: Run | str) -> Message:
@@ -12,6 +11,6 @@ def encode_run(run: Run | str) -> Message:
 
 def encode_followed(run: Run | str) -> Message:
     """Is for a call that follows the run through continue-as-new."""
-    if isinstance(run, str) or not current().has("0.7"):
+    if isinstance(run, str):
         return encode_run(run)
     return {**encode_run(run), "follow": True}

@@ -1,9 +1,9 @@
 """All that the SDK reads from the interpreter: frames, bytecode and reference counts. Other modules only pass frames on.
 
-    interpreter.py                   frames, coroutines and generators
-    interpreter_bytecode.py          code objects
-    interpreter_older_histories.py   the rule for runs from before the defaults 0.7
-    interpreter_check.py             the self-test, without which no workflow runs
+    interpreter.py            frames, coroutines and generators
+    interpreter_bytecode.py   code objects
+    interpreter_stored.py     the rule for runs with older rules
+    interpreter_check.py      the self-test, without which no workflow runs
 
 Histories depend on the answers, which must be the same on each version of CPython.
 Any implementation of Python must be able to import these modules, because the client works everywhere.

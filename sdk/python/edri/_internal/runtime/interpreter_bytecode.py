@@ -13,7 +13,7 @@ from functools import lru_cache
 from types import CodeType, FrameType, FunctionType
 from typing import Any
 
-from .interpreter_older_histories import lines_before_bare_raises
+from .interpreter_stored import lines_before_bare_raises
 
 _CACHE = dis.opmap.get("CACHE")
 _INSTRUCTION_BYTES = 2
@@ -63,7 +63,7 @@ def discards_result(frame: FrameType) -> bool:
 
 @lru_cache(maxsize=4096)
 def cleanup_lines(code: CodeType, any_raise: bool) -> Counter[int]:
-    """Returns the number of cleanup blocks around each line that can wait. any_raise is the rule of the defaults 0.7."""
+    """Returns the number of cleanup blocks around each line that can wait. any_raise is false in an older run."""
     program = _Bytecode(code)
     clauses = program.raising_clauses() if any_raise else lines_before_bare_raises(program.ops, program.lines, program.clauses())
     blocks = {frozenset(lines) for lines in (*program.finally_blocks(), *clauses)}

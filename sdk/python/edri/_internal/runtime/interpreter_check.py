@@ -58,7 +58,7 @@ def _check_asyncio() -> None:
 
 @types.coroutine
 def _wait(older_depth: int, depth: int) -> Generator[tuple[int, int], None, None]:
-    """Stops the sample at a place with these depths of cleanup code, before and with the defaults 0.7."""
+    """Stops the sample at a place with these depths of cleanup code, in an older run and in a current run."""
     yield older_depth, depth
 
 

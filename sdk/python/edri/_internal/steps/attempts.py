@@ -12,7 +12,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from functools import cache, partial
+from functools import partial
 from typing import Any
 
 from ..._errors import Failure
@@ -21,11 +21,11 @@ from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
 from ..connection import traces
-from ..defaults.corrections import with_rules
-from ..defaults.declaration import UNDECLARED, Following, follow
-from ..defaults.refusals import Unsendable, refusal_in, refusing
+from ..values.corrections_stored import with_rules
+from ..warnings.scope import Scope, Within, set_scope
+from ..values.refusals import Unsendable, refusal_in, refusing
 from ..deliveries.effects import Reject, Retry, retry_delay, warn_of_handler_outcome
-from ..deliveries.middleware import UNKNOWN_MEMO, Middleware, Work, await_within, call_within, known_memo
+from ..deliveries.middleware import Middleware, Work, await_within, call_within
 from ..host.effects import worker_effects
 from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ..operations.failures import describe, encode_failure
@@ -69,14 +69,15 @@ class Attempt:
         self._effect_id: str = step.get("effectId", "")
         self._gave_effect_id = False
         self._name = step.get("name", "")
-        self._memo: Any = step.get("memo")
+        self.memo: Any = step.get("memo")
+        """The memo of the run, or None."""
         self._origin: Message | None = step.get("origin")
         self._sender: OutputSender | None = None
         self._raises: Classes = ()
         self._retries_for_ever = True
         self._code: Function | None = None
         self._has_earlier_rules = not step.get("rules")
-        self._declaration = UNDECLARED
+        self._scope = Scope()
         self._non_retryable: Sequence[str] = ()
         self._span = traces.executing(step)
         self._began, self._ended = time.monotonic(), 0.0
@@ -103,14 +104,9 @@ class Attempt:
     def effect_id(self, id: str) -> None:
         self._effect_id = id
 
-    @property
-    def memo(self) -> Any:
-        """The memo of the run, or None."""
-        return known_memo(self._memo)
-
     def commit(self, *effects: Append | AppendLater | CancelLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
-        with Following(self._declaration), refusing():
+        with Within(self._scope), refusing():
             encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
         with self._lock:
             if self._has_returned:
@@ -125,18 +121,18 @@ class Attempt:
         If an item cannot be encoded or stored, the attempt fails even if the step catches the error.
         """
         if not self._origin or not self._sender:
-            raise RuntimeError("the worker's host is too old for output: upgrade the nodes and hosts")
+            raise RuntimeError("output works only in a step that a workflow has started")
         self._sender.check_process()
         with self._lock:
             if self._has_returned:
                 raise RuntimeError(f"step {self._name} has ended, and takes no more output")
             output = self._output = self._output or OutputWriter(self._sender, self.run, self._name, self._origin)
-        with Following(self._declaration):
+        with Within(self._scope):
             output.add(item)
 
     def heartbeat(self, details: Any = None) -> None:
         """Says that the step is alive. The next attempt gets the details, of up to 64 KiB; None keeps the last."""
-        with Following(self._declaration):
+        with Within(self._scope):
             beat = b"" if details is None else b',"details":' + to_json(details).encode()
         too_large = len(beat) > _MAX_HEARTBEAT_BYTES + len(b',"details":')
         with self._lock:
@@ -152,7 +148,7 @@ class Attempt:
             raise asyncio.CancelledError
 
     def _work(self) -> Work:
-        return Work(self._name, self.run, self._memo)
+        return Work(self._name, self.run, self.memo)
 
     def _send_beat(self) -> None:
         """Only one beat waits in the outbox, however often the function sends one."""
@@ -237,7 +233,7 @@ class Attempt:
         if isinstance(error, self._raises):
             error = as_failure(error, self._raises)
         options = ',"cutOff":true' if self._is_cut_off and isinstance(error, asyncio.CancelledError) else ""
-        if isinstance(error, (Reject, Retry)) and self._declaration.has("0.7"):
+        if isinstance(error, (Reject, Retry)):
             if (delay := retry_delay(error)) is not None:
                 options = f',"retryMs":{int(delay) / 1e6}'
             error = Failure(type(error).__name__, describe(error), final=isinstance(error, Reject))
@@ -281,7 +277,6 @@ class Attempts(Part):
 
     def start(self, wire: Wire) -> None:
         self._wire = wire
-        self._declaration_of = cache(wire.declaration.of_step)
 
     def hello(self) -> Message:
         now = time.monotonic()
@@ -343,15 +338,12 @@ class Attempts(Part):
             return
         step = self._steps.get(begun._name)
         arguments = self._wire.inputs.find(message["ref"]) if message.get("ref") else message.get("input") or {}
-        if "memo" not in self._wire.features:
-            begun._memo = UNKNOWN_MEMO
         begun._raises = step._origin.raises if step else ()
-        begun._declaration = self._declaration_of(message.get("defaults"))
+        begun._scope = Scope(self._wire.scope.silence, is_older_run=not message.get("defaults"))
         begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
         begun._sender = self._sender
         begun._code = step._code if step else None
-        declared = step and step._options.get("retry", {}).get("attempts")  # for a host that sends no limit
-        begun._retries_for_ever = not message.get("maxAttempts", declared)
+        begun._retries_for_ever = not message.get("maxAttempts")
         if message.get("attach"):
             begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
         elif step is None:
@@ -369,7 +361,7 @@ class Attempts(Part):
 
     def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message | str) -> None:
         _current.set(begun)
-        follow(begun._declaration)
+        set_scope(begun._scope)
         function = partial(step._call, arguments, begun._has_earlier_rules)
         try:
             with begun._span():
@@ -397,7 +389,7 @@ class Attempts(Part):
 
     async def _await(self, begun: Attempt, function: Callable[[], Any]) -> None:
         _current.set(begun)
-        follow(begun._declaration)
+        set_scope(begun._scope)
         begun._task = asyncio.current_task()
         try:
             if begun.canceled.is_set():

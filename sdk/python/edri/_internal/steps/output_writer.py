@@ -17,7 +17,7 @@ from ..._ops import Append, encode_op
 from ..._servers import Server
 from ..._transport import encode
 from ..._values import Event, Message
-from ..defaults.refusals import refusing
+from ..values.refusals import refusing
 from ..host.link import start_thread
 from ..values.encode import to_json
 from ..values.exact_json import Written

@@ -23,7 +23,7 @@ from ..connection.envelopes import envelope, take_message
 from ..connection.http2 import Duplex, Refused
 from ..connection.io_asyncio import Stream
 from ..connection.node_monitor import watching
-from ..defaults.declaration import Following
+from ..warnings.scope import Within
 from ..operations.failures import decode_problem
 from ..values.encode import from_json
 from .end import End, decode_message, encode_message
@@ -36,8 +36,8 @@ OnRestart = Callable[[int], object]
 class AsyncTunnel(End):
     """The caller's end of a tunnel. Use it in `async with`, or call close.
 
-    The end of `async with` calls wait if all messages were received, and otherwise close. With the defaults of 0.7,
-    an exception only detaches from a kept tunnel, so its handler does not take a part of the input for the whole.
+    The end of `async with` calls wait if all messages were received, and otherwise close.
+    An exception only detaches from a kept tunnel, so its handler does not take a part of the input for the whole.
     It has the tunnel's id and key, whether it is kept, and the number of the last message received.
     Its calls raise Problem if the handler has ended the tunnel with one, and Error if the tunnel is broken.
     """
@@ -52,8 +52,7 @@ class AsyncTunnel(End):
         self._transport, self._ticket, self._lost = transport, ticket, int(opened.get("lost", 0))
         self._again = int(opened.get("callers", 0)) > 1
         self._on_restart, self._discards = on_restart, False
-        self._gentle = self.kept and transport.declaration.has("0.7")
-        self._in = Input(after, restarts=self._gentle or (self.kept and on_restart is not None))
+        self._in = Input(after, restarts=self.kept)
         self._out = Output(opened.get("in", {}), self.kept, self._again)
         self._round = self._batch = 0
         self._last: int | None = None  # once the tunnel has ended: the last frame that is still to be received
@@ -65,7 +64,7 @@ class AsyncTunnel(End):
         return self
 
     async def __aexit__(self, kind: object, *_: object) -> None:
-        if kind is not None and self._gentle:
+        if kind is not None and self.kept:
             await self.detach()
             return
         try:
@@ -76,7 +75,7 @@ class AsyncTunnel(End):
 
     async def send(self, message: Any) -> None:
         """Queues a message, and waits while the handler is too far behind."""
-        with Following(self._transport.declaration):
+        with Within(self._transport.scope):
             await self._send(*encode_message(message))
 
     async def close_send(self) -> None:
@@ -102,11 +101,11 @@ class AsyncTunnel(End):
         self._raise_error()
 
     async def close(self) -> None:
-        """Leaves the tunnel. With the defaults of 0.7, a kept tunnel's handler finishes all messages that were sent.
+        """Leaves the tunnel. A kept tunnel's handler finishes all messages that were sent.
 
         Any other tunnel is aborted, unless it has ended.
         """
-        if not self._gentle or self._last is not None:
+        if not self.kept or self._last is not None:
             await self.abort()
             return
         try:

@@ -34,7 +34,7 @@ class Input:
 
     def __init__(self, after: int, restarts: bool) -> None:
         self.restarts = restarts
-        """The node may send RESTART frames. Nodes before feature level 7 do not know that field."""
+        """The node may send RESTART frames."""
         self.queue: deque[Frame] = deque()
         self.have = self.taken = after
         self.held = 0

@@ -25,7 +25,7 @@ class HandlerTunnel(End):
     resumed is true if an earlier attempt has committed output.
     """
 
-    def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery, strict: bool) -> None:
+    def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery) -> None:
         super().__init__()
         place = deliver["tunnel"]
         self.delivery = delivery
@@ -38,7 +38,6 @@ class HandlerTunnel(End):
         self._had: int = place.get("sent", 0)  # the last frame that the caller has from earlier attempts
         self._window = _FIRST_WINDOW_BYTES
         self._input: deque[Message] = deque()  # bounded by the host's window
-        self._strict = strict and self.kept  # the defaults of 0.7 apply
         self._read = self._read_before = 0  # the last two messages that the handler has received
         self._refusal: Error | None = None  # of a commit; it fails the attempt
         self._committed = (0, self._number)  # the input that commits cover, and _number at the last commit
@@ -75,8 +74,8 @@ class HandlerTunnel(End):
         In a kept tunnel it also has the messages that were sent, and the next attempt gets only later input.
 
         replies: A list of messages that are sent if, and only if, the commit succeeds.
-        through: The last message that the commit covers, as a value of received. With the defaults of 0.7, a kept
-            tunnel needs it if the handler has received several messages that no commit covers.
+        through: The last message that the commit covers, as a value of received. A kept tunnel needs it if
+            the handler has received several messages that no commit covers.
         """
         if not all(isinstance(effect, (Append, CheckStream, Put, Delete)) for effect in effects):
             raise TypeError("a tunnel commits Append, CheckStream, Put and Delete; return other effects at its end")
@@ -88,7 +87,7 @@ class HandlerTunnel(End):
         number = self._number
         if contents:
             self._check_output()
-            number = number if self._strict else max(number, self._had + 1)  # only a comparison drops these replies
+            number = number if self.kept else max(number, self._had + 1)  # only a comparison drops these replies
             commit["replies"] = [{"n": number + i, **content} for i, content in enumerate(contents)]
         self._put("commit", commit)
         self._number = number + len(contents)
@@ -96,8 +95,7 @@ class HandlerTunnel(End):
 
     async def receive(self, cls: Any = Any) -> Any:
         """Returns the next message, as an instance of cls if that is given. Raises EOFError after the last."""
-        if self._strict:
-            await self._commit_late_replies()
+        await self._commit_late_replies()
         return await super().receive(cls)
 
     async def __anext__(self) -> Any:
@@ -119,7 +117,7 @@ class HandlerTunnel(End):
             if not 0 <= through <= self._read:
                 raise ValueError(f"through is {through}, but the last message that was received is {self._read}")
             return through
-        if self._strict and self._read_before > self._committed[0]:
+        if self.kept and self._read_before > self._committed[0]:
             self._refusal = Error(
                 "invalid",
                 f"the handler has received several messages that no commit covers, up to message {self._read}; "

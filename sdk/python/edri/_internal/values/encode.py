@@ -1,7 +1,7 @@
 """Writes a value as JSON. The sender decodes it as its reader will, and compares.
 
-Each function raises Unsendable for a value that JSON cannot hold, or that would arrive as the wrong member of a union.
-It warns of other changes, and refuses them with the defaults of 0.7 or in the strict mode.
+Each function raises Unsendable for a value that JSON cannot hold, or that would arrive changed.
+A run with older rules only gets a warning, unless the value would arrive as the wrong member of a union.
 Each message has the path and the remedy.
 """
 
@@ -13,13 +13,13 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from ..defaults.corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals, with_rules
-from ..defaults.refusals import Ambiguous, Unsendable
-from ..defaults.warnings import is_strict
+from ..runtime.outside import outside_workflow
+from .corrections_stored import corrects, has_earlier_rules, replays_refusals, with_rules
 from .encode_fast import SCALARS, write_simple
 from .exact_json import ExactFloat, Written, from_json, write
 from .from_plain import from_plain
 from .loss_warnings import report, warn_about, warn_of_repeated_keys
+from .refusals import Ambiguous, Unsendable
 from .round_trip import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
 from .time_zones import describe_lost_zone, find_lost_zone, has_zone
 from .to_plain import is_model, to_plain
@@ -71,7 +71,7 @@ def encode_as(value: Any, hint: Any, what: str, *, is_public: bool = False, must
         if refusal and corrects():
             raise Unsendable(f"{what}: {refusal.partition(LOSES)[0]}")  # a history may have this text
         report(what, change)
-        warn_about("lossy-value", what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # a worse change may follow
+        report(what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # an older run may lose more
     if _TIME.search(text) and (change := outside_workflow(_try_zones, value, text, hint)):
         report(what, change)
     return Written(text)
@@ -84,8 +84,6 @@ def encode_public(value: Any, hint: Any, what: str) -> Written:
 
 def _refusal_of(trial: Callable[[Lenience | None], str], is_public: bool, is_earlier: bool, as_recorded: bool) -> str:
     """Returns why a changed value is refused, or "". as_recorded: lost data is refused too, as earlier in the run."""
-    if as_recorded and is_strict():
-        return trial(_PUBLIC if is_public else None)
     if as_recorded:
         lenience = _HIDING if is_public else _JSON_FORM
     else:
@@ -112,7 +110,7 @@ def _write_other(value: Any) -> str:
     cls = type(value)
     if hasattr(cls, "__dataclass_fields__") or is_model(cls):
         return write_simple(value, cls) or encode_public(value, cls, cls.__name__)
-    if has_zone(value):  # its reader may want only the instant, so the strict mode lets it pass too
+    if has_zone(value):  # its reader may want only the instant, so it is no error
         warn_about("changed-value", "a value without an annotation", describe_lost_zone(value))
     if isinstance(value, Mapping):
         warn_of_repeated_keys(value)
@@ -138,7 +136,7 @@ def _try_reading(value: Any, text: str, hint: Any, must_fit: bool, lenience: Len
     except Exception:  # noqa: BLE001 - a constructor that works only at its reader, as with flow.now()
         return ""
     change = find_change(value, got, alternatives(hint), lenience, path)
-    if not change:  # the class itself calls the values equal, so even the strict mode only warns
+    if not change:  # the class itself calls the values equal, so it is no error
         with suppress(Exception):  # an annotation that only Pydantic understands
             warn_about("changed-value", type(value).__name__, find_uncompared(value, got, path))
     return change

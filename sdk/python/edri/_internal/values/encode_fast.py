@@ -16,7 +16,7 @@ from operator import attrgetter
 from typing import Any, Literal
 from uuid import UUID
 
-from ..defaults.corrections import outside_workflow
+from ..runtime.outside import outside_workflow
 from ..runtime.interpreter_bytecode import generated_parameters
 from .round_trip import find_uncompared
 from .time_zones import find_lost_zone, has_zone
@@ -34,7 +34,7 @@ _write = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", 
 def write_scalar(value: Any, hint: Any) -> str:
     """Returns the JSON of a string, an integer of up to 64 bits, a bool or None that fits its annotation, or else "".
 
-    No defaults and no rules apply to these values, so the caller need not set them.
+    No rules of a run apply to these values, so the caller need not set them.
     """
     kind = type(value)
     if hint is not Any and hint is not kind:

@@ -16,9 +16,9 @@ from functools import cache, lru_cache
 from typing import Any, Literal
 from uuid import UUID
 
-from ..defaults.corrections import corrects
-from ..defaults.refusals import Mismatch
-from ..defaults.warnings import warn
+from .corrections_stored import corrects
+from .refusals import Mismatch
+from ..warnings.warn import warn
 from .exact_json import write
 from .float_digits import digits_of
 from .pydantic_aliases import has_renamed_fields, rename_fields

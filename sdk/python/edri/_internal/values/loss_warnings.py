@@ -6,11 +6,13 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import Any, get_args
 
-from ..defaults.corrections import outside_workflow, refuse_strictly
-from ..defaults.warning_codes import Code
-from ..defaults.warnings import is_strict, warn
 from ..runtime.interpreter_bytecode import mentions
+from ..runtime.outside import outside_workflow
+from ..warnings.scope import current_scope
+from ..warnings.warn import warn
+from ..warnings.warning_codes import Code
 from .pydantic_unset import keeps_unset
+from .refusals import refuse
 
 _UNSET = (
     "the unset fields of a model arrive as set, so the receiver's exclude_unset keeps them: "
@@ -19,10 +21,11 @@ _UNSET = (
 
 
 def report(what: str, change: str) -> None:
-    """Warns of a change, or refuses it with the defaults of 0.7 or in the strict mode."""
-    if is_strict():
-        refuse_strictly(f"{what}: {change}")
-    warn_about("lossy-value", what, change)
+    """Refuses a change, if there is one. A run with older rules only warns of it."""
+    if current_scope().is_older_run:
+        warn_about("lossy-value", what, change)
+    elif change:
+        refuse(f"{what}: {change}")
 
 
 def warn_about(code: Code, what: str, change: str) -> None:

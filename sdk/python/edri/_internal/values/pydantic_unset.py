@@ -1,7 +1,7 @@
 """Keeps the unset fields of Pydantic models unset, so that a partial update stays one.
 
 Only the inputs and results that a run writes are affected. Other JSON decides the digests of idempotency keys and the
-effect ids of starts, which must not change when a program adds its declaration.
+effect ids of starts, which must not change with an upgrade.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
-from ..defaults.declaration import current
+from ..warnings.scope import current_scope
 from .set_order import members_of
 
 T = TypeVar("T")
@@ -20,8 +20,8 @@ keeps_unset = _in_run.get
 
 
 def inside_run(encode: Callable[..., T], *args: Any) -> T:
-    """Encodes an input or a result by the defaults of the current run."""
-    return keeping_unset(True, encode, *args) if current().has("0.7") else encode(*args)
+    """Encodes an input or a result by the rules of the current run."""
+    return encode(*args) if current_scope().is_older_run else keeping_unset(True, encode, *args)
 
 
 def keeping_unset(keeps: bool, function: Callable[..., T], *args: Any) -> T:

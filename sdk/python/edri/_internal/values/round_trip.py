@@ -10,7 +10,7 @@ from decimal import Decimal
 from enum import Enum
 from typing import Any, NamedTuple
 
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 from .set_order import order
 from .to_plain import is_model, to_plain
 from .type_hints import MAPPINGS, SEQUENCES, SETS, Form, alternatives, fields, has_fields, is_row, late_fields

@@ -8,10 +8,11 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from ..defaults.corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals
-from ..defaults.declaration import Declaration, Following, current
-from ..defaults.refusals import Ambiguous, Mismatch
+from ..runtime.outside import outside_workflow
+from ..warnings.scope import Scope, Within, current_scope
+from .corrections_stored import corrects, has_earlier_rules, replays_refusals
 from .pydantic_unset import keeping_unset
+from .refusals import Ambiguous, Mismatch
 from .to_plain import is_model, to_plain
 from .type_hints import MAPPINGS, fields, has_fields, name_of, split
 
@@ -113,7 +114,7 @@ def _nearest(value: Any, first: _Member, result: Any, others: list[_Member]) -> 
 
 def _written_in_full(result: Any) -> Any:
     """A sender's trial must choose the same member as its reader. Nobody gets this JSON, so it needs no warning."""
-    with Following(Declaration(silence={"unset-fields", *current().silence})):
+    with Within(Scope({"unset-fields", *current_scope().silence})):
         return keeping_unset(False, to_plain, result, True)
 
 

@@ -12,7 +12,7 @@ from queue import Empty, SimpleQueue
 from ..._servers import Server
 from ..._transport import logger
 from ..._values import Message
-from ..defaults.declaration import UNDECLARED, Declaration
+from ..warnings.scope import PROCESS, Scope
 from ..host.link import Link, start_thread
 from ..host.parts import Part, Wire
 
@@ -29,12 +29,12 @@ class Worker:
         parts: Sequence[Part],
         loop: asyncio.AbstractEventLoop,
         hello: Message,
-        declaration: Declaration = UNDECLARED,
+        scope: Scope = PROCESS,
     ) -> None:
         self._parts = parts
         self._grace = hello["graceMs"] / 1000
         self._orders: SimpleQueue[str | BaseException] = SimpleQueue()  # a signal handler may put into it
-        self._wire = Wire(loop, self._orders.put, declaration)
+        self._wire = Wire(loop, self._orders.put, scope)
         self._link = Link(servers, parts, self._wire, hello)
         self.connected = self._link.connected
         self._reader: threading.Thread | None = None

@@ -1,16 +1,16 @@
-"""What a worker with the defaults of 0.7 does before it takes work."""
+"""What a worker does before it takes work."""
 
 from __future__ import annotations
 
 import threading
 from collections.abc import Iterable
 
-from ..._errors import Error, LevelTooLow, NoToken, OutcomeUnknown
+from ..._errors import Error, NodeTooOld, NoToken, OutcomeUnknown
 from ..._servers import Server
 from ..._transport import Transport, Tries, logger
 from ..client.events import Base
 from ..connection.io import Blocking, finish
-from ..defaults.declaration import Declaration
+from ..warnings.scope import Scope
 from ..host.parts import Part
 from ..workflows.definitions import Queue
 
@@ -18,10 +18,10 @@ _CALL_SECONDS = 30
 
 
 class Startup(Part):
-    """Waits for the cluster's feature level, and sets the limits of the code's queues. A reconnect does neither."""
+    """Waits for nodes that are new enough, and sets the limits of the code's queues. A reconnect does neither."""
 
-    def __init__(self, servers: list[Server], declaration: Declaration, queues: Iterable[Queue]) -> None:
-        self._transport = Transport(servers, _CALL_SECONDS, Blocking(), declaration)
+    def __init__(self, servers: list[Server], scope: Scope, queues: Iterable[Queue]) -> None:
+        self._transport = Transport(servers, _CALL_SECONDS, Blocking(), scope)
         self._stopped = threading.Event()
         self._queues: dict[str, Queue] = {}
         for queue in queues:
@@ -43,7 +43,7 @@ class Startup(Part):
 
     def _prepare_again(self) -> None:
         old = self._transport
-        self._transport = Transport(old.servers, old.timeout, Blocking(), old.declaration)
+        self._transport = Transport(old.servers, old.timeout, Blocking(), old.scope)
         try:
             self.prepare()
         except Error as error:
@@ -61,12 +61,12 @@ class Startup(Part):
     def _try(self, calls: Base) -> bool:
         """Returns False if another try may help."""
         try:
-            finish(self._transport.require_level(Tries(_CALL_SECONDS, self._stopped.is_set)))
+            finish(self._transport.check_version(Tries(_CALL_SECONDS, self._stopped.is_set)))
             for queue in self._queues.values():
                 if not self._stopped.is_set():
                     _declare(calls, queue)
         except (Error, OutcomeUnknown) as error:
-            if not isinstance(error, (LevelTooLow, NoToken, OutcomeUnknown)) and error.code not in ("unavailable", "no_space"):
+            if not isinstance(error, (NodeTooOld, NoToken, OutcomeUnknown)) and error.code not in ("unavailable", "no_space"):
                 raise
             if not self._stopped.is_set():
                 logger.warning("worker: waiting to start: %s", error)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ..defaults.warning_codes import Code
-from ..defaults.warnings import warn_here
+from ..warnings.warning_codes import Code
+from ..warnings.warn import warn_here
 from ..runtime.interpreter import caller_of_sdk, frame_at, function_of
 from ..runtime.interpreter_bytecode import discards_result
 from ..runtime.user_lines import is_in_runtime

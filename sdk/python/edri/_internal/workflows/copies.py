@@ -12,9 +12,8 @@ from functools import partial
 from queue import SimpleQueue
 from typing import Any, TypeVar
 
-from ..._errors import Error
 from ..._values import Message
-from ..defaults.declaration import set_current
+from ..warnings.scope import set_scope
 from ..host.link import start_thread
 from ..host.parts import Outbox, Part, Wire
 from ..runtime.interpreter import first_iteration_hook, frame_of_thread
@@ -66,10 +65,6 @@ class Copies(Part):
         self._thread = self._thread or start_thread("workflows", self._work)
         return {"workflows": [workflow._hello for workflow in self._workflows.values()]}
 
-    def welcomed(self) -> None:
-        if "memo" not in self._wire.features and any("inherit" in w._hello for w in self._workflows.values()):
-            raise Error("invalid", "the worker's host is too old for the App's option inherit: upgrade the nodes and hosts")
-
     def receive(self, kind: str, message: Message) -> None:
         number = message["copy"]
         if start := message.get("start"):
@@ -113,7 +108,7 @@ class Copies(Part):
         ended = threading.Event()
         try:
             while job := self._jobs.get():
-                set_current(job.copy.declaration)
+                set_scope(job.copy.scope)
                 if not self._do(job, ended):
                     return
         except Dropped:  # the watchdog's came late
@@ -166,7 +161,7 @@ def _keep_generator(generator: AsyncGenerator[Any, Any], is_looped: bool) -> Non
 
 
 def _checks_owner() -> bool:
-    return isinstance(loop := _get_running_loop(), Loop) and loop.declaration.has("0.7")
+    return isinstance(loop := _get_running_loop(), Loop) and not loop.is_older_run
 
 
 def _pydevd_is_attached() -> bool:

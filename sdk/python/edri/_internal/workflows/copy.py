@@ -19,8 +19,9 @@ from ..._errors import Failure
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
-from ..defaults.corrections import MARK
-from ..defaults.warnings import warn_here
+from ..values.corrections_stored import MARK
+from ..warnings.scope import Scope
+from ..warnings.warn import warn_here
 from ..host.kept_inputs import KeptInput
 from ..host.parts import Wire
 from ..operations.failures import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
@@ -70,8 +71,9 @@ class Copy(Loop):
         super().__init__()
         self.number, self.workflow, self.start = number, workflow, start
         self.rules = start.get("rules", 0)
-        self.declaration = wire.declaration.with_version(start.get("defaults"))
-        self.features, self.inputs = wire.features, wire.inputs
+        self.is_older_run = not start.get("defaults")
+        self.scope = Scope(wire.scope.silence, is_older_run=self.is_older_run)
+        self.inputs = wire.inputs
         self.records_inputs = bool(workflow._hello.get("recordInputs"))
         self.kept_inputs: dict[int, KeptInput] = {}
         """The large inputs of the open steps, by the numbers of the operations."""
@@ -107,16 +109,13 @@ class Copy(Loop):
     def play(self, turn: Message) -> bytes:
         """Gives the code the news one at a time, so that the history decides each race. Returns the answer."""
         self.begin_turn(turn)
-        has_large_inputs = "marks" in turn and LARGE_INPUTS in turn["marks"]
         try:
-            if has_large_inputs and "digests" not in self.features:
-                self.crash("the worker's host is too old for this run's large step inputs: upgrade the nodes and hosts", "")
             late = self._take_signals(turn["signals"]) if "signals" in turn else None
             if "start" in turn:
                 self._main = self.create_task(self._run())
             all_news = turn.get("news", ())
             if all_news and "cancel" in all_news[-1]:  # the host sends it last
-                self.has_cancel = self.declaration.has("0.7")
+                self.has_cancel = not self.is_older_run
             guard_thread()  # so far, no code of the workflow has run
             if self.ready or self.watches.due or self.watches.idle:
                 self.run_until_waiting()
@@ -136,7 +135,7 @@ class Copy(Loop):
             self._crash_by(error)
         if "marks" in turn and MARK in turn["marks"]:  # new code may not have asked for it
             self.values_mark = turn["marks"][MARK]
-        if has_large_inputs:
+        if "marks" in turn and LARGE_INPUTS in turn["marks"]:
             self._adopted[LARGE_INPUTS] = True
         commands, self.commands = self.commands or [], None
         unguard_thread()
@@ -278,7 +277,7 @@ class Copy(Loop):
         canceled = self._canceled or ends_canceled
         has_tasks = len(self._tasks) > 1
         stops = canceled and (self.adopts(CHANGE) if has_tasks else has_children_to_cancel(self))
-        settles = self.declaration.has("0.7")
+        settles = not self.is_older_run
 
         async def after_cleanup() -> None:
             if ends_canceled:

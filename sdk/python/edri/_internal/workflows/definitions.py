@@ -12,10 +12,10 @@ from types import MethodType
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
 
 from ..._values import Message, nanoseconds
-from ..checks.options import builds_value, checked
-from ..defaults.corrections import with_rules
-from ..defaults.refusals import Unsendable
-from ..defaults.warnings import meet, reduce_with_mistake, warn_here
+from ..checks.options import checked
+from ..values.corrections_stored import with_rules
+from ..values.refusals import Unsendable
+from ..warnings.warn import warn_here
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import encode_as, encode_public, from_json, to_json
 from ..values.encode_fast import write_scalar
@@ -184,8 +184,6 @@ class Step(_Generic[P, Out]):
     Create a step with App.step, which explains raises and the other options.
     """
 
-    __reduce_ex__ = reduce_with_mistake
-
     def __init__(self, name: str, function: Callable[P, Any], options: Message, raises: Classes = ()) -> None:
         functools.update_wrapper(self, function, updated=())
         self.name = name
@@ -234,13 +232,12 @@ class Step(_Generic[P, Out]):
             arguments = dict(zip(names, args))
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
-        meet(self)
         text = self._encode(arguments)
         if len(text) > SMALL_INPUT_CHARACTERS:
             return functools.partial(self._start_large, loop, text)
         return functools.partial(Operation, loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
 
-    @builds_value
+    @checked
     def with_(
         self,
         *,

@@ -62,7 +62,7 @@ class TaskLoop(TurnLoop):
         self.awaited_children: set[int] = set()
         """The numbers of the children that code has waited for in this turn."""
         self.has_cancel = False
-        """The run has the defaults 0.7, and its cancel has arrived. The code may not have got it yet."""
+        """The run has the current rules, and its cancel has arrived. The code may not have got it yet."""
         self._canceled = False
         """The run's cancel was passed to its tasks."""
 
@@ -228,7 +228,7 @@ class Task(asyncio.Task[T]):
         return self.cancelling()
 
     def _depth(self) -> int:
-        return cleanup_depth(self.get_coro(), self._blocks, self._loop.declaration.has("0.7"))
+        return cleanup_depth(self.get_coro(), self._blocks, not self._loop.is_older_run)
 
     def _depth_of_cancel(self, caller: FrameType) -> float:
         """A timeout or a group inside cleanup code may interrupt that code."""
@@ -249,7 +249,7 @@ class Task(asyncio.Task[T]):
         return self._depth() > depth and (self._blocks > 0 or (self._goes_on_soon() and self._loop.adopts(CHANGE)))
 
     def _is_cleanup(self) -> bool:
-        any_raise = self._loop.declaration.has("0.7")
+        any_raise = not self._loop.is_older_run
         return is_cleanup(self._created_at, any_raise) or (self._creator is not None and self._creator._is_cleanup())
 
     def _goes_on_soon(self) -> bool:
@@ -319,7 +319,7 @@ class Operation(Future[T]):
             if command["op"] == "timer":
                 self._limit_ms = command["ms"]
             elif command["op"] == "child":
-                self._on_close = command.get("onClose") or ("default" if loop.declaration.has("0.7") else "terminate")
+                self._on_close = command.get("onClose") or ("terminate" if loop.is_older_run else "default")
         self._number = loop.begin(command, self._settle)
 
     def cancel(self, msg: Any = None) -> bool:

@@ -2,7 +2,7 @@
 
 asyncio closes a generator when the collector finds it, which no replay could repeat. So a run keeps its generators:
 
-- One that was made for an `async for` is closed after that loop. With the defaults 0.7, that applies only
+- One that was made for an `async for` is closed after that loop. With the current rules, that applies only
   if nothing but the loop refers to it. Any other reference might be garbage, whose end the collector decides.
 - Any other is closed at the end of the run, unless its task is still at work.
 

@@ -19,7 +19,7 @@ from types import FrameType
 from typing import Any
 
 from ..._location import PACKAGE
-from ..defaults.warnings import warn_here
+from ..warnings.warn import warn_here
 from ..runtime.interpreter import caller_of, collector, is_call_of, locals_of, module_of
 from ..runtime.user_lines import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
 from .interrupt import raise_if_stuck, stuck

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Container
 from typing import Protocol
 
 from ..host.kept_inputs import Inputs, KeptInput
@@ -26,16 +25,13 @@ class InputOwner(Protocol):
     kept_inputs: dict[int, KeptInput]
     records_inputs: bool
 
-    @property
-    def features(self) -> Container[str]: ...
-
     def adopts(self, change: str, /) -> bool: ...
 
 
 def input_field(copy: InputOwner, step: str, text: str, is_recorded: bool) -> tuple[str, KeptInput | None]:
     """Returns the field of a step's command for a large input, and the input that the copy must keep."""
     size = size_at_host(text)
-    stays = "digests" in copy.features and (copy.adopts(LARGE_INPUTS) if size > _MAX_SENT_BYTES else not is_recorded)
+    stays = copy.adopts(LARGE_INPUTS) if size > _MAX_SENT_BYTES else not is_recorded
     if not stays:
         return f'"value":{text}', None
     if size > _MAX_KEPT_BYTES:  # the host fails the step

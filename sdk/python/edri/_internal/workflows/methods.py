@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from ..defaults.warnings import warn
+from ..warnings.warn import warn
 from ..values.type_hints import signature
 from .turns import TurnLoop
 

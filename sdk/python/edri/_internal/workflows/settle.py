@@ -43,14 +43,14 @@ async def await_open_work(loop: Loop, is_called_off: Callable[[], bool]) -> None
 
 async def await_compensation(loop: Loop, before: int) -> None:
     """Waits for the work that a compensation has begun and not awaited. Its numbers are above before."""
-    has_tasks = loop.declaration.has("0.7") and len(loop._tasks) > 1
+    has_tasks = not loop.is_older_run and len(loop._tasks) > 1
     if has_tasks or (has_owed_work(loop, before) and _adopts_endings(loop)):
         await _when_all_wait(loop, lambda: not has_owed_work(loop, before))
 
 
 async def stop_open_work(loop: Loop, *, failed: bool, run_canceled: bool) -> None:
     """Cancels the work that no task has canceled, and waits for its end. A step that has lost a race gets no wait."""
-    stops_all = failed and loop.declaration.has("0.7")
+    stops_all = failed and not loop.is_older_run
 
     def must_stop(work: Operation[Any]) -> bool:
         if work._on_close == "terminate":
@@ -83,7 +83,7 @@ def _has_lost(work: Operation[Any] | Task[Any] | None) -> bool:
 
 
 def _adopts_endings(loop: Loop) -> bool:
-    return loop.declaration.has("0.7") or loop.adopts(_ENDINGS)
+    return not loop.is_older_run or loop.adopts(_ENDINGS)
 
 
 def _when_all_wait(loop: Loop, holds: Callable[[], bool]) -> Watch[None]:

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Union
 
 from ..._errors import Failure
 from ..._values import Message
-from ..defaults.declaration import UNDECLARED
 from ..operations.failures import MAX_VALUE_BYTES, describe
 from ..runtime.interpreter import collector, frame_at
 from ..runtime.user_lines import place_of_frame, with_place
@@ -55,7 +54,8 @@ class TurnLoop(_Base):
         self.trace = ""
         """If set, each command names its line. This line stands for commands that have none."""
         self.rules = 0
-        self.declaration = UNDECLARED
+        self.is_older_run = False
+        """The run keeps the rules from before 0.7. See docs/reference/compatibility/older-runs.md."""
         self._adopted: dict[str, bool] = {}
         self._seq = 0
         self._last_begun: bytes | None = None
@@ -70,7 +70,7 @@ class TurnLoop(_Base):
     def check_playing(self) -> None:
         if self.dropped:
             raise Dropped
-        if collector.runs and self.declaration.has("0.7"):  # the garbage may even be that of another run
+        if collector.runs and not self.is_older_run:  # the garbage may even be that of another run
             raise RuntimeError("code that the garbage collector calls must not change a run: clean up in a `with` or `finally`")
         if self.commands is None:
             raise RuntimeError("a query or a validator must not change the run, nor wait")

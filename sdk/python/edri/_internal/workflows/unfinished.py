@@ -75,7 +75,7 @@ class Unfinished:
 
     def _branch_failed(self, task: Any, error: BaseException) -> None:
         """Counts a failure that comes from no step or child, unless the code has given the task up."""
-        if not task._loop.declaration.has("0.7") or task._lost_race or task._stopped or task in self._branches:
+        if task._loop.is_older_run or task._lost_race or task._stopped or task in self._branches:
             return
         name = describe(encode_code_failure(error)["type"])[:_MAX_NAME_CHARACTERS]
         if name != "edri.canceled":

@@ -10,16 +10,13 @@ Code = Literal[
     "changed-value",
     "changed-wait",
     "context-variable-kept",
-    "cron-step-too-large",
     "default-not-used",
     "deleted-events",
-    "doubtful-option",
     "doubtful-start",
     "doubtful-subscription",
     "doubtful-wait",
     "doubtful-where",
     "dropped-step-option",
-    "empty-value",
     "error-class-lost",
     "error-field-lost",
     "generator-not-closed",
@@ -33,7 +30,6 @@ Code = Literal[
     "middleware-skipped",
     "missing-await",
     "missing-raise",
-    "query-of-old-run",
     "repair-risk",
     "reverse-start",
     "schedule-ended",
@@ -60,17 +56,8 @@ Code = Literal[
     "value-changed-later",
 ]
 
-# The version of the defaults from which each mistake is an error.
-ERROR_FROM: dict[Code, str] = {
-    "cron-step-too-large": "0.7",
-    "doubtful-option": "0.7",
-    "empty-value": "0.7",
-    "lossy-value": "0.7",
-}
-
 # The messages that several languages share.
 TEXTS: dict[Code, str] = {
     "catch-up-skipped": "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)",
-    "cron-step-too-large": "a cron step exceeds its field, so the schedule fires more often: use an interval",
     "schedule-limit-restarts": "the new limit does not count the fires so far",
 }

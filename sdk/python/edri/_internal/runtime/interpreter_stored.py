@@ -1,4 +1,4 @@
-"""The part of interpreter.py that only runs from before the defaults 0.7 need."""
+"""The part of interpreter.py that only runs with older rules need."""
 
 from __future__ import annotations
 

@@ -1,11 +1,11 @@
-"""Only runs from before the defaults 0.7 need this module. They encode a compensation's arguments when it starts."""
+"""Only runs with older rules need this module. They encode a compensation's arguments when it starts."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
 
-from ..defaults.warnings import warn_here
+from ..warnings.warn import warn_here
 from ..values.loss_warnings import fingerprint
 
 

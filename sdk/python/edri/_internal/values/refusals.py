@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from asyncio.events import _get_running_loop
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import Any
 
 _MAX_CAUSES = 10
 
@@ -23,6 +25,19 @@ class Ambiguous(Mismatch):
 
 class Unsendable(TypeError, ValueError):
     """A value would not arrive as it is. It has both bases, since callers catch either."""
+
+
+def refuse(message: str) -> None:
+    """Raises Unsendable. No history may depend on such a refusal, since a later SDK may judge the value differently.
+
+    So workflow code is paused even if it would catch the error, and a replay lets the value pass.
+    """
+    copy: Any = _get_running_loop()
+    if hasattr(copy, "values_mark") and copy.is_playing():
+        if copy.is_replaying():
+            return
+        copy.crash_here(message)
+    raise Unsendable(message)
 
 
 @contextmanager

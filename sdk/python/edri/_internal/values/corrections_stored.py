@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from asyncio.events import _get_running_loop, _set_running_loop
+from asyncio.events import _get_running_loop
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import Any, TypeVar
-
-from .refusals import Unsendable
 
 T = TypeVar("T")
 
@@ -44,17 +42,9 @@ def replays_refusals() -> bool:
     return bool((copy.values_mark or copy.turn.get("marks", {}).get(MARK)) == _REFUSING)
 
 
-def refuse_strictly(message: str) -> None:
-    """Refuses a value in the strict mode. That is a setting of one process, so no history may depend on it.
-
-    Workflow code is paused even if it catches the error, and a replay lets the value pass.
-    """
-    copy: Any = _get_running_loop()
-    if hasattr(copy, "values_mark") and copy.is_playing():
-        if copy.is_replaying():
-            return
-        copy.crash_here(message)
-    raise Unsendable(message)
+def is_code_of_older_run() -> bool:
+    """Reports whether the caller is workflow code, and its run has older rules."""
+    return bool(getattr(_get_running_loop(), "is_older_run", False))
 
 
 def has_earlier_rules() -> bool:
@@ -70,13 +60,3 @@ def with_rules(earlier: bool, function: Callable[..., T], *args: Any) -> T:
         return function(*args)
     finally:
         _earlier.reset(token)
-
-
-def outside_workflow(function: Callable[..., T], *args: Any) -> T:
-    """Makes a trial. A constructor that it calls cannot change the run, as by drawing a random number."""
-    loop = _get_running_loop()
-    _set_running_loop(None)
-    try:
-        return function(*args)
-    finally:
-        _set_running_loop(loop)

@@ -1,1 +1,0 @@
-"""The declared version of the defaults, warnings and refusals."""

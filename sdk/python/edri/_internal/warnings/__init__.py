@@ -1,0 +1,1 @@
+"""Warnings, and the scope that says which of them are silenced."""
