@@ -35,7 +35,6 @@ import (
 //	hang        the request gets no answer
 //	empty       the proxy answers 200 without a body
 //	missing     the proxy answers 404, as a node that lacks the route
-//	no-where    the proxy refuses a read, as a node that does not know where
 //	lose        the request is executed, and its answer is lost
 //	502         the request is executed, and the proxy answers in the node's place
 //	unsure      the commits are executed, and the node says that it has lost sight of all but the first
@@ -134,10 +133,6 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 		return nil
 	case "missing":
 		http.NotFound(w, r)
-		return nil
-	case "no-where":
-		w.Header().Set("Edri-Error-Code", "invalid")
-		http.Error(w, `{"detail":"unknown parameter \"where\"; use one of stream, type"}`, http.StatusBadRequest)
 		return nil
 	case "deny":
 		r.Header.Set("Authorization", "Bearer wrong")

@@ -16,7 +16,7 @@ import (
 // lower layers. The other names in a row are modules at the top of an SDK that belong to the layer.
 var sdkLayers = []string{
 	"runtime location version",
-	"defaults",
+	"warnings",
 	"values",
 	"checks",
 	"operations errors ops types wire _values",
@@ -30,7 +30,7 @@ var sdkLayers = []string{
 	"handlers",
 	"worker app",
 	"aggregates",
-	"index __init__ pickles testing",
+	"index __init__ testing",
 }
 
 // publicTypeImports are the only imports that may close a cycle, and only as "import type". The TypeScript SDK's

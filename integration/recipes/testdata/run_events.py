@@ -5,7 +5,7 @@ import json
 import edri
 
 rows = []
-with edri.Client(defaults="0.7") as client:
+with edri.Client() as client:
     for event in client.read(types=edri.RunEvent.TYPES):
         e = edri.RunEvent.of(event)
         error = e.error or edri.Failure("")

@@ -227,7 +227,7 @@ func withdrawers(t *testing.T, sdk harness.TypeScriptSDK, ctx context.Context, u
 		func(id string) string {
 			return run("python3", "-B", "-c", `import sys, bank, edri
 try:
-    a = bank.accounts.execute(edri.Client(defaults="0.7"), "account/17", bank.Withdraw(1), id=sys.argv[1])
+    a = bank.accounts.execute(edri.Client(), "account/17", bank.Withdraw(1), id=sys.argv[1])
     print(a.state.balance, a.duplicate)
 except edri.Error as error:
     print(error.code)`, id)

@@ -83,45 +83,38 @@ func (s sdkScene) copiesOddValues(t *testing.T) {
 	}
 }
 
-// A proxy ends each answer cleanly after its first cursor, also in front of a node that does not mark the end.
+// A proxy ends each answer cleanly after its first cursor.
 func (s sdkScene) resumesCutReads(t *testing.T) {
-	const events = 4
-	for _, marked := range []bool{true, false} {
-		stream := fmt.Sprint("cut-", marked)
-		appendTexts(t, s.client, stream, "t", slices.Repeat([]string{batchText}, events)...)
-		var cuts atomic.Int32
-		target, err := url.Parse(s.node.URL())
-		harness.Must(t, err)
-		proxy := httptest.NewServer(&httputil.ReverseProxy{
-			Rewrite: func(r *httputil.ProxyRequest) {
-				if r.SetURL(target); !marked {
-					r.Out.Header.Del("Edri-Mark-End")
-				}
-			},
-			ModifyResponse: func(r *http.Response) error {
-				if r.Request.FormValue("cursors") == "" {
-					return nil
-				}
-				defer r.Body.Close()
-				lines := bufio.NewReader(r.Body)
-				text, err := lines.ReadString('\n')
-				if !strings.HasPrefix(text, `{"cursor"`) {
-					cursor, _ := lines.ReadString('\n')
-					text += cursor
-				}
-				r.Body, r.Trailer = io.NopCloser(strings.NewReader(text)), nil
-				cuts.Add(1)
-				return err
-			},
-		})
-		defer proxy.Close()
-		d := s.with("EDRI_URL=" + proxy.URL)
-		if got := d.call(t, "read", stream) + d.call(t, "read", stream, "reverse"); got != countFrom(1, events)+countFrom(events, 1) {
-			t.Errorf("marked %v: got the revisions %q", marked, got)
-		}
-		if got := d.call(t, "read", "empty"); got != "" || cuts.Load() < 2*events {
-			t.Errorf("marked %v: got %q from an empty stream; %d answers were cut", marked, got, cuts.Load())
-		}
+	const events, stream = 4, "cut"
+	appendTexts(t, s.client, stream, "t", slices.Repeat([]string{batchText}, events)...)
+	var cuts atomic.Int32
+	target, err := url.Parse(s.node.URL())
+	harness.Must(t, err)
+	proxy := httptest.NewServer(&httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) },
+		ModifyResponse: func(r *http.Response) error {
+			if r.Request.FormValue("cursors") == "" {
+				return nil
+			}
+			defer r.Body.Close()
+			lines := bufio.NewReader(r.Body)
+			text, err := lines.ReadString('\n')
+			if !strings.HasPrefix(text, `{"cursor"`) {
+				cursor, _ := lines.ReadString('\n')
+				text += cursor
+			}
+			r.Body, r.Trailer = io.NopCloser(strings.NewReader(text)), nil
+			cuts.Add(1)
+			return err
+		},
+	})
+	defer proxy.Close()
+	d := s.with("EDRI_URL=" + proxy.URL)
+	if got := d.call(t, "read", stream) + d.call(t, "read", stream, "reverse"); got != countFrom(1, events)+countFrom(events, 1) {
+		t.Errorf("got the revisions %q", got)
+	}
+	if got := d.call(t, "read", "empty"); got != "" || cuts.Load() < 2*events {
+		t.Errorf("got %q from an empty stream; %d answers were cut", got, cuts.Load())
 	}
 }
 

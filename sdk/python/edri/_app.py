@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overloa
 from ._async_client import AsyncClient
 from ._internal.checks.options import checked
 from ._internal.checks.releases import check_defaults
-from ._internal.warnings.scope import Within, new_scope
 from ._internal.deliveries.middleware import Middleware
 from ._internal.deliveries.runners import run_until_stopped
 from ._internal.handlers.definitions import Handlers
@@ -27,6 +26,7 @@ from ._internal.host.parts import Part
 from ._internal.steps.attempts import Attempts
 from ._internal.steps.output_writer import OutputSender
 from ._internal.values.duration import Seconds, in_seconds
+from ._internal.warnings.scope import Within, new_scope
 from ._internal.worker.lifecycle import Worker
 from ._internal.worker.startup import Startup
 from ._internal.worker.stop_signals import stopping_on_signals

@@ -26,6 +26,7 @@ from ._internal.values.encode import encode_input
 from ._internal.values.pydantic_unset import inside_run
 from ._internal.workflows import guard as _guard
 from ._internal.workflows.advice import warn_if_discarded, warn_of_timestamp
+from ._internal.workflows.compensations_stored import warn_if_arguments_change
 from ._internal.workflows.copy import ContinueAsNew, Copy
 from ._internal.workflows.declared_errors import Origin
 from ._internal.workflows.definitions import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
@@ -33,7 +34,6 @@ from ._internal.workflows.event_wait import EventWait
 from ._internal.workflows.function import Function, decode
 from ._internal.workflows.futures import Future, Operation, Sending, Task
 from ._internal.workflows.loop import running_loop
-from ._internal.workflows.compensations_stored import warn_if_arguments_change
 from ._internal.workflows.replay_checks import condition_holds
 from ._internal.workflows.signals import receive_batch, take_signal
 from ._internal.workflows.unfinished import OWED, compensation_name, mark_losers

@@ -27,7 +27,7 @@ class PriceAsked:
     total: Decimal
 
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @app.handler("billing", concurrency=16, ordering_key="stream")

@@ -16,7 +16,7 @@ from pathlib import Path
 import edri
 from edri import flow
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @dataclass
@@ -103,7 +103,7 @@ async def review(document: Document) -> Report:
 
 
 def submit(id: str, file: str) -> None:
-    with edri.Client(defaults="0.7") as client:
+    with edri.Client() as client:
         run = client.start(review, Document(id, Path(file).read_text()), id=id, reuse="never")
         for i, part in enumerate(client.output(run)):
             if part.replaces and i > 0:

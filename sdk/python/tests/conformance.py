@@ -16,7 +16,7 @@ import conformance_values
 import edri
 from edri import Failure, RetryPolicy, flow
 
-app = edri.App(inherit=["tenant"], defaults=os.environ.get("EDRI_CONFORM_DEFAULTS") or None)
+app = edri.App(inherit=["tenant"])
 PLAIN = "--plain" in sys.argv
 MINUTE, HOUR = 60, 3600
 

@@ -11,8 +11,8 @@ from typing import Any
 
 import edri
 
-NAME, DECLARED = sys.argv[1:]
-app = edri.App(defaults=DECLARED or None)
+NAME = sys.argv[1]
+app = edri.App()
 
 
 @app.tunnel(NAME, types=[NAME], backoff=[0.001], max_deliver=10)
@@ -76,8 +76,8 @@ async def call(client: edri.AsyncClient, plan: dict[str, Any]) -> dict[str, Any]
 
 async def main() -> None:
     plans = json.loads(sys.stdin.readline())
-    async with app.lifespan(), edri.AsyncClient() as older:
-        calls = [call(older if plan["caller"] == "older" else app.client, plan) for plan in plans]
+    async with app.lifespan():
+        calls = [call(app.client, plan) for plan in plans]
         print(json.dumps(await asyncio.gather(*calls)), flush=True)
         await asyncio.to_thread(sys.stdin.read)
 

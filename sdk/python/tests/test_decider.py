@@ -45,7 +45,7 @@ class WithoutNode(unittest.TestCase):
 class Accounts(AppCase):
     def setUp(self):
         super().setUp()
-        self.client = self.connect(defaults="0.7")
+        self.client = self.connect()
         self.client.create_bucket("accounts-1")
         self.client.append(self.name, Deposited(100))
 

@@ -72,8 +72,6 @@ class Repairs(AppCase):
         with self.fails("check_failed"):
             await self.aio.retry(run)
         [name] = (await self.aio.preview_retry(run)).undecided
-        with self.fails("unimplemented"):
-            await (await self.faulty_async("Repairs/Preview", "missing")).retry(run, results={name: Receipt(7)})
         self.assertEqual(await self.finish(await self.aio.retry(run, results={name: Receipt(7)})), Receipt(7))
         self.assertEqual(len(self.paid), 1)
 
@@ -92,8 +90,6 @@ class Repairs(AppCase):
         self.assertIn("at most once", (await self.aio.preview_retry(run)).risks["repeat"][0])
         with self.fails("check_failed"):
             await self.aio.retry(run, strict=True)
-        with self.fails("unimplemented"):
-            await (await self.faulty_async("Repairs/Preview", "missing")).retry(run, strict=True)
         with self.assertLogs("edri", "WARNING") as logs:
             again = await self.aio.retry(run)
         self.assertIn("risk repeat", str(logs.output))

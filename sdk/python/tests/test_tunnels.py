@@ -114,12 +114,12 @@ class Tunnels(AppCase):
             await tunnel.close_send()
             self.assertEqual([m async for m in tunnel], ["b"])
 
-    async def test_an_exception_leaves_a_kept_tunnel_open_with_the_defaults_of_07(self):
+    async def test_an_exception_leaves_a_kept_tunnel_open(self):
         async def collect(_, tunnel):
             await tunnel.send([message async for message in tunnel])
 
         await self.handle(collect)
-        client = self.connect_async(defaults="0.7")
+        client = self.aio
         with self.assertRaises(OSError):
             async with await client.open_tunnel(self.event(), kept=True) as tunnel:
                 await tunnel.send("a")
@@ -136,7 +136,6 @@ class Tunnels(AppCase):
                 await tunnel.commit()
                 await tunnel.send(message)
 
-        self.app = edri.App(defaults="0.7")
         await self.handle(late)
         with self.assertLogs("edri", "WARNING") as logged:
             async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:

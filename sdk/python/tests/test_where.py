@@ -1,7 +1,6 @@
 """Conditions on the data of events."""
 
 import edri
-from harness import control
 from test_app import AppCase
 
 LARGE = 'data.total > 2 and data.shop = "a&b +ü"'
@@ -20,8 +19,7 @@ class Where(AppCase):
         with self.assertLogs("edri", "WARNING") as logs:
             self.assertEqual(totals(self.client.read(self.name, reverse=True, start=1)), [2, 1])
             self.assertEqual(totals(self.client.read(self.name + "*")), [])
-            self.assertEqual(totals(self.client.read(self.name, types=[""])), [1, 2])
-        self.assertRegex(str(logs.output), "ends at start.*not a wildcard.*empty name")
+        self.assertRegex(str(logs.output), "ends at start.*not a wildcard")
 
     async def test_reads_and_tails_select_and_resume(self):
         self.order(1, 3, 2, 4, 0, 5)
@@ -44,19 +42,10 @@ class Where(AppCase):
             self.assertEqual(totals(self.client.read(self.name, where=f'{LARGE} and time > "1d"')), ["3.50"])
         self.assertIn('data.total could not be compared in 1 event, such as "n/a"', logs.output[0])
 
-    def test_a_read_passes_an_older_node(self):
-        self.order(1, 3)
-        client = self.faulty("/v1/events", "no-where", *control("/servers").split(","))
-        client._transport.current = client._transport.servers[0]
-        self.assertEqual(totals(client.read(self.name, where=LARGE)), [3])
-        self.assertEqual(control("/faults"), "")
-        with self.fails("invalid") as caught:
-            next(self.faulty("/v1/events", "no-where").follow(self.name, where=LARGE))
-        self.assertIn("upgrade", caught.exception.message)
-
     def test_a_subscription_keeps_its_condition_until_it_is_named(self):
-        for n, (where, want) in enumerate([(LARGE, LARGE), (None, LARGE), ("data.a = 1", "data.a = 1"), ("", None)]):
-            self.client.subscribe(self.name, types=self.name, where=where, max_deliver=3 if n else 2)
+        for n, (where, want) in enumerate([(LARGE, LARGE), (None, LARGE), ("data.a = 1", "data.a = 1"), (edri.ANY, None)]):
+            named = {"where": where} if where else {}
+            self.client.subscribe(self.name, types=self.name, max_deliver=3 if n else 2, **named)
             self.assertEqual(self.stored("Subscriptions/Get")["config"].get("where"), want)
 
     async def test_a_handler_gets_only_matching_events(self):

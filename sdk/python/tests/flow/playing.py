@@ -1,13 +1,25 @@
-"""Plays turns on a copy, without a host."""
+"""Plays turns on a copy without a host, and begins runs with the rules of earlier releases."""
 
 import json
+from contextlib import contextmanager
 from queue import SimpleQueue
+from unittest.mock import patch
 
 import edri
 from edri._internal.host.parts import Outbox, Wire
 from edri._internal.workflows.copies import Copies
+from edri.testing import Cluster
 
 NOW = 1_798_270_420_771
+OLDER_RULES = 1, 2, 5
+CURRENT_RULES = 7
+
+
+@contextmanager
+def cluster_with_rules(app, rules):
+    """Gives a test cluster that begins each run with these replay rules."""
+    with patch.dict("os.environ", EDRI_TEST_REPLAY_RULES=str(rules)), Cluster(app) as cluster:
+        yield cluster
 
 
 class Player:
@@ -41,6 +53,8 @@ class Player:
 
     def begin(self, input=None, **more):
         self.copy += 1
+        if more.get("rules") == CURRENT_RULES:
+            more["defaults"] = "0.7"
         return {"workflow": "it", "version": 1, "id": "r", "seed": "81", "position": "12", "input": input, **more}
 
     def start(self, input=None, **fields):

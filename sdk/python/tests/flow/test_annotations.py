@@ -74,7 +74,7 @@ def append(data):
 class Base(unittest.TestCase):
     @contextmanager
     def warns(self, text):
-        with patch("edri._internal.defaults.warnings._warned", set()) as warned, patch("logging.Logger.warning"):
+        with patch("edri._internal.warnings.warn._warned", set()) as warned, patch("logging.Logger.warning"):
             yield
         self.assertEqual([text in change for _, change in warned], [True] if text else [])
 
@@ -170,7 +170,7 @@ class Handlers(Base):
             def getlist(self, key):
                 return [1, 2] if key == "many" else [1]
 
-        with self.warns("repeated key"), patch.dict("os.environ", EDRI_STRICT_VALUES="1"):
+        with self.warns("repeated key"):
             to_json(Form(many=2))
         with self.warns(""):
             to_json(Form(one=1))

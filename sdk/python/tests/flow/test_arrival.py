@@ -7,7 +7,6 @@ import tempfile
 import unittest
 from decimal import Decimal
 from pathlib import Path
-from unittest.mock import patch
 
 import edri
 import shop
@@ -63,7 +62,6 @@ def command(*args, **env):
     return done.stdout
 
 
-@patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 class Arrival(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -110,7 +108,7 @@ class Arrival(unittest.TestCase):
         self.replays(Path(__file__).with_name("changed-values.jsonl").read_bytes())
 
     def test_a_history_with_caught_refusals_replays(self):
-        self.replays(Path(__file__).with_name("refused-values.jsonl").read_bytes(), EDRI_STRICT_VALUES="")
+        self.replays(Path(__file__).with_name("refused-values.jsonl").read_bytes())
 
     def test_a_deploy_may_drop_the_annotation_that_caused_the_mark(self):
         run = self.client.start(shop.offer)

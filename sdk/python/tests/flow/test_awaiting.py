@@ -9,7 +9,7 @@ from contextlib import closing
 
 import edri
 from edri import flow
-from edri._internal.defaults import warnings as _warnings
+from edri._internal.warnings import warn as _warnings
 from playing import Player, brief
 
 app = edri.App()

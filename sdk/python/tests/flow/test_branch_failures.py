@@ -5,7 +5,8 @@ import unittest
 from contextlib import suppress
 
 import edri
-from edri import flow, testing
+from edri import flow
+from playing import CURRENT_RULES, cluster_with_rules
 
 
 async def fail() -> None:
@@ -33,10 +34,10 @@ async def background(how: str) -> None:
 
 class BranchFailures(unittest.TestCase):
     def test_the_unread_failure_of_a_task_is_listed(self) -> None:
-        for defaults, listed in [("0.6", []), ("0.7", ["passed on", "unread"])]:
-            app = edri.App(defaults=defaults)
+        for rules, listed in [(5, []), (CURRENT_RULES, ["passed on", "unread"])]:
+            app = edri.App()
             workflow = app.workflow()(background)
-            with self.subTest(defaults), testing.Cluster(app) as cluster:
+            with self.subTest(rules), cluster_with_rules(app, rules) as cluster:
                 for how in ["canceled", "loser", "passed on", "read", "unread"]:
                     cluster.client.start(workflow, how, id=how)
                 cluster.sleep(60)

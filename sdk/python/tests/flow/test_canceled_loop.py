@@ -4,17 +4,17 @@ import asyncio
 import unittest
 
 import edri
-from edri import flow, testing
-from playing import Player, brief
+from edri import flow
+from playing import CURRENT_RULES, Player, brief, cluster_with_rules
 
 
 class CanceledLoop(unittest.TestCase):
     def test_a_canceled_loop_starts_no_step(self) -> None:
-        self.assertEqual(self.booked("0.6"), [])
-        self.assertEqual(self.booked("0.7"), ["finally"] * 4 + ["protected"] * 4)  # each loop has two runs
+        self.assertEqual(self.booked(5), [])
+        self.assertEqual(self.booked(CURRENT_RULES), ["finally"] * 4 + ["protected"] * 4)  # each loop has two runs
 
-    def booked(self, defaults: str) -> list[str]:
-        app = edri.App(defaults=defaults)
+    def booked(self, rules: int) -> list[str]:
+        app = edri.App()
         lines: list[str] = []
 
         @app.step()
@@ -39,7 +39,7 @@ class CanceledLoop(unittest.TestCase):
             charge()
 
         app.workflow("plain")(charge)
-        with testing.Cluster(app) as cluster:
+        with cluster_with_rules(app, rules) as cluster:
             for name in ["plain", "with_task"]:
                 cluster.client.commit(edri.Start(name, id=name), edri.Cancel(name))
             cluster.sleep(600)
@@ -47,7 +47,7 @@ class CanceledLoop(unittest.TestCase):
         return sorted(lines)
 
     def test_a_step_has_absorbed_the_cancel(self) -> None:
-        app = edri.App(defaults="0.7")
+        app = edri.App()
 
         @app.step()
         def book(line: str) -> None: ...
@@ -63,6 +63,6 @@ class CanceledLoop(unittest.TestCase):
         player = Player(loop, app=app)
         self.addCleanup(player.close)
         for error, commands in [(None, ["book charge", "cancel 2", "continue None"]), ("edri.canceled", ["book cleanup", "grace"])]:
-            player.turn(start=player.begin(defaults="0.7", rules=7))
+            player.turn(start=player.begin(rules=CURRENT_RULES))
             player.cancel()
             self.assertEqual(brief(player.news(1, error=error)), commands)

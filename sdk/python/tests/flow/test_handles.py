@@ -2,7 +2,7 @@
 
 import edri
 from edri import flow
-from versions import Case, until, working
+from on_node import Case, until, working
 
 
 class Handles(Case):
@@ -18,12 +18,9 @@ class Handles(Case):
             await flow.receive("never")
 
         with working(app):
-            run = self.new.start(monthly, 1)
-            until(lambda: self.new.query(run.id, "month") == 3)
-            self.assertEqual([client.query(run, "month") for client in (self.old, self.new)], [1, 3])
-            for client in self.new, self.old:  # the declaration changes no digest
-                client.commit(edri.Signal(run, "s"), idempotency_key=self.name)
-            for call in "update", "signal", "cancel":
-                self.assertRaisesRegex(edri.Error, "has ended", getattr(self.old, call), run, "month")
-                getattr(self.new, call)(run, "month")
-            self.assertRaisesRegex(edri.RunFailed, "canceled", self.new.wait, run)
+            run = self.client.start(monthly, 1)
+            until(lambda: self.client.query(run.id, "month") == 3)
+            self.assertEqual([self.client.query(run, "month"), self.client.query(run, "month", follow=False)], [3, 1])
+            for call in self.client.update, self.client.signal, self.client.cancel:
+                call(run, "month")
+            self.assertRaisesRegex(edri.RunFailed, "canceled", self.client.wait, run)

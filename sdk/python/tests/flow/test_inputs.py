@@ -42,10 +42,9 @@ async def identified():
 
 
 class Inputs(unittest.TestCase):
-    def play(self, size, features=("digests",), **turn):
+    def play(self, size, **turn):
         self.player = Player(large.function)
         self.addCleanup(self.player.close)
-        self.player.wire.features = frozenset(features)
         return self.player.turn(start=self.player.begin(size, rules=5), **turn)
 
     def test_digests_equal_the_digests_of_go(self):
@@ -60,13 +59,10 @@ class Inputs(unittest.TestCase):
             kept, sent = (cluster.result(cluster.client.start(identified, cause="c", memo=m)) for m in (False, True))
             self.assertEqual(kept, sent)
 
-    def test_old_runs_and_old_hosts_keep_the_old_limit(self):
+    def test_old_runs_keep_the_old_limit(self):
         marked = {"replay": True, "marks": {"edri.inputs": 1}}
         self.assertEqual([c["op"] for c in self.play(3 * MIB, **marked)], ["version", "step"])
         self.assertIn("exceeds 1 MiB", self.play(3 * MIB, replay=True)[0]["value"])
-        self.assertIn("exceeds 1 MiB", self.play(3 * MIB, features=())[0]["value"])
-        self.assertIn("value", self.play(100_000, features=())[0])
-        self.assertIn("upgrade", self.play(3 * MIB, features=(), **marked)[0]["message"])
 
     def test_the_mark_is_needed_from_the_first_byte_that_the_host_refuses(self):
         largest = 1_044_480 - len('{"text":""}')
@@ -75,7 +71,7 @@ class Inputs(unittest.TestCase):
         self.assertNotIn("digest", list(self.play(largest + 1, replay=True)[0]))
 
     def test_an_input_above_the_limit_is_not_kept(self):
-        copy = Mock(features={"digests"})
+        copy = Mock()
         self.assertEqual(input_field(copy, "measure", "1" * (64 * MIB + 1), False), ('"digest":{"bytes":67108865}', None))
 
     def test_an_input_is_freed_when_neither_the_copy_nor_the_host_needs_it(self):

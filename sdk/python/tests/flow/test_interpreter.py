@@ -1,4 +1,4 @@
-"""What the SDK reads from the interpreter, with both versions of the defaults."""
+"""What the SDK reads from the interpreter, in current runs and in older runs."""
 
 import gc
 import re
@@ -69,10 +69,10 @@ class Cycle:
 
 
 class Interpreter(unittest.TestCase):
-    def start(self, code, defaults):
+    def start(self, code, rules):
         self.player = Player(code)
         self.addCleanup(self.player.close)
-        return self.player.turn(start=self.player.begin(rules=7 if defaults else 6, defaults=defaults))
+        return self.player.turn(start=self.player.begin(rules=rules))
 
     def steps(self, commands):
         return [text[5:] for text in brief(commands) if text.startswith("work ")]
@@ -93,8 +93,8 @@ class Interpreter(unittest.TestCase):
                 raise edri.Failure("not shipped", "") from None
 
         for code in named, another:
-            for defaults, want in (None, []), ("0.7", ["refund"]):
-                self.start(code, defaults)
+            for rules, want in (5, []), (7, ["refund"]):
+                self.start(code, rules)
                 self.player.cancel()
                 self.assertEqual(self.steps(self.player.news(1, error="lost")), want)
 
@@ -106,7 +106,7 @@ class Interpreter(unittest.TestCase):
             self.assertEqual({number: depths[number] for number in waits}, waits)
 
     def test_the_collector_does_not_decide_when_a_generator_is_closed(self):
-        def turns(defaults, holds, collects):
+        def turns(rules, holds, collects):
             async def code():
                 feeds = [Cycle(offers())]
                 async for _ in (feeds[0] if holds else feeds.pop()).items():
@@ -116,13 +116,13 @@ class Interpreter(unittest.TestCase):
                     gc.collect()
                 await work("pay")
 
-            return [self.steps(self.start(code, defaults)), self.steps(self.player.news(1))]
+            return [self.steps(self.start(code, rules)), self.steps(self.player.news(1))]
 
         gc.disable()
         self.addCleanup(gc.enable)
         early, late = [["pay", "release"], []], [["pay"], ["release"]]
-        for defaults, holds, want in (None, True, [late, early]), ("0.7", True, [late, late]), ("0.7", False, [early, early]):
-            self.assertEqual([turns(defaults, holds, collects) for collects in (False, True)], want)
+        for rules, holds, want in (5, True, [late, early]), (7, True, [late, late]), (7, False, [early, early]):
+            self.assertEqual([turns(rules, holds, collects) for collects in (False, True)], want)
 
     def test_a_loop_closes_its_own_generator_without_a_collection(self):
         class Feed:
@@ -137,7 +137,7 @@ class Interpreter(unittest.TestCase):
             await work("pay")
 
         with patch("gc.collect", None):
-            self.assertEqual(self.steps(self.start(code, "0.7")), ["pay", "release"])
+            self.assertEqual(self.steps(self.start(code, 7)), ["pay", "release"])
 
     def test_the_collector_starts_no_step(self):
         class Lock:
@@ -148,10 +148,10 @@ class Interpreter(unittest.TestCase):
             Cycle(Lock())
             gc.collect()
 
-        for defaults, want in (None, ["unlock"]), ("0.7", []):
+        for rules, want in (5, ["unlock"]), (7, []):
             errors = []
             with patch("sys.unraisablehook", errors.append):
-                self.assertEqual(self.steps(self.start(code, defaults)), want)
+                self.assertEqual(self.steps(self.start(code, rules)), want)
             self.assertEqual(any("garbage collector" in str(error.exc_value) for error in errors), not want)
 
     def test_a_compensation_gets_its_arguments_as_they_were_registered(self):
@@ -161,10 +161,10 @@ class Interpreter(unittest.TestCase):
             seats[0] = 2
             raise edri.Failure("sold out", "")
 
-        for defaults, want in (None, "[2]"), ("0.7", "[1]"):
-            with patch("edri._internal.workflows.older_compensations.warn_here") as warn:
-                self.assertEqual(self.steps(self.start(code, defaults)), [want])
-            self.assertEqual(warn.called, not defaults)
+        for rules, want in (5, "[2]"), (7, "[1]"):
+            with patch("edri._internal.workflows.compensations_stored.warn_here") as warn:
+                self.assertEqual(self.steps(self.start(code, rules)), [want])
+            self.assertEqual(warn.called, rules == 5)
 
     def test_workflows_refuse_an_interpreter_that_reads_otherwise(self):
         for name, changed, message in (
@@ -181,4 +181,4 @@ class Interpreter(unittest.TestCase):
     def test_no_other_module_reads_frames_or_bytecode(self):
         reads = r"""[."](f|tb|co|cr|ag|gi)_[a-z]+\b|__code__|_getframe|current_?frame|getrefcount|get_refer|(import|from) (dis|opcode)\b"""
         readers = {file.stem for file in Path(edri.__file__).parent.rglob("*.py") if re.search(reads, file.read_text())}
-        self.assertEqual(readers, {"interpreter" + part for part in ("", "_bytecode", "_check", "_older_histories")})
+        self.assertEqual(readers, {"interpreter" + part for part in ("", "_bytecode", "_check", "_stored")})

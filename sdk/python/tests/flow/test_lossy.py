@@ -1,4 +1,4 @@
-"""Without the strict mode, a lossy value arrives with a warning. These tests need no cluster."""
+"""A lossy value is refused. In an older run, it arrives with a warning. These tests need no cluster."""
 
 # ruff: noqa: FA100 (Pydantic evaluates the annotations, also on Python 3.9)
 
@@ -18,9 +18,8 @@ from edri._internal.values.encode import encode_as, to_json
 from playing import Player, brief
 from shop import Approved, Declined, Fraud, report
 from test_round_trip import pydantic
-from test_sent import BAD, Box, Case, Returned, Taxed, arrives
+from test_sent import BAD, Box, Case, Returned, Taxed, arrives, in_older_run
 
-STRICT = patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 FRAUD = Fraud("stolen", 9)
 Level = Enum("Level", {"one": 1, "top": "top"})
 BERLIN = ZoneInfo("Europe/Berlin")
@@ -54,12 +53,11 @@ class NotedLater:
 class Lossy(unittest.TestCase):
     def warns(self, value, hint, want, warning):
         with self.subTest(warning):
-            with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
+            with in_older_run(), patch("edri._internal.warnings.warn._warned", set()), self.assertLogs("edri") as logs:
                 self.assertEqual([arrives(value, hint), arrives(value, hint)], [want, want])
             self.assertEqual(len(logs.output), 1)
             self.assertRegex(logs.output[0], warning)
-            with STRICT:
-                self.assertRaisesRegex(ValueError, warning, arrives, value, hint)
+            self.assertRaisesRegex(ValueError, warning, arrives, value, hint)
 
     def test_it_arrives_with_a_warning_that_names_the_loss(self):
         for hint in Declined, Optional[Declined], Union[Approved, Declined]:
@@ -70,19 +68,19 @@ class Lossy(unittest.TestCase):
         self.warns(Taxed(1), Taxed, Taxed(2), "/cents")
 
     def test_a_set_warns_only_if_a_union_makes_it_a_list(self):
-        with STRICT, patch("edri._internal.defaults.warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
+        with patch("edri._internal.warnings.warn._warned", set()) as warned, self.assertLogs("edri") as logs:
             self.assertEqual([arrives({1}, list[int]), arrives({1}, Optional[set[int]])], [[1], {1}])
             self.assertFalse(warned)
             self.assertEqual(arrives({1}, Union[list[int], set[int]]), [1])
         self.assertRegex(logs.output[0], "a set in a union: it would arrive as list")
 
     def test_a_field_that_is_not_compared_is_checked(self):
-        with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
+        with patch("edri._internal.warnings.warn._warned", set()), self.assertLogs("edri") as logs:
             arrives((Noted(Declined("a")), Noted(FRAUD)), tuple[Noted, ...])
         self.assertRegex(logs.output[0], "/1/outcome: Fraud would arrive as Declined")
 
     def checks_outcome(self, wrap, hint):
-        with patch("edri._internal.defaults.warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
+        with patch("edri._internal.warnings.warn._warned", set()) as warned, self.assertLogs("edri") as logs:
             arrives(wrap(Declined("a")), hint)
             self.assertFalse(warned)
             arrives(wrap(FRAUD), hint)
@@ -125,7 +123,7 @@ class Lossy(unittest.TestCase):
             (Box(b"a"), Box[Union[bytes, str]]),
             (type("Crate", (Box,), {})(FRAUD), Box[Union[Declined, Scored]]),
         ]:
-            with self.subTest(hint):
+            with self.subTest(hint), in_older_run():
                 self.assertRaisesRegex(ValueError, "^it: /1", encode_as, (FRAUD, value), tuple[Declined, hint], "it")
 
     def test_an_enum_may_arrive_as_a_str_that_equals_it(self):
@@ -138,11 +136,10 @@ class Lossy(unittest.TestCase):
     def test_a_time_zone_is_warned_of(self):
         for value, hint in (NINE, datetime), ([Box(NINE)], list[Box[datetime]]), ({NINE: b""}, dict[datetime, bytes]):
             self.warns(value, hint, value, "time zone Europe/Berlin")
-        with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri"):
+        with patch("edri._internal.warnings.warn._warned", set()), self.assertLogs("edri"):
             to_json({"due": NINE})
-        with STRICT:
-            for value in NINE.astimezone(timezone.utc), NINE.astimezone(ZoneInfo("UTC")), Local(NINE):
-                self.assertEqual(arrives(value, type(value)), value)
+        for value in NINE.astimezone(timezone.utc), NINE.astimezone(ZoneInfo("UTC")), Local(NINE):
+            self.assertEqual(arrives(value, type(value)), value)
 
     @unittest.skipUnless(pydantic, "needs Pydantic")
     def test_models(self):
@@ -179,17 +176,16 @@ async def catches():
 
 
 class Replays(unittest.TestCase):
-    def last(self, **turn):
+    def last(self, rules=5, **turn):
         player = Player(catches)
         self.addCleanup(player.close)
-        return brief(player.turn(start=player.begin(rules=5), **turn))[-1].split()[0]
+        return brief(player.turn(start=player.begin(rules=rules), **turn))[-1].split()[0]
 
     def test_a_refusal_that_the_code_has_caught_is_repeated(self):
         self.assertEqual(self.last(replay=True, marks={"edri.values": 1}), "timer")
 
-    def test_the_strict_mode_changes_no_replay(self):
+    def test_a_refusal_changes_no_replay(self):
         self.assertEqual(self.last(), "report")
-        with STRICT:
-            self.assertEqual(self.last(), "crash")
-            self.assertEqual(self.last(replay=True), "report")
-            self.assertEqual(self.last(replay=True, marks={"edri.values": 2}), "report")
+        self.assertEqual(self.last(7), "crash")
+        self.assertEqual(self.last(7, replay=True), "report")
+        self.assertEqual(self.last(7, replay=True, marks={"edri.values": 2}), "report")

@@ -13,7 +13,7 @@ from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from enum import Enum
 from typing import get_args
-from unittest.mock import ANY, MagicMock, patch
+from unittest.mock import ANY, MagicMock
 
 import edri
 from edri import flow
@@ -96,17 +96,12 @@ async def odd(case: int):
         await made
 
 
-strict = patch.dict(os.environ, EDRI_STRICT_VALUES="1")  # a warning comes only once
-
-
 class Options(unittest.TestCase):
-    @strict
     def test_each_option_takes_a_value_for_what_it_means_or_refuses_it_with_the_remedy(self):
         faults = [f"{o.call}({o.name}={row[0]!r}) {fault}" for o, row in CASES if (fault := fault_of(o, row))]
         self.assertFalse(len(faults), "\n".join(faults))
         self.assertGreater(len(CASES), 8000)
 
-    @strict
     def test_a_wrong_option_stops_at_most_its_own_run(self):
         seed = int(os.environ.get("EDRI_TEST_SEED", "1"))
         cases = [i for i, (option, _) in enumerate(CASES) if option.call.split(".")[0] in IN_WORKER]
@@ -155,27 +150,17 @@ class Options(unittest.TestCase):
             commands = player.start(replay=True, marks=marks)
             self.assertEqual(commands, [{"op": "event", "name": "paid", "match": {"/order": None}}])
 
-    @strict
-    def test_no_history_depends_on_the_strict_mode(self):
+    def test_no_history_depends_on_the_refusal_of_a_mistake(self):
         async def code():
             with suppress(TypeError):
                 await flow.next_event("paid", match=None)
 
         player = Player(code)
         self.addCleanup(player.close)
-        self.assertIn("match of next_event is None", player.start()[-1]["message"])
-        with self.assertLogs("edri"):
-            self.assertEqual(player.start(replay=True, marks={"edri.values": 2}), [{"op": "event", "name": "paid"}])
+        self.assertIn("match of next_event is None", player.turn(start=player.begin(rules=7))[-1]["message"])
+        commands = player.turn(start=player.begin(rules=7), replay=True, marks={"edri.values": 2})
+        self.assertEqual(commands, [{"op": "event", "name": "paid"}])
 
-    @patch.dict(os.environ, EDRI_STRICT_VALUES="")
-    def test_a_condition_without_a_value_passes_with_one_warning(self):
-        with self.assertLogs("edri") as logs, edri.Client() as client:
-            for _ in range(2):
-                client.read(subject=None)
-        [warning] = logs.output
-        self.assertRegex(warning, r"test_options\.py:\d+: subject of read is None")
-
-    @strict
     def test_a_problem_converts_its_fields_or_warns(self):
         self.assertEqual(edri.Problem("404", 4711, ID).args, (404, "4711", str(ID), "about:blank"))
         with self.assertLogs("edri") as logs:
@@ -183,7 +168,6 @@ class Options(unittest.TestCase):
         [warning] = logs.output
         self.assertRegex(warning, r"test_options\.py:\d+: status of Problem is 'gone': pass an int")
 
-    @strict
     def test_a_unit_test_may_build_effects_from_mocks(self):
         effect = edri.Append("s", edri.Event("a", 1, id="x", attributes={"subject": "b"}))
         self.assertEqual(effect, edri.Append("s", ANY))
@@ -191,18 +175,6 @@ class Options(unittest.TestCase):
         self.assertEqual(edri.Respond(cookies=["a", "b"]), edri.Respond(cookies=ANY))
         delivery = MagicMock()
         self.assertIs(edri.Event("a", 1, id=delivery.effect_id).id, delivery.effect_id)
-
-    @patch.dict(os.environ, EDRI_STRICT_VALUES="")
-    def test_odd_values_that_may_work_pass_with_a_warning(self):
-        positive = type("Positive", (), {"__eq__": lambda _, other: other > 0})()
-        with self.assertLogs("edri") as logs:
-            self.assertEqual(edri.Put("k", 1, ttl=5), edri.Put("k", 1, ttl=positive))
-            edri.Put("k", 1, ttl=True)
-            edri.Start("w", delay=True)
-            edri.App().step(record_input="yes")
-            with edri.Client() as client:
-                client.read(["s"])
-        self.assertEqual(len(logs.output), 5)
 
     def test_a_step_in_a_class_takes_self_as_an_argument(self):
         shop = edri.App()

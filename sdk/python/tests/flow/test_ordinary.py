@@ -130,7 +130,7 @@ class Generators(Case):
             return await offers().__anext__()
 
         for code in looped, kept:
-            with patch("edri._internal.defaults.warnings._warned", set()) as warned, self.assertLogs("edri") as logs:
+            with patch("edri._internal.warnings.warn._warned", set()) as warned, self.assertLogs("edri") as logs:
                 self.start(code)
                 self.assertFalse(warned)
                 self.assertEqual(brief(self.player.start()), ["return 9"])

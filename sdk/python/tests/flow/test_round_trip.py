@@ -12,9 +12,9 @@ from decimal import Decimal
 from typing import Any, Literal, NamedTuple, Optional, TypedDict, Union
 from unittest.mock import patch
 
-from edri._internal.defaults.refusals import Unsendable
 from edri._internal.values.encode import encode_as, from_json, to_json
 from edri._internal.values.from_plain import from_plain
+from edri._internal.values.refusals import Unsendable
 
 try:
     import pydantic
@@ -152,7 +152,6 @@ def shape(value, exact):
     return (type(value), str(value) if isinstance(value, Decimal) else value) if exact else value
 
 
-@patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 class RoundTrip(unittest.TestCase):
     def draw(self, models, risky):
         """Returns the share of refused values."""

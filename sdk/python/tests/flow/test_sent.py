@@ -1,4 +1,4 @@
-"""Each place that sends a value refuses one that would change, in the strict mode. These tests need no cluster."""
+"""Each place that sends a value refuses one that would change. These tests need no cluster."""
 
 import unittest
 from dataclasses import dataclass, field
@@ -9,11 +9,12 @@ from unittest.mock import patch
 
 import edri
 from edri import flow
-from edri._internal.defaults.corrections import with_rules
 from edri._internal.host.effects import worker_effects
 from edri._internal.values import float_digits as _digits
+from edri._internal.values.corrections_stored import with_rules
 from edri._internal.values.encode import encode_as, from_json, to_json
 from edri._internal.values.from_plain import from_plain
+from edri._internal.warnings.scope import Scope, Within
 from edri._ops import encode_op
 from playing import Player
 from shop import Approved, Declined, Fraud, report
@@ -60,12 +61,15 @@ BAD = Case([Fraud("stolen", 9)])
 REFUSAL = "/outcomes/0: Fraud would arrive as Declined: name Fraud in the annotation"
 
 
+def in_older_run():
+    return Within(Scope(is_older_run=True))
+
+
 def arrives(value, hint):
     return from_plain(from_json(encode_as(value, hint, "it")), hint)
 
 
 class Values(unittest.TestCase):
-    @patch.dict("os.environ", EDRI_STRICT_VALUES="1")
     def test_a_refusal_has_the_path_and_the_remedy(self):
         for value, hint, want in [
             (BAD, Case, REFUSAL),
@@ -84,7 +88,7 @@ class Values(unittest.TestCase):
             with self.subTest(want), self.assertRaisesRegex(ValueError, "^it: " + want):
                 encode_as(value, hint, "it")
 
-    def test_a_form_that_the_reader_may_expect_is_only_warned_of(self):
+    def test_a_form_that_the_reader_may_expect_is_only_warned_of_in_an_older_run(self):
         for value, hint, want, change in [
             ({"due": DAY}, Any, {"due": "2026-01-02"}, "/due: date would arrive as str: annotate"),
             (Taxed(1), Any, {"cents": 2}, "Taxed would arrive as dict"),
@@ -92,17 +96,18 @@ class Values(unittest.TestCase):
             ({"text": "", "by": "ann"}, Note, {"text": ""}, "/by: would be lost"),
             (Decimal("0.1"), float, 0.1, "Decimal would arrive as float"),
         ]:
-            with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
+            with in_older_run(), patch("edri._internal.warnings.warn._warned", set()), self.assertLogs("edri") as logs:
                 self.assertEqual([arrives(value, hint), arrives(value, hint)], [want, want])
             self.assertEqual([change in line for line in logs.output], [True])
-            with patch.dict("os.environ", EDRI_STRICT_VALUES="1"), self.assertRaisesRegex(ValueError, change):
+            with self.assertRaisesRegex(ValueError, change):
                 arrives(value, hint)
 
     def test_a_run_with_earlier_rules_is_refused_only_a_wrong_member(self):
         either = Union[Declined, Returned]
-        self.assertEqual(with_rules(True, arrives, Declined("a"), either), Declined("a"))
-        self.assertEqual(with_rules(True, arrives, Fraud("a", 1), Declined), Declined("a"))
-        self.assertRaisesRegex(ValueError, "equally", with_rules, True, arrives, Returned("a"), either)
+        with in_older_run():
+            self.assertEqual(with_rules(True, arrives, Declined("a"), either), Declined("a"))
+            self.assertEqual(with_rules(True, arrives, Fraud("a", 1), Declined), Declined("a"))
+            self.assertRaisesRegex(ValueError, "equally", with_rules, True, arrives, Returned("a"), either)
 
     def test_the_nearest_member_of_a_union_is_taken(self):
         for value, hint in [
@@ -136,7 +141,6 @@ class Values(unittest.TestCase):
         self.assertLess(len(_digits._read), 2000)
 
     @unittest.skipUnless(pydantic, "needs Pydantic")
-    @patch.dict("os.environ", EDRI_STRICT_VALUES="1")
     def test_models_keep_aliased_fields_and_refuse_secrets(self):
         class Quote(pydantic.BaseModel):
             total: int = pydantic.Field(0, serialization_alias="totalCents")
@@ -149,7 +153,7 @@ class Values(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "/passwords/0: SecretStr would arrive as asterisks") as caught:
             to_json(Account(quotes=[], passwords=["sesame"]))
         self.assertNotIn("sesame", str(caught.exception))
-        with patch.dict("os.environ", EDRI_STRICT_VALUES=""), self.assertLogs("edri") as logs:
+        with in_older_run(), self.assertLogs("edri") as logs:
             encode_as(Account(quotes=[], passwords=["sesame"]), Any, "an account")
         self.assertIn("asterisks", logs.output[-1])
 
@@ -173,12 +177,11 @@ async def appeal(declined: Declined) -> None:
     pass
 
 
-@patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 class Places(unittest.TestCase):
     def play(self, function, input=None):
         self.player = Player(function)
         self.addCleanup(self.player.close)
-        return self.player.turn(start=self.player.begin(input, rules=5))
+        return self.player.turn(start=self.player.begin(input, rules=7))
 
     def test_clients_and_effects_refuse(self):
         start = edri.Start(appeal, BAD.outcomes[0])

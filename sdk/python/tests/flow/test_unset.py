@@ -1,4 +1,4 @@
-"""With the defaults of 0.7, the unset fields of a Pydantic model stay unset inside a run."""
+"""The unset fields of a Pydantic model stay unset inside a run, unless the run has older rules."""
 
 import unittest
 from dataclasses import dataclass
@@ -6,7 +6,7 @@ from typing import Optional, Union
 
 import edri
 from edri import flow
-from edri.testing import Cluster
+from playing import CURRENT_RULES, cluster_with_rules
 from pydantic import BaseModel, Field
 
 
@@ -33,8 +33,8 @@ def names(patch):
     return sorted(patch.model_fields_set)
 
 
-def run_with(version):
-    app = edri.App(defaults=version)
+def run_with(rules):
+    app = edri.App()
 
     @app.step()
     def echo(batch: Batch) -> Batch:
@@ -57,12 +57,12 @@ def run_with(version):
         patches = [*batch.patches.by_user["u"], await flow.child(child, Patch(name="first"))]
         return [[names(patch) for patch in patches], names(batch.patches), await choose(Rename(name="a"))]
 
-    with Cluster(app) as cluster:
+    with cluster_with_rules(app, rules) as cluster:
         return [*cluster.result(cluster.client.start(parent)), cluster.client.get("stored").value]
 
 
 class Unset(unittest.TestCase):
     def test_models_keep_their_unset_fields_inside_a_run(self):
         unchanged = [["by_user", "tags"], "Rename", {"name": "a", "planId": None}]
-        self.assertEqual(run_with("0.7"), [[["name"], ["plan"], ["name"]], *unchanged])
-        self.assertEqual(run_with(None), [[["name", "plan"]] * 3, *unchanged])
+        self.assertEqual(run_with(CURRENT_RULES), [[["name"], ["plan"], ["name"]], *unchanged])
+        self.assertEqual(run_with(5), [[["name", "plan"]] * 3, *unchanged])

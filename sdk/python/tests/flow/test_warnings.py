@@ -8,19 +8,19 @@ from unittest.mock import patch
 import edri
 from edri import flow
 from edri._internal.host.link import _log
-from versions import LOSSY, Case, Declined, until, working
+from on_node import LOSSY, Case, Declined, until, working
 
 
 class Warnings(Case):
     def setUp(self):
         super().setUp()
-        silence = patch("edri._internal.defaults.declaration.UNDECLARED.silence", frozenset())
+        silence = patch("edri._internal.warnings.scope.PROCESS.silence", frozenset())
         silence.start()
         self.addCleanup(silence.stop)
 
     @contextmanager
     def warns(self, *codes):
-        with patch("edri._internal.defaults.warnings._warned", set()), self.assertLogs("edri") as logs:
+        with patch("edri._internal.warnings.warn._warned", set()), self.assertLogs("edri") as logs:
             flow.logger.info("assertLogs needs a line")
             yield
         self.assertEqual(sorted(re.findall(r"(?m) \[([a-z-]+)\]$", "\n".join(logs.output))), sorted(codes))
@@ -35,28 +35,27 @@ class Warnings(Case):
 
     def test_a_client_silences_only_its_own_warnings_and_no_error(self):
         def use(client):
-            client.put(self.name + "*", LOSSY)
+            client.put(self.name + "*", 1)
             next(client.watch(self.name + "*", start=1))
             client.read(reverse=True, start=1)
 
         silence = ["lossy-value", "literal-star", "no-such-code"]
-        with self.warns("reverse-start", "reverse-start", "lossy-value", "literal-star"), edri.Client(silence=silence) as quiet:
+        with self.warns("reverse-start", "reverse-start", "literal-star"), edri.Client(silence=silence) as quiet:
             use(quiet)
-            use(self.old)
-        with self.refused("lossy-value"), edri.Client(defaults="0.7", silence=silence) as declared:
-            use(declared)
+            use(self.client)
+            self.assertRaises(ValueError, quiet.put, self.name, LOSSY)
 
     def test_any_silence_applies_to_values_that_are_built_outside_a_worker(self):
-        with self.warns("doubtful-option"):
-            edri.RetryPolicy(non_retryable={})
-        edri.App(silence=["doubtful-option"])
+        with self.warns("malformed-problem"):
+            edri.Problem("gone", "x")
+        edri.App(silence=["malformed-problem"])
         with self.warns():
-            edri.RetryPolicy(non_retryable={})
+            edri.Problem("gone", "x")
 
     def test_an_app_silences_the_warnings_of_its_workflows_steps_and_handlers(self):
         def work(silence):
             app = edri.App(silence=silence)
-            step = app.step("lose")(lambda: {1})
+            step = app.step("warn")(lambda: edri.Problem("gone", "x") and None)
 
             @app.workflow(self.name)
             async def code():
@@ -68,12 +67,12 @@ class Warnings(Case):
                 yield edri.Put(self.name, 1)
                 return "ignored"
 
-            self.old.append(self.name, edri.Event("t"))
+            self.client.append(self.name, edri.Event("t"))
             with working(app):
-                self.old.wait(self.old.start(code), timeout=60)
-                self.old.wait_handled(self.name)
+                self.client.wait(self.client.start(code), timeout=60)
+                self.client.wait_handled(self.name)
 
-        codes = "lossy-value", "missing-await", "ignored-effects"
+        codes = "malformed-problem", "missing-await", "ignored-effects"
         with self.warns(*codes):
             work(())
         with self.warns():
@@ -83,7 +82,7 @@ class Warnings(Case):
         entry = {"level": "warn", "message": "step does not stop", "fields": {"code": "step-does-not-stop"}}
         with self.warns("step-does-not-stop"):
             for silence in [], ["step-does-not-stop"]:
-                _log(entry, edri.App(silence=silence)._declaration)
+                _log(entry, edri.App(silence=silence)._scope)
 
     def test_a_declared_outcome_is_no_warning(self):
         app = edri.App()
@@ -96,8 +95,8 @@ class Warnings(Case):
 
         with self.assertLogs("edri") as logs, working(app) as worker:
             until(worker.connected.is_set)
-            self.assertRaises(edri.RunFailed, self.old.wait, self.old.start(code), timeout=60)
+            self.assertRaises(edri.RunFailed, self.client.wait, self.client.start(code), timeout=60)
             for data in Declined("no funds"), "does not fit":
-                self.old.append(self.name, edri.Event(self.name, data))
-                self.old.wait_handled(self.name)
+                self.client.append(self.name, edri.Event(self.name, data))
+                self.client.wait_handled(self.name)
         self.assertEqual([record.levelname for record in logs.records if record.exc_info], ["INFO", "INFO", "WARNING"])

@@ -1,4 +1,4 @@
-"""Delayed events, updates, starts and lost connections, with both versions of the defaults."""
+"""Delayed events, updates, starts and lost connections."""
 
 import threading
 from datetime import datetime, timezone
@@ -8,7 +8,7 @@ import edri
 from edri import flow
 from edri._internal.host.websocket import WebSocket
 from edri.testing import Cluster
-from versions import Case, until, working
+from on_node import Case, until, working
 
 DAY = 86400
 
@@ -19,42 +19,34 @@ def remind(_):
 
 class Rules(Case):
     def test_delayed_events(self):
-        for client, count in (self.old, 1), (self.new, 2):
-            name = f"{self.name}-{count}"
-            for day in 1, 1, 2:
-                due = datetime(2020, 1, day, tzinfo=timezone.utc)
-                self.assertEqual(client.append_later(name, edri.Event("due", id=name), at=due), name)
-                until(lambda name=name: not self.stored("Delayed/List", stream=name).get("events"))
-            self.assertEqual(len(list(client.read(name))), count)
-            self.assertFalse(client.cancel_later(name))
-        self.new.commit(edri.CancelLater(name))
-        self.assertRaises(edri.Error, self.old.commit, edri.CancelLater(name))
-
-    def test_the_declaration_changes_no_idempotency_key(self):
-        ops = edri.AppendLater(self.name, edri.Event("due", id=self.name), delay=DAY), edri.CancelLater(self.name)
-        for client in self.old, self.new:
-            client.commit(*ops, idempotency_key=self.name)
+        name = self.name
+        for day in 1, 1, 2:
+            due = datetime(2020, 1, day, tzinfo=timezone.utc)
+            self.assertEqual(self.client.append_later(name, edri.Event("due", id=name), at=due), name)
+            until(lambda: not self.stored("Delayed/List", stream=name).get("events"))
+        self.assertEqual(len(list(self.client.read(name))), 2)
+        self.assertFalse(self.client.cancel_later(name))
+        self.client.commit(edri.CancelLater(name))
 
     def test_a_delay_follows_the_test_clock(self):
-        for version in None, "0.7":
-            app = edri.App(defaults=version)
-            app.handler("thread", types=["go"])(remind)
-            app.handler("process", types=["go"], processes=1)(remind)
-            step = app.step("remind")(lambda: edri.attempt().commit(remind(None)))
+        app = edri.App()
+        app.handler("thread", types=["go"])(remind)
+        app.handler("process", types=["go"], processes=1)(remind)
+        step = app.step("remind")(lambda: edri.attempt().commit(remind(None)))
 
-            @app.workflow()
-            async def code():
-                await flow.sleep(10 * DAY)
-                await step()  # noqa: B023
+        @app.workflow()
+        async def code():
+            await flow.sleep(10 * DAY)
+            await step()
 
-            with Cluster(app) as cluster:
-                cluster.result(cluster.client.start(code))
-                cluster.client.append("s", edri.Event("go"))
-                cluster.client.append_later("due", edri.Event("due"), delay=DAY)
-                cluster.sleep(DAY / 2)
-                self.assertEqual(list(cluster.client.read("due")), [])
-                cluster.sleep(DAY)
-                self.assertEqual(["@" in event.id for event in cluster.client.read("due")], [False] * 4)
+        with Cluster(app) as cluster:
+            cluster.result(cluster.client.start(code))
+            cluster.client.append("s", edri.Event("go"))
+            cluster.client.append_later("due", edri.Event("due"), delay=DAY)
+            cluster.sleep(DAY / 2)
+            self.assertEqual(list(cluster.client.read("due")), [])
+            cluster.sleep(DAY)
+            self.assertEqual(["@" in event.id for event in cluster.client.read("due")], [False] * 4)
 
     def test_handlers_and_steps_start_a_run_once(self):
         app = edri.App()
@@ -104,46 +96,41 @@ class Rules(Case):
     def test_updates(self):
         self.open_run()
         slow = f"handled: [a-z: ]*run {self.name} has not answered update"
-        with edri.Client(timeout=1) as old:
-            self.assertRaisesRegex(edri.OutcomeUnknown, slow, old.update, self.name, "reserve", id="7")
-        self.assertRaisesRegex(edri.Error, "belongs to the update reserve", self.new.update, self.name, "release", id="7")
-        self.old.terminate(self.name)
-        for client, name in (self.old, "release"), (self.new, "reserve"):
-            self.assertRaises(edri.Failure, client.update, self.name, name, id="7")  # the first update's answer
+        with edri.Client(timeout=1) as hasty:
+            self.assertRaisesRegex(edri.OutcomeUnknown, slow, hasty.update, self.name, "reserve", id="7")
+        self.assertRaisesRegex(edri.Error, "belongs to the update reserve", self.client.update, self.name, "release", id="7")
+        self.client.terminate(self.name)
+        self.assertRaises(edri.Failure, self.client.update, self.name, "reserve", id="7")  # the first update's answer
 
     def test_a_step_stops_if_its_worker_hears_no_node(self):
-        attempts, line = {}, threading.Event()
+        attempts, line = [], threading.Event()
         receive = WebSocket.receive
+        app = edri.App()
 
-        def app_with(version):
-            app = edri.App(defaults=version)
+        @app.step(heartbeat=3, retry=edri.RetryPolicy(attempts=1))
+        def copy():
+            attempt = edri.attempt()
+            attempts.append(attempt)
+            while attempts:
+                attempt.heartbeat()
+                attempt.sleep(0.1)
 
-            @app.step(heartbeat=3, retry=edri.RetryPolicy(attempts=1))
-            def copy():
-                attempt = attempts[version] = edri.attempt()
-                while attempts:
-                    attempt.heartbeat()
-                    attempt.sleep(0.1)
-
-            @app.workflow(self.name + version)
-            async def code():
-                try:
-                    await copy()
-                except edri.Failure as failure:
-                    return failure.type
-
-            return app, self.old.start(code)
-
-        (old, old_run), (new, new_run) = app_with("0.6"), app_with("0.7")
-        line.set()
-        with patch.object(WebSocket, "receive", lambda socket: line.wait() and receive(socket)), working(old), working(new):
+        @app.workflow(self.name)
+        async def code():
             try:
-                until(lambda: len(attempts) == 2)
-                self.assertFalse(attempts["0.7"].canceled.wait(4))
+                await copy()
+            except edri.Failure as failure:
+                return failure.type
+
+        run = self.client.start(code)
+        line.set()
+        with patch.object(WebSocket, "receive", lambda socket: line.wait() and receive(socket)), working(app):
+            try:
+                until(lambda: attempts)
+                self.assertFalse(attempts[0].canceled.wait(4))
                 line.clear()
-                until(attempts["0.7"].canceled.is_set)
-                self.assertFalse(attempts["0.6"].canceled.wait(1))
+                until(attempts[0].canceled.is_set)
             finally:
                 line.set()
                 attempts.clear()
-            self.assertEqual([self.old.wait(run, timeout=60) for run in (old_run, new_run)], [None, "edri.timeout"])
+            self.assertEqual(self.client.wait(run, timeout=60), "edri.timeout")

@@ -6,7 +6,7 @@ import edri
 from edri import flow, testing
 
 MONTH = 30 * 24 * 3600
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @app.workflow()

@@ -9,10 +9,10 @@ from typing import Any, Generic, TypeVar
 from ..._errors import Error
 from ..._ops import Append, Put
 from ..._values import Event, Message, as_event
-from ..values.refusals import Unsendable
 from ..operations.event_types import type_name
 from ..values.encode import encode_as, from_json, to_json
 from ..values.from_plain import from_plain
+from ..values.refusals import Unsendable
 from ..values.type_hints import hints
 from .command_ids import CommandIDs, digest_of
 

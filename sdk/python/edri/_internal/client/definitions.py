@@ -13,10 +13,10 @@ from ..._ops import Append, Delete, Put, Start, encode_op, encode_start
 from ..._transport import Tries
 from ..._values import Event, Message, encode_event, encode_time, nanoseconds
 from ..checks.options import checked
-from ..warnings.warning_codes import TEXTS
-from ..warnings.warn import warn
 from ..operations.event_types import Types, type_names, type_of
 from ..values.duration import Seconds, in_seconds
+from ..warnings.warn import warn
+from ..warnings.warning_codes import TEXTS
 from .events import Base
 from .subscribe import Selection, Target, subscribe, target_settings
 

@@ -25,12 +25,12 @@ from ..._values import (
 from ..checks.options import checked, or_any
 from ..connection import traces
 from ..connection.commit_many import SharingSessions
-from ..warnings.warn import warn
 from ..operations.event_types import Types, definition, type_name, type_names
 from ..operations.failures import decode_problem
 from ..operations.idempotency import digest
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import to_json
+from ..warnings.warn import warn
 from .follow_reads import follow_batches, follow_events
 
 

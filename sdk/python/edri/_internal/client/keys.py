@@ -11,8 +11,8 @@ from ..._transport import Tries
 from ..._values import Entry, Message, decode_entry, nanoseconds
 from ..checks.options import checked, or_any
 from ..connection.io import Blocking, finish
-from ..warnings.warn import warn
 from ..values.duration import Seconds, in_seconds
+from ..warnings.warn import warn
 from .events import Base
 from .key_watch import Change, KeyWatch
 

@@ -12,9 +12,9 @@ from ..._reader import read_events
 from ..._transport import Tries
 from ..._values import Message, Recorded, Run
 from ..checks.options import checked
-from ..warnings.warn import warn
 from ..operations.run_names import encode_run
 from ..values.encode import to_json
+from ..warnings.warn import warn
 from .events import Base
 
 # A node may have a worker replay the run before it answers.

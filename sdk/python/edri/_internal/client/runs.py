@@ -15,11 +15,11 @@ from ..._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op
 from ..._transport import Tries
 from ..._values import Message, Result, Run, decode_time, nanoseconds
 from ..checks.options import checked
-from ..warnings.warn import warn
 from ..operations.run_names import encode_followed, encode_run
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import from_json, to_json
 from ..values.from_plain import from_plain
+from ..warnings.warn import warn
 from .events import Base
 
 if TYPE_CHECKING:

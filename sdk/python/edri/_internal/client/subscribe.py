@@ -18,8 +18,8 @@ from ..._sessions import Sessions
 from ..._transport import Transport, Tries, encode
 from ..._values import Message, nanoseconds
 from ..checks.options import checked
-from ..warnings.warn import warn
 from ..values.encode import to_json
+from ..warnings.warn import warn
 
 # The cluster shows these in the place of missing settings. If they were wrong, each call would write.
 _DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanoseconds(s) for s in (1, 5, 30, 60, 300)]}

@@ -17,12 +17,12 @@ from ..._ops import Append, AppendLater, CheckStream, Op, Respond, Start, encode
 from ..._transport import logger
 from ..._values import PROBLEM_TYPE, Event, Message, Recorded, as_event, encode_event, nanoseconds
 from ..checks.options import checked
-from ..values.refusals import Unsendable, refusal_in, refusing
 from ..operations.idempotency import with_event
 from ..runtime.user_lines import is_in_runtime
 from ..values.duration import Seconds
 from ..values.encode import to_json
 from ..values.loss_warnings import fingerprint, warn_about
+from ..values.refusals import Unsendable, refusal_in, refusing
 from .effect_ids import Keys
 
 _MAX_REASON_BYTES = 8 << 10

@@ -18,8 +18,8 @@ from ..._transport import logger
 from ..._values import Message
 from ..connection import traces
 from ..connection.io_asyncio import complete
-from ..warnings.scope import PROCESS, Scope, Within
 from ..values.loss_warnings import warn_about
+from ..warnings.scope import PROCESS, Scope, Within
 from .effects import Delivery, Effects
 from .middleware import Middleware, Work, await_within, call_within
 

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
 from ..._values import Recorded
 from ..checks.options import ANY, checked
-from ..warnings.scope import Scope, Within
 from ..deliveries.effects import Delivery, Reject
 from ..deliveries.runners import is_async
 from ..operations.event_types import Types, is_event_class, type_name, type_names
@@ -18,6 +17,7 @@ from ..values.duration import Seconds, in_seconds
 from ..values.from_plain import converter, from_plain
 from ..values.loss_warnings import warn_about
 from ..values.type_hints import UNIONS, hints, signature, split
+from ..warnings.scope import Scope, Within
 from ..workflows.methods import needing_instance
 from ..workflows.run_events import RunEvent
 

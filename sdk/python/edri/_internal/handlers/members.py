@@ -25,7 +25,6 @@ from ..._values import Message
 from ..client.subscribe import OrderingKeyBlocked
 from ..connection.io import Blocking, finish
 from ..connection.io_asyncio import OnLoop
-from ..warnings.scope import PROCESS, Scope, Within
 from ..deliveries.effect_ids import Keys
 from ..deliveries.effects import Delivery, Reject, encode_failure, log_failure
 from ..deliveries.middleware import Middleware, await_within
@@ -35,6 +34,7 @@ from ..host.effects import worker_effects
 from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ..operations.event_types import type_of
 from ..tunnels.handler_end import HandlerTunnel
+from ..warnings.scope import PROCESS, Scope, Within
 from .definitions import Declared
 
 _CALL_SECONDS = 30

@@ -10,8 +10,8 @@ from queue import Empty, SimpleQueue
 from typing import Union
 
 from ..._values import Message
-from ..warnings.scope import PROCESS, Scope
 from ..values.encode import from_json, to_json
+from ..warnings.scope import PROCESS, Scope
 from .kept_inputs import Inputs
 
 MAX_LINE_BYTES = 8 << 20

@@ -21,18 +21,18 @@ from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
 from ..connection import traces
-from ..values.corrections_stored import with_rules
-from ..warnings.scope import Scope, Within, set_scope
-from ..values.refusals import Unsendable, refusal_in, refusing
 from ..deliveries.effects import Reject, Retry, retry_delay, warn_of_handler_outcome
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
 from ..host.effects import worker_effects
 from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ..operations.failures import describe, encode_failure
 from ..runtime.user_lines import stack_of_error
+from ..values.corrections_stored import with_rules
 from ..values.encode import encode_as, to_json
 from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import inside_run
+from ..values.refusals import Unsendable, refusal_in, refusing
+from ..warnings.scope import Scope, Within, set_scope
 from ..workflows.declared_errors import Classes, as_failure
 from ..workflows.definitions import Step
 from ..workflows.function import Function

@@ -17,10 +17,10 @@ from ..._ops import Append, encode_op
 from ..._servers import Server
 from ..._transport import encode
 from ..._values import Event, Message
-from ..values.refusals import refusing
 from ..host.link import start_thread
 from ..values.encode import to_json
 from ..values.exact_json import Written
+from ..values.refusals import refusing
 
 _SOURCE = "/output"
 _BATCH_SECONDS = 0.05

@@ -23,9 +23,9 @@ from ..connection.envelopes import envelope, take_message
 from ..connection.http2 import Duplex, Refused
 from ..connection.io_asyncio import Stream
 from ..connection.node_monitor import watching
-from ..warnings.scope import Within
 from ..operations.failures import decode_problem
 from ..values.encode import from_json
+from ..warnings.scope import Within
 from .end import End, decode_message, encode_message
 from .frames import STALL_SECONDS, Frame, Input, Output
 

@@ -16,12 +16,12 @@ from functools import cache, lru_cache
 from typing import Any, Literal
 from uuid import UUID
 
-from .corrections_stored import corrects
-from .refusals import Mismatch
 from ..warnings.warn import warn
+from .corrections_stored import corrects
 from .exact_json import write
 from .float_digits import digits_of
 from .pydantic_aliases import has_renamed_fields, rename_fields
+from .refusals import Mismatch
 from .to_plain import is_model, to_plain
 from .type_hints import (
     MAPPINGS,

@@ -10,8 +10,8 @@ from ..._servers import Server
 from ..._transport import Transport, Tries, logger
 from ..client.events import Base
 from ..connection.io import Blocking, finish
-from ..warnings.scope import Scope
 from ..host.parts import Part
+from ..warnings.scope import Scope
 from ..workflows.definitions import Queue
 
 _CALL_SECONDS = 30

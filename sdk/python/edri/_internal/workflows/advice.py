@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ..warnings.warning_codes import Code
-from ..warnings.warn import warn_here
 from ..runtime.interpreter import caller_of_sdk, frame_at, function_of
 from ..runtime.interpreter_bytecode import discards_result
 from ..runtime.user_lines import is_in_runtime
+from ..warnings.warn import warn_here
+from ..warnings.warning_codes import Code
 
 _FIVE_YEARS_MS = 5 * 365 * 86_400_000
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ..warnings.warn import warn_here
 from ..values.loss_warnings import fingerprint
+from ..warnings.warn import warn_here
 
 
 def warn_if_arguments_change(name: str, start: Callable[[], Any], arguments: object) -> Callable[[], Any]:

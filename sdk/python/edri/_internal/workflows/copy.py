@@ -19,17 +19,17 @@ from ..._errors import Failure
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
-from ..values.corrections_stored import MARK
-from ..warnings.scope import Scope
-from ..warnings.warn import warn_here
 from ..host.kept_inputs import KeptInput
 from ..host.parts import Wire
 from ..operations.failures import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
 from ..runtime.interpreter import is_unfinished
 from ..runtime.interpreter_bytecode import place_of_function
 from ..runtime.user_lines import place_of_error, with_place
+from ..values.corrections_stored import MARK
 from ..values.encode import encode_input, encode_public, to_json
 from ..values.pydantic_unset import inside_run
+from ..warnings.scope import Scope
+from ..warnings.warn import warn_here
 from .advice import warn_if_discarded
 from .branches import Branches
 from .cleanup import CHANGE

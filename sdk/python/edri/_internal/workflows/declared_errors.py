@@ -15,11 +15,11 @@ from typing import Any, NamedTuple, cast, get_type_hints
 
 from ..._errors import Failure
 from ..._values import Message
-from ..warnings.warn import warn
 from ..operations.failures import RECORDED, decode_failure, describe, encode_failure
 from ..values.encode import from_json, to_json
 from ..values.from_plain import from_plain, hints
 from ..values.loss_warnings import warn_about
+from ..warnings.warn import warn
 from .turns import TurnLoop
 
 Classes = tuple[type[Exception], ...]

@@ -14,12 +14,12 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overloa
 from ..._values import Message, nanoseconds
 from ..checks.options import checked
 from ..values.corrections_stored import with_rules
-from ..values.refusals import Unsendable
-from ..warnings.warn import warn_here
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import encode_as, encode_public, from_json, to_json
 from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import inside_run
+from ..values.refusals import Unsendable
+from ..warnings.warn import warn_here
 from .declared_errors import Classes, Origin
 from .function import Function, decode
 from .futures import Future, Operation

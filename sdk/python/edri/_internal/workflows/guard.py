@@ -19,9 +19,9 @@ from types import FrameType
 from typing import Any
 
 from ..._location import PACKAGE
-from ..warnings.warn import warn_here
 from ..runtime.interpreter import caller_of, collector, is_call_of, locals_of, module_of
 from ..runtime.user_lines import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
+from ..warnings.warn import warn_here
 from .interrupt import raise_if_stuck, stuck
 from .loop import Loop
 from .sync_code import call_on_thread

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from ..warnings.warn import warn
 from ..values.type_hints import signature
+from ..warnings.warn import warn
 from .turns import TurnLoop
 
 

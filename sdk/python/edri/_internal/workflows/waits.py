@@ -7,10 +7,10 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
 
-from ..warnings.warn import warn_here
 from ..runtime.interpreter import frame_at, function_of
 from ..runtime.user_lines import is_in_runtime
 from ..values.duration import Seconds, in_seconds
+from ..warnings.warn import warn_here
 from .futures import Future, TaskLoop, WaitTimeout
 
 T = TypeVar("T")

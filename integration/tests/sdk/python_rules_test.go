@@ -7,11 +7,11 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-func TestPythonFollowsItsDefaults(t *testing.T) {
+func TestPythonKeepsTheSafeRules(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	env := append(harness.PythonEnv(t), "EDRI_URL="+harness.Start(t, 1).URLs()[0])
-	runFlowTests(t, "python3", env, "test_defaults_client", "test_defaults_worker", "test_defaults_level", "test_handles", "test_losses", "test_work_rules", "test_warnings", "test_conversions")
+	runFlowTests(t, "python3", env, "test_client_rules", "test_worker_rules", "test_releases", "test_older_runs", "test_handles", "test_losses", "test_work_rules", "test_warnings", "test_conversions")
 }
 
 func TestAPythonConsumersTroubleStaysItsOwn(t *testing.T) {
@@ -25,5 +25,5 @@ func TestThePythonClientWorksOnPyPy(t *testing.T) {
 	t.Parallel()
 	harness.SkipUnless(t, "PyPy 3.9 or later", "pypy3", "-c", "import ssl, sys; sys.exit(sys.version_info < (3, 9))")
 	env := append(harness.PythonEnv(t), "EDRI_URL="+harness.Start(t, 1).URLs()[0])
-	runFlowTests(t, "pypy3", env, "test_defaults_client", "test_conversions", "test_pypy")
+	runFlowTests(t, "pypy3", env, "test_client_rules", "test_conversions", "test_pypy")
 }

@@ -1,4 +1,4 @@
-"""Tests of both versions of the defaults, on the cluster that EDRI_URL names."""
+"""The base of the tests that use the node that EDRI_URL names."""
 
 import asyncio
 import logging
@@ -57,20 +57,15 @@ def working(app):
 class Case(unittest.TestCase):
     def setUp(self):
         self.name = "t" + uuid.uuid4().hex
-        self.old = edri.Client()
-        self.new = edri.Client(defaults="0.7")
-        self.addCleanup(self.old.close)
-        self.addCleanup(self.new.close)
-
-    def refused(self, code):
-        return self.assertRaisesRegex(ValueError, rf"\[{code}\]")
+        self.client = edri.Client()
+        self.addCleanup(self.client.close)
 
     def stored(self, procedure, **request):
-        return finish(self.old._transport.call(procedure, {**request, "consistency": "CONSISTENCY_LINEARIZABLE"}))
+        return finish(self.client._transport.call(procedure, request))
 
     def open_run(self):
         """Opens a run with this test's name as its id. Returns its workflow and another workflow."""
         first, second = (edri.App().workflow(self.name + suffix)(lambda: None) for suffix in "ab")
-        self.old.start(first, id=self.name)
-        self.old.start(second)
+        self.client.start(first, id=self.name)
+        self.client.start(second)
         return first, second
