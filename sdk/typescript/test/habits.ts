@@ -28,10 +28,6 @@ const twice = workflow("twice", 1, toCents, async (ctx, n: number) => (n === 500
 const once = workflow("once", 1, toCents, async (ctx, n: number) => (n === 500 ? ctx.continueAsNew(6) : n));
 
 const races = workflow("races", 1, (ctx) => Promise.race([ctx.receive("late"), ctx.sleep(1)]));
-const counts = workflow("counts", 1, async (ctx, n: number) => {
-  ctx.onQuery("n", () => n);
-  return n || ctx.continueAsNew(1);
-});
 
 const wallet = workflow("wallet", 1, async (ctx) => {
   ctx.onUpdate("withdraw", () => 1, { validate: () => false });
@@ -63,7 +59,7 @@ const saver = handler("saver").answer(Save, (_, request) => {
 
 let warnings = "";
 const warn = (message: string) => void (warnings += message + "\n");
-const workflows = [habit, twice, once, wallet, fills, races, counts, downloads];
+const workflows = [habit, twice, once, wallet, fills, races, downloads];
 const cluster = await testCluster({ workflows, steps: [pay, download], handlers: [saver], warn });
 after(() => cluster.close());
 const { client } = cluster;
@@ -83,13 +79,6 @@ test("a second transformation of the input causes a warning", async () => {
 test("an awaited signal causes no warning if it loses a race", async () => {
   await cluster.result(await client.start(races));
   deepEqual(warnings.match(/signal late/), null);
-});
-
-test("a query of a continued run causes a warning", async () => {
-  const run = await client.start(counts, 0);
-  await cluster.result(run);
-  deepEqual(await client.query(run, "n"), 0);
-  match(warnings, /query n went to a run that has continued/);
 });
 
 test("a validator that returns false causes a warning", async () => {

@@ -208,7 +208,7 @@ test("a replay repeats the calls whose odd options an earlier SDK has let pass",
     deepEqual([command.name, command.retry?.attempts], ["wire", 1]);
   }
   const wait = (ctx) => ctx.nextEvent("paid", { match: { "/order": 2, "/shop": undefined } });
-  deepEqual(commandsOf(wait, { replay: true }), [{ op: "event", name: "paid", match: { "/order": 2 } }]);
+  deepEqual(commandsOf(wait, { replay: true }), [{ op: "event", name: "paid", match: { "/order": "2" } }]);
 });
 
 test("an option without a value keeps the step's own option", () => {

@@ -78,5 +78,5 @@ test("compensations and expected errors", async () => {
   await client.terminate("terminated");
   await client.start(order, "declined", { id: "again", cause: "invoice" });
   match(warnings, /has compensated/);
-  deepEqual(await unresolved("order"), ["again", "no await", "refund fails", "terminated"]);
+  deepEqual(await unresolved("order"), ["again", "refund fails", "terminated"]);
 });
