@@ -157,7 +157,7 @@ class Writes(AsyncCase):
                     everybody.set()
                 await everybody.wait()
             refused = d.event.data == 7 and d.attempt == 1
-            return [edri.Append(self.name + "/out", edri.Event("done", d.attempt), expected=99 if refused else None)]
+            return [edri.Append(self.name + "/out", edri.Event("done", d.attempt), expected=99 if refused else edri.ANY)]
 
         arrived, everybody = [], asyncio.Event()
         await self.aio.subscribe(self.name, types=self.name, backoff=[0.01], ack_wait=3600)

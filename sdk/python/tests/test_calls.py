@@ -15,11 +15,11 @@ class Targets(Case):
     def test_a_target_is_set_kept_and_removed(self):
         target = edri.Target(start_workflow="w", signal="s", run_id="subject")
         self.client.subscribe(self.name, types=self.name, target=target)
-        with patch.object(self.client._calls._sessions, "commit") as commit:
+        with patch.object(self.client._transport, "call", side_effect=self.client._transport.call) as call:
             self.client.subscribe(self.name, types=self.name, target=target)
-        commit.assert_not_called()
+        self.assertEqual([made.args[0] for made in call.call_args_list], ["Subscriptions/Get"])
         self.client.subscribe(self.name, types=self.name, max_deliver=3)
-        want = {"startWorkflow": "w", "signal": "s", "runId": "subject", "maker": "token/sdk"}
+        want = {"startWorkflow": "w", "signal": "s", "runId": "subject", "maker": "token/sdk", "sameWorkflow": True}
         self.assertEqual((self.config()["target"], self.config()["maxDeliver"]), (want, 3))
         self.client.subscribe(self.name, types=self.name, target=edri.Target())
         self.assertNotIn("target", self.config())
@@ -33,8 +33,8 @@ class Deletions(Case):
     def test_a_deletion_before_the_answer_does_not_fail_the_creation(self):
         call, created = self.client._transport.call, []
 
-        async def deleting(procedure, request):
-            answer = await call(procedure, request)
+        async def deleting(procedure, *args):
+            answer = await call(procedure, *args)
             if procedure != "Subscriptions/Create":
                 return answer
             created.append(answer["name"])

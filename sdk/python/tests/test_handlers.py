@@ -58,8 +58,8 @@ class Handlers(Case):
     def test_a_stored_selector_that_the_program_omits_is_logged(self):
         self.client.subscribe(self.name, type_prefix="x", stream="o/1", where="data.n > 5")
         with self.assertLogs("edri") as logs:
-            self.client.subscribe(self.name, where="")
-            self.client.subscribe(self.name, types=["a", "b"], stream="")
+            self.client.subscribe(self.name, where=edri.ANY)
+            self.client.subscribe(self.name, types=["a", "b"], stream=edri.ANY)
         self.assertEqual([record.args[1] for record in logs.records], ["stream", "filter"])
 
     def test_a_timeout_is_logged(self):
@@ -84,7 +84,7 @@ class Handlers(Case):
 
     def test_a_reason_has_the_causes(self):
         def handle(d):
-            raise edri.Retry("no invoice", float("nan")) from OSError("printer offline")
+            raise edri.Retry("no invoice", None) from OSError("printer offline")
 
         self.handle_one(handle)
         self.assertIn("no invoice; caused by OSError: printer offline", str(self.first(1, "dead/" + self.name)[0].data))

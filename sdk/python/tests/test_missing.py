@@ -8,9 +8,3 @@ class Missing(Case):
         with self.assertLogs("edri") as logs:
             self.assertEqual(list(self.client.read("purged")), [])
         self.assertRegex("".join(logs.output), "purged: events are missing.* revision 2")
-
-    def test_an_empty_list_of_types_warns(self) -> None:
-        with self.assertLogs("edri") as logs:
-            list(self.client.read("unused"))
-            list(self.client.read("unused", types=[]))
-        self.assertEqual("".join(logs.output).count("events of all types"), 1)

@@ -121,7 +121,7 @@ class Workflows(Base):
         with self.warns("not committed"), patch("edri._internal.steps.attempts.encode_as"):
             Attempt({})._succeed([edri.Put("k", 1)])
         with self.warns("final=True"):
-            Attempt({})._fail(edri.Reject("no"))
+            Attempt({})._fail(edri.Problem(409, "no"))
 
 
 class Handlers(Base):

@@ -77,12 +77,6 @@ class Batches(unittest.TestCase):
         player.news(1)
         self.assertEqual(player.signal("count")[-1]["value"], 1)
 
-    def test_an_old_host_pauses_a_spawn_with_pass_signal(self):
-        async def code():
-            await flow.spawn("w", id="w", conflict="use", signal=("n", 1), pass_signal=True)
-
-        self.assertEqual(brief(self.play(code).start()), ["crash"])
-
 
 class PassSignal(unittest.TestCase):
     def test_signals_that_come_after_the_batch_reach_the_next_run(self):

@@ -84,7 +84,7 @@ class Values(Case):
 
     def test_a_huge_value_fails_and_many_commands_are_split(self):
         async def code(size):
-            await asyncio.gather(*[work("x" * size) for _ in range(6)])
+            await asyncio.gather(*[work.with_(record_input=True)("x" * size) for _ in range(6)])
 
         self.expect(self.play(code).start(9 << 20), "fail edri.too_large")
         self.assertEqual(len(self.player.start(900_000)), 6)

@@ -110,7 +110,8 @@ class Lossy(unittest.TestCase):
         self.checks_outcome(lambda outcome: model(counts={Noted(outcome): 1}), model)
 
     def test_its_json_has_all_fields(self):
-        self.assertEqual({to_json(BAD), encode_as(BAD, Case, "it")}, {'{"outcomes":[{"reason":"stolen","score":9}]}'})
+        with in_older_run():
+            self.assertEqual({to_json(BAD), encode_as(BAD, Case, "it")}, {'{"outcomes":[{"reason":"stolen","score":9}]}'})
 
     def test_a_wrong_member_is_refused_also_behind_another_loss(self):
         for value, hint in [
@@ -163,9 +164,10 @@ class Lossy(unittest.TestCase):
         self.warns(Admin(), User, User(), "Admin would arrive as User")
         self.warns(User(password="x"), User, User(password="*" * 10), "asterisks")
         self.warns(User(seen=NINE), User, User(seen=NINE), "/seen: .* time zone")
-        for id in UUID(int=7), str(UUID(int=7)):
-            self.assertEqual(json.loads(to_json(Team(id=id)))["id"], str(id))
-        self.assertRaisesRegex(ValueError, "/lead: Admin would arrive as User", to_json, Team(lead=Admin()))
+        with in_older_run():
+            for id in UUID(int=7), str(UUID(int=7)):
+                self.assertEqual(json.loads(to_json(Team(id=id)))["id"], str(id))
+            self.assertRaisesRegex(ValueError, "/lead: Admin would arrive as User", to_json, Team(lead=Admin()))
 
 
 async def catches():

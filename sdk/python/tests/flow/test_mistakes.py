@@ -6,7 +6,7 @@ import unittest
 from dataclasses import dataclass, field
 
 import edri
-from edri import flow, testing
+from edri import testing
 
 app = edri.App()
 
@@ -56,29 +56,11 @@ async def job(mistake: str) -> str:
         return str(failure)
 
 
-@app.workflow()
-async def counts(n: int) -> None:
-    flow.on_query("n", lambda: n)
-    if not n:
-        raise flow.ContinueAsNew(1)
-    await flow.receive("end")
-
-
 class Mistakes(unittest.TestCase):
     def expect(self, **outcomes):
         with testing.Cluster(app) as cluster:
             for mistake, outcome in outcomes.items():
                 self.assertRegex(cluster.result(cluster.client.start(job, mistake)), outcome)
-
-    def test_calls_that_reach_an_unexpected_run_cause_warnings(self):
-        with testing.Cluster(app) as cluster, self.assertLogs("edri") as logs:
-            run = cluster.client.start(counts, 0)
-            cluster.sleep(1)
-            cluster.client.query(run, "n")
-            cluster.client.start(job, "exit", id=run.id, conflict="use")
-            with self.assertRaisesRegex(edri.Error, "give only the id"):
-                cluster.client.cancel(run)
-        self.assertRegex(" ".join(logs.output), "pass run.id.*another workflow")
 
     def test_an_exit_in_a_task_fails_the_attempt(self):
         self.expect(exit="retried")

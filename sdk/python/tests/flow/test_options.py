@@ -19,7 +19,7 @@ import edri
 from edri import flow
 from edri._internal.operations.idempotency import digest
 from edri.testing import Cluster
-from playing import Player
+from playing import Player, cluster_with_rules
 from reflection import all_options
 
 Size = Enum("Size", {"large": "large"})
@@ -176,7 +176,7 @@ class Options(unittest.TestCase):
         delivery = MagicMock()
         self.assertIs(edri.Event("a", 1, id=delivery.effect_id).id, delivery.effect_id)
 
-    def test_a_step_in_a_class_takes_self_as_an_argument(self):
+    def test_in_an_older_run_a_step_in_a_class_takes_self_as_an_argument(self):
         shop = edri.App()
 
         @dataclass
@@ -191,7 +191,7 @@ class Options(unittest.TestCase):
         async def prices():
             return [await cart.price(cart) for cart in (Cart(3), Cart(4))]
 
-        with Cluster(shop) as cluster:
+        with self.assertLogs("edri"), cluster_with_rules(shop, 5) as cluster:
             self.assertEqual(cluster.result(cluster.client.start(prices)), [3, 4])
 
     def test_digests_are_those_of_earlier_sdks(self):

@@ -183,7 +183,7 @@ class Raised(unittest.TestCase):
         small = edri.App(steps=1)
         hold = small.step(slot_timeout=0.02, retry=edri.RetryPolicy(non_retryable=["edri.timeout"]))(hang.function)
 
-        @small.workflow()
+        @small.workflow(grace_period=0.01)
         async def crowded():
             try:
                 await asyncio.gather(hold(), hold())

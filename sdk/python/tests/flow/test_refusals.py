@@ -79,9 +79,9 @@ class Refusals(unittest.TestCase):
     def setUp(self):
         mails.clear()
 
-    def test_an_event_with_a_subclass_is_committed(self):
-        self.cluster.result(self.client.start(endless, "subclass"))
-        self.assertEqual((mails, len(list(self.client.read("cases")))), (["subclass"], 1))
+    def test_an_event_with_a_subclass_is_refused(self):
+        self.assertRaisesRegex(edri.Error, "paused.*Fraud would arrive", self.cluster.result, self.client.start(endless, "subclass"))
+        self.assertEqual((mails, list(self.client.read("cases"))), (["subclass"], []))
 
     def test_a_step_with_unlimited_attempts_pauses_its_run(self):
         for what in REFUSED:

@@ -11,6 +11,6 @@ class RestoredWorker(unittest.TestCase):
         link = Link([Mock()], [], Mock(), {})
         with self.assertLogs("edri") as logs:
             for hello in {"epoch": "a"}, {"epoch": "a"}, {}, {"epoch": "b"}, {"epoch": "b"}:
-                link._take_hello(hello)
+                link._take_hello({**hello, "features": ["defaults"]})
         self.assertEqual(len(logs.output), 1)
         self.assertIn("restart the worker", logs.output[0])

@@ -158,11 +158,13 @@ class Values(unittest.TestCase):
         self.assertIn("asterisks", logs.output[-1])
 
     @unittest.skipUnless(pydantic, "needs Pydantic")
-    def test_models_may_keep_fields_out_of_events(self):
+    def test_only_in_an_older_run_models_may_keep_fields_out_of_events(self):
         class User(pydantic.BaseModel):
             salt: str = pydantic.Field("", exclude=True)
 
-        self.assertEqual(to_json(User(salt="x")), "{}")
+        self.assertRaisesRegex(ValueError, "/salt", to_json, User(salt="x"))
+        with in_older_run():
+            self.assertEqual(to_json(User(salt="x")), "{}")
 
     def test_attributes_are_declared_by_their_classes(self):
         declare = edri.App().workflow("it", attributes={"a": str, "b": int, "c": bool, "d": datetime, "e": "number"})

@@ -73,8 +73,13 @@ def oversized(what):
 
 @app.workflow()
 async def failures():
-    outcomes = await asyncio.gather(hopeless(), *map(oversized, ["heartbeat", "object", "text"]), return_exceptions=True)
+    outcomes = await asyncio.gather(hopeless(), *map(oversized, ["heartbeat", "object"]), return_exceptions=True)
     return [failure.type for failure in outcomes]
+
+
+@app.workflow()
+async def overflows():
+    await asyncio.gather(oversized("text"), return_exceptions=True)
 
 
 @app.workflow(crash_fails=True)
@@ -137,7 +142,8 @@ class Testing(unittest.TestCase):
     def test_limits_of_steps_and_crash_fails(self):
         with testing.Cluster(app) as cluster:
             types = cluster.result(cluster.client.start(failures))
-            self.assertEqual(types, ["edri.timeout", "edri.too_large", "edri.invalid", "edri.too_large"])
+            self.assertEqual(types, ["edri.timeout", "edri.too_large", "edri.invalid"])
+            self.assertRaisesRegex(edri.Error, "paused.*edri.too_large", cluster.result, cluster.client.start(overflows))
             with self.assertRaisesRegex(edri.RunFailed, "KeyError"):
                 cluster.result(cluster.client.start(crashes))
 

@@ -116,4 +116,4 @@ class Unfinished(unittest.TestCase):
             with self.assertLogs("edri", "WARNING") as logs:
                 cluster.client.start(order, "declined", id="again", cause="invoice")
             self.assertIn("has compensated", logs.output[0])
-            self.assertEqual(self.unresolved(cluster), ["again", "no await", "refund fails", "terminated"])
+            self.assertEqual(self.unresolved(cluster), ["again", "refund fails", "terminated"])
