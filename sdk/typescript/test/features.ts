@@ -36,7 +36,7 @@ test("a response is parsed", async (t) => {
 
 test("writes of one moment share a commit, and fail one by one", async (t) => {
   const client = await t.faulty("Commit", "lose,pass,outage");
-  const writes = range(60).map((i) => client.append(t.name, t.event(i), { expected: i === 30 ? 0 : undefined }));
+  const writes = range(60).map((i) => client.append(t.name, t.event(i), i === 30 ? { expected: 0 } : {}));
   const outcomes = await Promise.allSettled(writes);
   deepEqual(
     outcomes.map((o) => (o.status === "fulfilled" ? o.value.revision : o.reason.code)),
@@ -162,7 +162,7 @@ test("a watch gives the keys and then each change", async (t) => {
   await client.delete("a/1", { bucket });
   deepEqual((await next()).kind, "deleted");
   await watch.return();
-  const resumed = (await t.faulty("Watch", "drop,empty,cut-change")).watch("", { bucket, key: "a/1", start: first });
+  const resumed = (await t.faulty("Watch", "drop,empty,cut-change")).watch(undefined, { bucket, key: "a/1", start: first });
   deepEqual((await resumed.next()).value?.revision, first);
   await client.put("a/1", 2, { bucket });
   deepEqual(
@@ -170,7 +170,7 @@ test("a watch gives the keys and then each change", async (t) => {
     [undefined, 2],
   );
   deepEqual([await client.deleteBucket(bucket), await client.deleteBucket(bucket)], [true, false]);
-  await rejects(client.watch("", { bucket, initial: true }).next(), { code: "not_found" });
+  await rejects(client.watch(undefined, { bucket, initial: true }).next(), { code: "not_found" });
 });
 
 test("a type prefix selects, and settings that are left out stay", async ({ client, name }) => {

@@ -4,7 +4,7 @@ import { type Client, type Op, OutcomeUnknown } from "edri";
 import { type Case, control, range, take, test } from "./harness.js";
 
 function keyed(t: Case, client: Client, i: number, expected?: number) {
-  return client.append(t.name, t.event(i), { idempotencyKey: `${t.name}/${i}`, expected });
+  return client.append(t.name, t.event(i), { idempotencyKey: `${t.name}/${i}`, ...(expected !== undefined && { expected }) });
 }
 
 /** Starts transactions, keyed writes and plain writes. A transaction fails if it is executed twice. */

@@ -39,7 +39,7 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types: givenTypes, typePrefix, target, start = target ? undefined : "first", remove, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, target, start = defaultStart(target), remove, ...options }: SubscribeOptions,
 ): Promise<void> {
   if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
   const types = givenTypes ?? [];
@@ -151,6 +151,11 @@ function givenSettings(options: SubscribeOptions): Config {
   const hold = { maxHoldAge: nanoseconds(options.maxHoldAgeMs), maxHoldBytes: options.maxHoldBytes?.toString() };
   const all = { stream, maxInFlight, maxPending, priority, onDead, deadLetterStream, description, version, ...hold };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+}
+
+/** A target acts on events without any code of the program, so the caller must choose whether it gets the stored events. */
+function defaultStart(target: Target = {}): "first" | undefined {
+  return Object.values(target).some(Boolean) ? undefined : "first";
 }
 
 function encodeStart(start: SubscribeOptions["start"]): object | undefined {
