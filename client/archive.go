@@ -25,7 +25,7 @@ type ArchiveStatus struct {
 	// State is one of:
 	//
 	//	off       no archive is configured
-	//	waiting   the leader waits for the upgrade of all nodes, or for the first base backup
+	//	waiting   the leader waits for the first base backup
 	//	writing   the leader uploads new writes
 	//	restored  the cluster was restored, and only reads the archive until Resume is called
 	//	stopped   another cluster writes to the archive
@@ -76,7 +76,7 @@ func (c *Client) Archive() Archive { return Archive{c} }
 // Status asks the leader for its report on the archive. If brief is true, the leader does not list the archive's
 // newest files, and the report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
 func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
-	m, err := askIfKnown(ctx, a.c.cluster.Ask, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
+	m, err := nodes.Invoke(ctx, a.c.cluster.Ask, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
 	if err != nil {
 		return ArchiveStatus{}, err
 	}

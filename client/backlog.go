@@ -36,7 +36,7 @@ type PendingEvent struct {
 }
 
 // SubscriptionBacklog is like Subscription, but also sets Backlog. The backlog lists up to the given number of pending
-// events, at most 1,000. Servers of earlier releases return no Backlog.
+// events, at most 1,000.
 func (c *Client) SubscriptionBacklog(ctx context.Context, name string, pending int, consistency Consistency) (info SubscriptionInfo, err error) {
 	if err := event.CheckName("subscription", name); err != nil {
 		return info, err

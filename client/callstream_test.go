@@ -107,7 +107,7 @@ func TestManyCallsShareAStream(t *testing.T) {
 	}
 }
 
-// A server of an earlier version has no such stream. Its callers notice nothing.
+// A proxy may refuse the stream. The callers notice nothing.
 func TestCallsGoByThemselvesWithoutAStream(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -40,20 +40,19 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	declared, err := defaults.Parse(cfg.Defaults)
-	if err != nil {
+	if err := defaults.Check(cfg.Defaults); err != nil {
 		return nil, err
 	}
 	c := &Client{cfg: cfg}
 	c.cluster.Init(nodes.Config{
-		Addresses:     cfg.addresses(),
-		HTTPClient:    cfg.HTTPClient,
-		OwnHTTP:       ownHTTP,
-		Checking:      os.Getenv(workflows.CheckEnv) != "",
-		Defaults:      declared,
-		GiveUpAfter:   cfg.GiveUpAfter,
-		Logger:        cfg.Logger,
-		RestoreLogger: urgent,
+		Addresses:       cfg.addresses(),
+		HTTPClient:      cfg.HTTPClient,
+		OwnHTTP:         ownHTTP,
+		Checking:        os.Getenv(workflows.CheckEnv) != "",
+		AllowOlderNodes: cfg.AllowOlderNodes,
+		GiveUpAfter:     cfg.GiveUpAfter,
+		Logger:          cfg.Logger,
+		RestoreLogger:   urgent,
 	})
 	c.urgent = warnings.Reporter{Logger: urgent, Silence: cfg.Silence}
 	c.advice = warnings.Reporter{Logger: cfg.Logger, Silence: cfg.Silence}
@@ -91,17 +90,17 @@ func (c *Client) Append(ctx context.Context, stream string, expected event.Expec
 // Commit executes the operations, all of them or none. If an operation fails in a commit with
 // several operations, the error is check_failed and lists every violation.
 //
-// With the defaults of 0.7, a duplicate event fails a commit that has other changes than appends, so that a repeated
-// commit does not apply them again. The violation has the code exists, and the position of the first event.
+// A duplicate event fails a commit that has other changes than appends, so that a repeated commit does not apply them
+// again. The violation has the code exists, and the position of the first event.
 func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
-	encoded, err := joinOps(completeOps(ctx, &c.cluster, ops, false))
+	encoded, err := joinOps(ops)
 	if err != nil {
 		return Result{}, err
 	}
 	if c.cluster.Checking {
 		return Result{Results: make([]OpResult, len(ops))}, nil
 	}
-	if err := c.cluster.CheckLevel(ctx); err != nil {
+	if err := c.cluster.CheckVersion(ctx); err != nil {
 		return Result{}, err
 	}
 	var result Result

@@ -5,15 +5,14 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // Consistency says how fresh the result of a read must be.
 type Consistency int
 
 const (
-	// Stale is the zero value, and so stands for the default. With the defaults of 0.7, it means Linearizable, except
-	// in a tail. Otherwise it allows a stale read; see AllowStale.
+	// Stale is the zero value, and so stands for the default. Despite its name, it means Linearizable, except in a
+	// tail. For a stale read, use AllowStale.
 	Stale Consistency = iota
 	// Linearizable sees every write that was acknowledged to any client before the read began. It needs a quorum.
 	Linearizable
@@ -71,14 +70,11 @@ func (c *Client) catchUp(ctx context.Context, n *nodes.Server, source nodes.Read
 	})
 }
 
-// readAt reads at node n, as fresh as the options, the defaults and the client's own writes require. It may call read
+// readAt reads at node n, as fresh as the options and the client's own writes require. It may call read
 // several times, and the last call counts. That call's context lasts until ctx ends, which the caller must ensure.
 func (c *Client) readAt(ctx context.Context, n *nodes.Server, source nodes.ReadSource, o ReadOptions, read nodes.ReadCall) error {
-	required := nodes.Freshness{
-		Linearizable: o.Consistency == Linearizable || o.Consistency == Stale && c.cluster.Defaults(ctx) >= defaults.V07,
-		Min:          o.MinPosition,
-	}
-	if required.Linearizable || o.Consistency == AllowStale && o.MinPosition > 0 {
+	required := nodes.Freshness{Linearizable: o.Consistency != AllowStale, Min: o.MinPosition}
+	if required.Linearizable || o.MinPosition > 0 {
 		return read(ctx, required)
 	}
 	return c.cluster.ReadOwnWrites(ctx, n, source, required, o == ReadOptions{}, read)

@@ -14,8 +14,8 @@ import (
 // Consume joins a subscription as a member and handles deliveries until ctx ends; see managers.Cluster. It also returns
 // when the client is closed, or with the last error when no server has been available for Config.GiveUpAfter.
 //
-// With the defaults of 0.7, Consume does not wait for a handler that has run for twice k.Timeout. If all k.Concurrency
-// handlers hang like this, it fails with deadline_exceeded.
+// Consume does not wait for a handler that has run for twice k.Timeout. If all k.Concurrency handlers hang like this,
+// it fails with deadline_exceeded.
 //
 // The callback k.Refused may be called from several goroutines, and the member receives nothing while that callback
 // runs.

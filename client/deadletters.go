@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -87,10 +86,10 @@ func newDeadLetter(m *edriv1.DeadLetter) (DeadLetter, error) {
 // Dismiss deletes dead letters that nobody has to handle any more, and returns how many. An event in the dead-letter
 // stream records the reason. The events that the dead letters held back are delivered.
 //
-// The defaults of 0.7 refuse a call without positions, which otherwise acts like DismissAll. If the error is
-// outcome_unknown, the call may have taken effect.
+// A call without positions is invalid; see DismissAll. If the error is outcome_unknown, the call may
+// have taken effect.
 func (c *Client) Dismiss(ctx context.Context, subscription, reason string, positions ...event.Position) (count int, err error) {
-	if len(positions) == 0 && c.cluster.Defaults(ctx) >= defaults.V07 {
+	if len(positions) == 0 {
 		return 0, event.Errorf(event.CodeInvalid, "Dismiss got no positions; for all dead letters, call DismissAll")
 	}
 	return c.dismiss(ctx, subscription, reason, positions)
@@ -110,13 +109,13 @@ func (c *Client) dismiss(ctx context.Context, subscription, reason string, posit
 	return int(response.GetCount()), err
 }
 
-// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. The defaults of 0.7
-// refuse a call without positions, which otherwise acts like RedriveAll.
+// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. A call without
+// positions is invalid; see RedriveAll.
 //
 // If the error is outcome_unknown, the call may have taken effect. The events are then waiting, handled, or dead
 // letters again.
 func (c *Client) Redrive(ctx context.Context, subscription string, positions ...event.Position) (count int, err error) {
-	if len(positions) == 0 && c.cluster.Defaults(ctx) >= defaults.V07 {
+	if len(positions) == 0 {
 		return 0, event.Errorf(event.CodeInvalid, "Redrive got no positions; for all dead letters, call RedriveAll")
 	}
 	return c.redrive(ctx, subscription, positions)

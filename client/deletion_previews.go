@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
@@ -95,7 +93,7 @@ func (c *Client) PreviewErase(ctx context.Context) (DeletionPreview, error) {
 }
 
 func (c *Client) previewDeletion(ctx context.Context, request *edriv1.PreviewDeletionRequest) (DeletionPreview, error) {
-	m, err := askIfKnown(ctx, c.cluster.Ask, deletionsPreview, request)
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, deletionsPreview, request)
 	if err != nil {
 		return DeletionPreview{}, err
 	}
@@ -128,24 +126,11 @@ func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
 // LinkBacklog counts the events that are not yet copied to the other side of a link. Pass a result of Client.Link or
 // Client.Links. After DeleteLink, these events are never copied.
 func (c *Client) LinkBacklog(ctx context.Context, l Link) (Loss, error) {
-	m, err := askIfKnown(ctx, c.askCaughtUp, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
+	m, err := nodes.Invoke(ctx, c.askCaughtUp, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
 	if err != nil {
 		return Loss{}, err
 	}
 	return newLoss(m), nil
-}
-
-// askIfKnown makes a read-only RPC with retries, like invoke. But it fails at once if the node is too old to know
-// the procedure.
-func askIfKnown[Req, Res any](ctx context.Context, ask nodes.RetryPolicy, procedure nodes.Unary[Req, Res], request *Req) (response *Res, err error) {
-	err = ask(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
-		response, err = procedure.Call(ctx, n, request)
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
-			return event.Errorf(event.CodeInternal, "the node does not know this call; upgrade it if it runs an older version")
-		}
-		return err
-	})
-	return response, err
 }
 
 func newLoss(m *edriv1.Loss) Loss {

@@ -39,7 +39,7 @@ func packOrder(_ context.Context, o Order) (managers.Effects, error) {
 }
 
 func handleOrders(ctx context.Context, c *client.Client) error {
-	m, err := managers.New("shop", managers.Config{Defaults: "0.7"})
+	m, err := managers.New("shop", managers.Config{})
 	if err != nil {
 		return err
 	}

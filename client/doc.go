@@ -1,7 +1,7 @@
 // Package client is the Go SDK of edri: append events, commit several operations
 // as one, read the history, follow it, have events delivered, make requests.
 //
-//	c, err := client.New(client.Config{Defaults: "0.7"})
+//	c, err := client.New(client.Config{})
 //	if err != nil { ... }
 //	defer c.Close()
 //	done, err := c.Append(ctx, "orders/42", event.ExpectAny, event.Event{
@@ -52,9 +52,9 @@
 //
 // # What a read sees
 //
-// With the defaults of 0.7 ([Config.Defaults]), reads are linearizable unless they ask for [AllowStale]. A stale read
-// still waits up to a second for the client's own writes. After commits, it asks the node for their position. After
-// any other write, it first tries a linearizable read. See internal/nodes/own_writes.go.
+// Reads are linearizable unless they ask for [AllowStale]. A stale read still waits up to a second for the client's own
+// writes. After commits, it asks the node for their position. After any other write, it first
+// tries a linearizable read. See internal/nodes/own_writes.go.
 //
 // # How events are delivered
 //
@@ -85,6 +85,9 @@
 // restored cluster has a new epoch, which the client accepts from the configured URLs. Any other
 // member must have the epoch that the configured servers reported last. Otherwise its URL now
 // belongs to another cluster, and the client stops using it.
+//
+// Before its first call, the client asks one node for its version. While that node is older than 0.8, calls fail with
+// the code invalid, and workers wait. See [Config.AllowOlderNodes].
 //
 // Commits, deliveries and workers go to the leader. Other calls begin at the first configured server.
 // If that server is over 1 ms away, the client measures the configured servers in the background. It

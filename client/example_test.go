@@ -17,7 +17,7 @@ import (
 // Append an event, and follow the stream that it is in.
 func Example() {
 	ctx := context.Background()
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{"http://127.0.0.1:7420"}})
+	c, err := client.New(client.Config{Servers: []string{"http://127.0.0.1:7420"}})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return
@@ -48,7 +48,7 @@ func Example() {
 // it was.
 func ExampleClient_Producer() {
 	ctx := context.Background()
-	c, err := client.New(client.Config{Defaults: "0.7"})
+	c, err := client.New(client.Config{})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return
@@ -81,7 +81,7 @@ func ExampleClient_Producer() {
 func ExampleClient_Consume() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{"http://127.0.0.1:7420"}})
+	c, err := client.New(client.Config{Servers: []string{"http://127.0.0.1:7420"}})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return
@@ -113,7 +113,7 @@ func ExampleClient_Consume() {
 // Ask for a response, wherever the worker runs.
 func ExampleClient_Call() {
 	ctx := context.Background()
-	c, err := client.New(client.Config{Defaults: "0.7"})
+	c, err := client.New(client.Config{})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return
@@ -136,7 +136,7 @@ func ExampleClient_Call() {
 // Ask for a receipt. Order, Receipt and PlaceOrder are those of the program that answers.
 func ExampleCall() {
 	ctx := context.Background()
-	c, err := client.New(client.Config{Defaults: "0.7", Source: "/shop"})
+	c, err := client.New(client.Config{Source: "/shop"})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return

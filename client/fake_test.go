@@ -50,8 +50,8 @@ type fakeCluster struct {
 
 	mu        sync.Mutex
 	epoch     []byte
-	level     uint32
-	leader    int // index in nodes, -1: none
+	version   string // empty: as for a caller that may not read the status
+	leader    int    // index in nodes, -1: none
 	next      uint64
 	sessions  map[uint64]*fakeSession
 	producers map[string]uint64
@@ -76,7 +76,7 @@ type fakeCluster struct {
 	reads [][]string
 
 	// lost are the members that the leader does not hear. losing is closed when they change; nil: the
-	// nodes are too old for AwaitLoss. questions counts its calls.
+	// nodes do not answer AwaitLoss. questions counts its calls.
 	lost      []string
 	losing    chan struct{}
 	questions int
@@ -159,8 +159,6 @@ func (n *fakeNode) start(address string) {
 		connect.NewServerStreamHandler(rpcnames.EventsTailProcedure, n.tail, options))
 	mux.Handle(rpcnames.KeysGetStreamProcedure,
 		connect.NewBidiStreamHandler(rpcnames.KeysGetStreamProcedure, n.getStream, options))
-	mux.Handle(rpcnames.KeysListProcedure,
-		connect.NewUnaryHandler(rpcnames.KeysListProcedure, n.listKeys, options))
 	mux.Handle(rpcnames.ClusterStatusProcedure,
 		connect.NewUnaryHandler(rpcnames.ClusterStatusProcedure, n.status, options))
 	mux.Handle(rpcnames.FailoverAwaitLossProcedure,
@@ -218,7 +216,7 @@ func (n *fakeNode) status(context.Context, *connect.Request[edriv1.StatusRequest
 	case c.asked <- struct{}{}:
 	default:
 	}
-	s := &edriv1.StatusResponse{Members: n.cluster.membersLocked(), Epoch: c.epoch, NodeId: "n" + strconv.Itoa(n.index), Ready: true, FeatureLevel: c.level}
+	s := &edriv1.StatusResponse{Members: n.cluster.membersLocked(), Epoch: c.epoch, NodeId: "n" + strconv.Itoa(n.index), Ready: true, Version: c.version}
 	if c.leader >= 0 {
 		s.LeaderId = "n" + strconv.Itoa(c.leader)
 		s.LeaderUrl = c.nodes[c.leader].url

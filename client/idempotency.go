@@ -34,7 +34,7 @@ func OnceOp(o Once) Op {
 	if err != nil {
 		return Op{err: err}
 	}
-	return keyOp(ops.Once, m).as(opCheck)
+	return keyOp(ops.Once, m)
 }
 
 // UsedAt reports whether err says that a commit's idempotency key was used before. If so, it

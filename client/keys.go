@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
@@ -64,21 +65,29 @@ func (k KeyKind) String() string {
 type KeyReadOptions struct {
 	// If Stale is true, the server answers from its own copy of the data; see AllowStale.
 	Stale bool
-	// MinPosition makes the server wait until it has applied the position. Without the defaults of 0.7, the read may
-	// then miss later writes of other clients.
+	// MinPosition makes the server wait until it has applied the position.
 	MinPosition event.Position
 	// The field At selects the key's value as of this position; 0 means the current value. Only Get supports it.
 	At event.Position
 }
 
 func (o KeyReadOptions) readOptions() ReadOptions {
-	switch {
-	case o.Stale:
+	if o.Stale {
 		return ReadOptions{Consistency: AllowStale, MinPosition: o.MinPosition}
-	case o.MinPosition > 0:
-		return ReadOptions{MinPosition: o.MinPosition}
 	}
-	return ReadOptions{Consistency: Linearizable}
+	return ReadOptions{Consistency: Linearizable, MinPosition: o.MinPosition}
+}
+
+// ErrNoBucket is wrapped by the error of a read of keys whose bucket does not exist. That error has the code invalid,
+// so that a test for not_found matches only a missing key.
+var ErrNoBucket = nobucket.ErrMissing
+
+// keyReadError returns the error that a program gets from a read of a bucket's keys.
+func keyReadError(bucket string, err error) error {
+	if nobucket.Is(err) {
+		return nobucket.Refusal(bucket)
+	}
+	return err
 }
 
 // Bucket reads and changes the keys of one bucket.
@@ -143,7 +152,7 @@ func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEntry, err error) {
 	if o == (KeyReadOptions{}) {
 		e, err = b.client.reads.get(ctx, b.name, key)
-		return e, b.client.keyReadError(ctx, b.name, err)
+		return e, keyReadError(b.name, err)
 	}
 	request := &edriv1.GetKeyRequest{Bucket: b.name, Key: key, At: uint64(o.At)}
 	ask := b.client.askJournal(o.readOptions(), &request.Consistency, &request.MinPosition)
@@ -155,7 +164,7 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 		}
 		return err
 	})
-	return e, b.client.keyReadError(ctx, b.name, err)
+	return e, keyReadError(b.name, err)
 }
 
 // saw records the revisions of keys that a server has just returned. After a restore, the client lets a write expect
@@ -191,7 +200,7 @@ func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o Ke
 }
 
 // PageReverse is like Page, but in descending order. It starts below the given key (before). If that key is empty, it
-// starts at the last key. The client treats nodes that are too old for reverse order as unavailable.
+// starts at the last key.
 func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit int, o KeyReadOptions) (KeyPage, error) {
 	return b.page(ctx, prefix, before, true, limit, o)
 }
@@ -209,14 +218,11 @@ func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, l
 		if err != nil {
 			return err
 		}
-		if m.Reverse != reverse {
-			return event.Errorf(event.CodeUnavailable, "the node cannot list keys in reverse order: upgrade it")
-		}
 		page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
 		b.saw(n, page.Keys...)
 		return nil
 	})
-	return page, b.client.keyReadError(ctx, b.name, err)
+	return page, keyReadError(b.name, err)
 }
 
 // List returns the keys that begin with prefix, in the order of their bytes. The sequence ends
@@ -260,7 +266,7 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 			return err
 		})
 		if err != nil {
-			return nil, false, b.client.keyReadError(ctx, b.name, err)
+			return nil, false, keyReadError(b.name, err)
 		}
 		list = append(list, newKeyEntries(page.Entries)...)
 		cut = page.Cut

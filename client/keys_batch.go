@@ -66,7 +66,7 @@ func (r *keyReads) get(ctx context.Context, bucket, key string) (KeyEntry, error
 	if err := ctx.Err(); err != nil {
 		return KeyEntry{}, nodes.Ended(ctx, nil)
 	}
-	if err := r.cluster.CheckLevel(ctx); err != nil {
+	if err := r.cluster.CheckVersion(ctx); err != nil {
 		return KeyEntry{}, err
 	}
 	read, _ := keyReadPool.Get().(*keyRead)

@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -85,7 +84,7 @@ func KeyHas(bucket, key string, value []byte) KeyCondition {
 
 // CompareKeyOp returns the operation that makes its commit fail with revision_conflict if
 // the condition does not hold.
-func CompareKeyOp(c KeyCondition) Op { return keyOp(ops.CompareKey, c.message).as(opCheck) }
+func CompareKeyOp(c KeyCondition) Op { return keyOp(ops.CompareKey, c.message) }
 
 // KeyTxn is a transaction on keys. If all conditions in the field If are true, the cluster executes the operations in
 // the field Then. If not, it executes the operations in the field Otherwise.
@@ -128,14 +127,7 @@ type KeyStepResult struct {
 }
 
 // KeyTxnOp returns the operation for a transaction.
-func KeyTxnOp(t KeyTxn) Op {
-	op := keyOp(ops.KeyTransaction, keyTxnMessage(t))
-	changes := func(s KeyStep) bool { return s.message.GetGet() == nil }
-	if slices.ContainsFunc(t.Then, changes) || slices.ContainsFunc(t.Otherwise, changes) {
-		return op
-	}
-	return op.as(opCheck)
-}
+func KeyTxnOp(t KeyTxn) Op { return keyOp(ops.KeyTransaction, keyTxnMessage(t)) }
 
 func keyTxnMessage(t KeyTxn) *edriv1.KeyTransaction {
 	m := &edriv1.KeyTransaction{}

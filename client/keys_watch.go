@@ -10,18 +10,15 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
 const keysWatch nodes.Download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = rpcnames.KeysWatchProcedure
 
-// maxWatchStartWait is how long Bucket.Watch waits for the cluster. With the defaults of 0.7, it limits only the
-// check that the bucket exists.
-const maxWatchStartWait = 5 * time.Second
+// maxBucketCheckWait is how long Bucket.Watch waits for the check that the bucket exists.
+const maxBucketCheckWait = 5 * time.Second
 
 // WatchOptions select the keys of a watch and its beginning.
 type WatchOptions struct {
@@ -45,25 +42,20 @@ type WatchOptions struct {
 // The error code is compacted if the history no longer reaches back to the beginning of the watch: list the keys, and
 // watch from after the list's position.
 //
-// Without From and Cursor, Watch waits for the cluster's current position, and the watch begins there. With the defaults
-// of 0.7, it waits as any other call does, so the watch reports every later change or fails. Without them, it waits up
-// to 5 seconds. If it then has no position, the watch begins when Next connects, and the client logs a warning.
+// Without From and Cursor, Watch waits for the cluster's current position, and the watch begins there. It waits as any
+// other call does, so the watch reports every later change or fails.
 //
 // The watch ends when ctx ends or the client is closed.
 func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 	w := b.newWatch(ctx, o)
-	declared, fromNow := b.client.cluster.Defaults(ctx) >= defaults.V07, o.From == 0 && o.Cursor == ""
-	if fromNow && declared {
+	if o.From == 0 && o.Cursor == "" {
 		w.err = b.beginNow(ctx, w, o)
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxWatchStartWait)
-	defer cancel()
-	if fromNow && !declared {
-		w.startErr = b.beginNow(ctx, w, o)
-	}
-	if declared && w.err == nil && b.name != managers.DefaultBucket { // a node also watches a deleted bucket
+	if w.err == nil && b.name != managers.DefaultBucket { // a node also watches a deleted bucket
+		ctx, cancel := context.WithTimeout(ctx, maxBucketCheckWait)
+		defer cancel()
 		if _, err := b.client.BucketInfo(ctx, b.name, KeyReadOptions{}); nobucket.Is(err) {
-			w.err = b.client.keyReadError(ctx, b.name, err)
+			w.err = keyReadError(b.name, err)
 		}
 	}
 	return w
@@ -74,7 +66,6 @@ func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 func (b *Bucket) beginNow(ctx context.Context, w *KeyWatch, o WatchOptions) error {
 	probe := b.newWatch(ctx, o)
 	if !probe.Next() {
-		w.tried = probe.tried
 		return probe.err
 	}
 	probe.Close()
@@ -109,7 +100,6 @@ type KeyWatch struct {
 	changes  []KeyEntry
 	position event.Position
 	err      error
-	startErr error // why Watch got no position; nil after the warning about it
 }
 
 // Next waits for changes, or for the server's periodic notice that there were none. If it returns
@@ -152,11 +142,6 @@ func (w *KeyWatch) Err() error { return w.err }
 func (w *KeyWatch) Close() { w.cancel() }
 
 func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
-	if w.startErr != nil {
-		w.client.urgent.Warn(warnings.LateWatch, "a watch has started late, and lacks the changes before its first connection",
-			"bucket", w.request.Bucket, "error", w.startErr)
-		w.startErr = nil
-	}
 	w.pause.Succeeded()
 	w.tried = nodes.Tries{}
 	w.changes, w.position = newKeyEntries(m.Changes), event.Position(m.Position)
@@ -170,7 +155,7 @@ func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
 }
 
 func (w *KeyWatch) connect() bool {
-	w.err = w.client.cluster.CheckLevel(w.ctx)
+	w.err = w.client.cluster.CheckVersion(w.ctx)
 	if w.err != nil {
 		return false
 	}
@@ -211,7 +196,7 @@ func (w *KeyWatch) again(e *event.Error, answered bool) {
 			return
 		}
 	}
-	w.err = w.client.keyReadError(w.ctx, w.request.Bucket, w.tried.Explain(e))
+	w.err = keyReadError(w.request.Bucket, w.tried.Explain(e))
 	if w.ctx.Err() != nil {
 		w.err = nodes.Ended(w.ctx, w.tried.Last)
 	}

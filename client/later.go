@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -27,7 +26,7 @@ const (
 // stream's revision is not checked. The boolean result is true if the same event was already scheduled. An event
 // without an ID gets a new one, so a second call adds a second event.
 //
-// With the defaults of 0.7, each due time makes another event: an event with an ID is appended as ID@TIME.
+// Each due time makes another event: an event with an ID is appended as ID@TIME.
 func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, at time.Time) (duplicate bool, err error) {
 	if spans.On() {
 		end := startSending(ctx, "send", spans.Producer, &e)
@@ -37,7 +36,6 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 	if err != nil {
 		return false, err
 	}
-	request.IdPerTime = e.ID != "" && c.cluster.Defaults(ctx) >= defaults.V07
 	unsure := false
 	err = c.cluster.Repeat(ctx, func(ctx context.Context, n *nodes.Server) error {
 		response, err := schedulesAppendLater.Call(ctx, n, request)
@@ -56,13 +54,11 @@ func AppendLaterOp(stream string, e event.Event, at time.Time) Op {
 	if err != nil {
 		return Op{err: err}
 	}
-	if e.ID != "" {
-		return keyOp(ops.AppendLater, m).as(opNamedLater)
-	}
 	return keyOp(ops.AppendLater, m)
 }
 
 func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLater, error) {
+	hasChosenID := e.ID != ""
 	e, err := runwire.WithID(e)
 	if err != nil {
 		return nil, err
@@ -71,17 +67,17 @@ func laterMessage(stream string, e event.Event, at time.Time) (*edriv1.AppendLat
 	if err != nil {
 		return nil, err
 	}
-	m := &edriv1.AppendLater{Stream: stream, Event: new(edriv1.CloudEvent), At: nanoseconds(at)}
+	m := &edriv1.AppendLater{Stream: stream, Event: new(edriv1.CloudEvent), At: nanoseconds(at), IdPerTime: hasChosenID}
 	if err := proto.Unmarshal(b, m.Event); err != nil {
 		return nil, event.Errorf(event.CodeInternal, "encode event: %v", err)
 	}
 	return m, nil
 }
 
-// CancelLater cancels the delayed events with a source and id. If no such event is waiting, it may have been appended
-// already. That is no error with the defaults of 0.7, and otherwise not_found.
+// CancelLater cancels the delayed events with a source and id. It is no error if no such event is waiting, because it
+// may have been appended already.
 func (c *Client) CancelLater(ctx context.Context, source, id string) error {
-	request := &edriv1.CancelLater{Source: source, Id: id, MissingOk: c.cluster.Defaults(ctx) >= defaults.V07}
+	request := &edriv1.CancelLater{Source: source, Id: id, MissingOk: true}
 	_, err := nodes.Invoke(ctx, c.cluster.Once, schedulesCancelLater, request)
 	return err
 }
@@ -107,7 +103,7 @@ func (c *Client) DelayedEvents(ctx context.Context, q DelayedQuery) iter.Seq2[De
 	return func(yield func(DelayedEvent, error) bool) {
 		request := &edriv1.ListLaterRequest{Stream: q.Stream, StreamPrefix: q.StreamPrefix}
 		for more := true; more; {
-			page, err := askIfKnown(ctx, c.askState(nodes.FromNode, q.Consistency, &request.Consistency), delayedList, request)
+			page, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, q.Consistency, &request.Consistency), delayedList, request)
 			if err != nil {
 				yield(DelayedEvent{}, err)
 				return

@@ -54,7 +54,7 @@ func (c *Client) Losses(ctx context.Context, q LossQuery) iter.Seq2[RecordedLoss
 	return func(yield func(RecordedLoss, error) bool) {
 		request := &edriv1.ListLossesRequest{Kind: q.Kind, Name: q.Name}
 		for more := true; more; {
-			page, err := askIfKnown(ctx, c.askState(nodes.FromNode, q.Consistency, &request.Consistency), lossesList, request)
+			page, err := nodes.Invoke(ctx, c.askState(nodes.FromNode, q.Consistency, &request.Consistency), lossesList, request)
 			if err != nil {
 				yield(RecordedLoss{}, err)
 				return
@@ -103,6 +103,6 @@ func (c *Client) dismissLosses(ctx context.Context, kind string, request *edriv1
 	} else if kind != "subscription" {
 		return 0, event.Errorf(event.CodeInvalid, "kind %.80q: is neither subscription nor link", kind)
 	}
-	response, err := askIfKnown(ctx, c.cluster.Once, procedure, request)
+	response, err := nodes.Invoke(ctx, c.cluster.Once, procedure, request)
 	return int(response.GetCount()), err
 }

@@ -10,13 +10,9 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-func TestDefaultsOfLostEvents(t *testing.T) {
-	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
-		unsaid := ""
-		if c.declared {
-			unsaid = event.OnLossAlarm
-		}
-		for said, want := range map[string]string{"": unsaid, event.OnLossAllow: event.OnLossAllow} {
+func TestLostEventsRaiseAnAlarmAndAreListed(t *testing.T) {
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
+		for said, want := range map[string]string{"": event.OnLossAlarm, event.OnLossAllow: event.OnLossAllow} {
 			created, err := c.CreateSubscription(ctx, event.Subscription{Name: "created" + said, OnLoss: said}, managers.Start{})
 			succeed(t, err)
 			ensured, err := c.EnsureSubscription(ctx, event.Subscription{Name: "ensured" + said, OnLoss: said}, managers.Start{})
@@ -36,8 +32,8 @@ func TestDefaultsOfLostEvents(t *testing.T) {
 			}
 		}
 		wantLost(purged.Position)
-		c.wantCodes("no numbers", errorOf(c.DismissLosses(ctx, "subscription", "created")), event.CodeInvalid, event.CodeInvalid)
-		c.wantCodes("another kind", errorOf(c.DismissAllLosses(ctx, "queue", "created")), event.CodeInvalid, event.CodeInvalid)
+		c.wantCode("no numbers", errorOf(c.DismissLosses(ctx, "subscription", "created")), event.CodeInvalid)
+		c.wantCode("another kind", errorOf(c.DismissAllLosses(ctx, "queue", "created")), event.CodeInvalid)
 		for l, err := range c.Losses(ctx, client.LossQuery{Name: "created", Consistency: client.Linearizable}) {
 			succeed(t, err)
 			succeed(t, errorOf(c.DismissLosses(ctx, l.Kind, l.Name, l.Number)))

@@ -15,8 +15,6 @@ import (
 type Op struct {
 	encoded []byte // encoded as the protobuf field edri.v1.Commit.ops
 	err     error
-	kind    opKind
-	signal  []byte // the input of a signal, for lossless.Refusal
 }
 
 // AppendOp returns the operation that appends e to a stream. If stream is "", it uses the event's
@@ -30,7 +28,7 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 		return Op{err: err}
 	}
 	encoded, err := runwire.EncodeAppend(stream, expected, &e)
-	return Op{encoded: encoded, err: err, kind: opAppend}
+	return Op{encoded: encoded, err: err}
 }
 
 // CheckStreamOp returns the operation that fails its commit unless a stream is as expected, and appends nothing. The
@@ -41,7 +39,7 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 // program may send it again.
 func CheckStreamOp(stream string, expected event.Expected) Op {
 	encoded, err := runwire.EncodeStreamCheck(managers.StreamCheck{Stream: stream, Expected: expected})
-	return Op{encoded: encoded, err: err, kind: opCheck}
+	return Op{encoded: encoded, err: err}
 }
 
 // Appends returns the stream and the event that were given to AppendOp. The boolean result is false for any other

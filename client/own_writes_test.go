@@ -38,14 +38,14 @@ type follower struct {
 	asked []string
 }
 
-func viaFollower(t *testing.T, url, declared string) (*client.Client, *follower) {
+func viaFollower(t *testing.T, url string) (*client.Client, *follower) {
 	t.Helper()
 	f := new(follower)
 	f.next.Protocols = new(http.Protocols)
 	f.next.Protocols.SetUnencryptedHTTP2(true)
 	t.Cleanup(f.next.CloseIdleConnections)
 	f.moveTo(url)
-	return newClient(t, client.Config{Servers: []string{url + "/follower"}, HTTPClient: &http.Client{Transport: f}, Defaults: declared}), f
+	return newClient(t, client.Config{Servers: []string{url + "/follower"}, HTTPClient: &http.Client{Transport: f}}), f
 }
 
 func newClient(t *testing.T, cfg client.Config) *client.Client {
@@ -187,10 +187,9 @@ func TestEveryStaleReadWaitsForAnOwnCommit(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	ctx := t.Context()
-	c, f := viaFollower(t, node(t), "")
+	c, f := viaFollower(t, node(t))
 	bucket, stale := c.Bucket("default"), client.KeyReadOptions{Stale: true}
-	reads := eventReads(ctx, c, client.Stale)
-	reads["Streams"] = func() error { return firstError(c.Streams(ctx, "")) }
+	reads := eventReads(ctx, c, client.AllowStale)
 	reads["a key"] = func() error { return errorOf(bucket.Get(ctx, "k", stale)) }
 	reads["keys"] = func() error { return firstError(bucket.List(ctx, "", stale)) }
 	reads["BucketInfo"] = func() error { return errorOf(c.BucketInfo(ctx, "default", stale)) }
@@ -211,7 +210,7 @@ func TestEveryStaleReadWaitsForAnOwnCommit(t *testing.T) {
 	f.expect(t, "a chosen position", func() error {
 		return errorOf(c.Get(ctx, 1, client.ReadOptions{Consistency: client.AllowStale, MinPosition: 1}))
 	}, "position 1")
-	for name, read := range stateReads(ctx, c, client.Stale) {
+	for name, read := range stateReads(ctx, c, client.AllowStale) {
 		appendOne(t, c)
 		f.expect(t, name, read, "linearizable")
 		f.expect(t, name+" again", read, "stale")
@@ -222,8 +221,8 @@ func TestAReadWaitsForEveryKindOfWrite(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	ctx, url := t.Context(), node(t)
-	c, f := viaFollower(t, url, "")
-	read := eventReads(ctx, c, client.Stale)["Read"]
+	c, f := viaFollower(t, url)
+	read := eventReads(ctx, c, client.AllowStale)["Read"]
 	f.expect(t, "before any write", read, "stale")
 	after := func(what string, err error) {
 		t.Helper()
@@ -255,39 +254,39 @@ func TestAReadWaitsForEveryKindOfWrite(t *testing.T) {
 
 	atLeader := newClient(t, client.Config{Servers: []string{url}, HTTPClient: &http.Client{Transport: f}})
 	appendOne(t, atLeader)
-	f.expect(t, "at the leader", eventReads(ctx, atLeader, client.Stale)["Read"], "stale")
+	f.expect(t, "at the leader", eventReads(ctx, atLeader, client.AllowStale)["Read"], "stale")
 }
 
 func TestAReadReturnsWhatALaggingNodeHas(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	c, f := viaFollower(t, node(t), "")
+	c, f := viaFollower(t, node(t))
 	f.cutOff.Store(true)
 	for _, name := range []string{"Read", "Get"} {
-		read := eventReads(t.Context(), c, client.Stale)[name]
+		read := eventReads(t.Context(), c, client.AllowStale)[name]
 		f.expect(t, name, read, appendOne(t, c)+", stale")
 		f.expect(t, name+" again", read, "stale")
 	}
 	position := appendOne(t, c)
 	brief, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	f.expect(t, "with a short deadline", eventReads(brief, c, client.Stale)["Get"], position+", stale")
+	f.expect(t, "with a short deadline", eventReads(brief, c, client.AllowStale)["Get"], position+", stale")
 }
 
 func TestANewEpochForgetsThePositionOfOwnWrites(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	c, f := viaFollower(t, node(t), "")
+	c, f := viaFollower(t, node(t))
 	appendOne(t, c)
 	f.moveTo(node(t))
 	succeed(t, errorOf(c.Status(t.Context())))
-	f.expect(t, "Read", eventReads(t.Context(), c, client.Stale)["Read"], "stale")
+	f.expect(t, "Read", eventReads(t.Context(), c, client.AllowStale)["Read"], "stale")
 }
 
 func TestACommandWaitsOnceForTheWritesOfEarlierCommands(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	c, f := viaFollower(t, node(t), "")
+	c, f := viaFollower(t, node(t))
 	ctx := priorwrites.Assume(t.Context())
 	f.expect(t, "a stale read", eventReads(ctx, c, client.AllowStale)["Read"], "stale")
 	f.expect(t, "the first read", eventReads(ctx, c, client.Stale)["Read"], "linearizable")

@@ -41,7 +41,7 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 	if err := event.CheckName("producer", name); err != nil {
 		return nil, err
 	}
-	if err := c.cluster.CheckLevel(ctx); err != nil {
+	if err := c.cluster.CheckVersion(ctx); err != nil {
 		return nil, err
 	}
 	p := &Producer{name: name, lane: newLane(&c.cluster, name), room: make(chan struct{}, 1), checking: c.cluster.Checking, next: 1}
@@ -93,25 +93,21 @@ func (p *Producer) Commit(ctx context.Context, first, last uint64, each bool, op
 // the search covered.
 //
 // If there is a gap between that position and the window, the commit fails with the error code compacted and the
-// producer ends. Open it again, search further and resend the commit. CommitSearched needs a cluster that reports
-// Retention.Window.
+// producer ends. Open it again, search further and resend the commit.
 func (p *Producer) CommitSearched(ctx context.Context, searched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
 	return p.commit(ctx, searched+1, first, last, each, ops)
 }
 
 func (p *Producer) commit(ctx context.Context, unsearched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
-	encoded, err := joinOps(completeOps(ctx, p.lane.cluster, ops, each))
+	encoded, err := joinOps(ops)
 	if err != nil {
-		return nil, err
-	}
-	if err := p.lane.cluster.CheckLevel(ctx); err != nil {
 		return nil, err
 	}
 	if err := p.lane.cluster.Epochs.CheckRevisions(p.epoch, encoded); err != nil {
 		return nil, err
 	}
 	if spans.On() && !p.checking {
-		encoded = p.lane.cluster.InjectTrace(ctx, encoded, spans.Current(ctx), spans.Context{})
+		encoded = spans.Carry(encoded, spans.Current(ctx), spans.Context{}, func() bool { return true })
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

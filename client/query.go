@@ -1,6 +1,7 @@
 package client
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -74,8 +75,7 @@ type Types struct {
 // separator joins names in Types and Prefixes. No name contains it, because it is not valid UTF-8.
 const separator = "\xff"
 
-// TypesOf returns the given event types as a value for Query.Types. With the defaults of 0.7, a read refuses an empty
-// list. Otherwise that list selects all types.
+// TypesOf returns the given event types as a value for Query.Types. A read refuses an empty list.
 func TypesOf(types ...string) Types {
 	joined := strings.Join(types, separator)
 	return Types{joined: joined, empty: hide(joined == "")}
@@ -97,8 +97,7 @@ type Prefixes struct {
 	empty  hiddenFlag // PrefixesOf got no prefix, or an empty one
 }
 
-// PrefixesOf returns the given prefixes as a value for Query.StreamPrefixes. With the defaults of 0.7, a read refuses
-// an empty list or prefix. Otherwise both select all streams.
+// PrefixesOf returns the given prefixes as a value for Query.StreamPrefixes. A read refuses an empty list or prefix.
 func PrefixesOf(prefixes ...string) Prefixes {
 	if len(prefixes) == 0 || slices.Contains(prefixes, "") {
 		return Prefixes{empty: hide(true)}
@@ -109,13 +108,33 @@ func PrefixesOf(prefixes ...string) Prefixes {
 // List returns the prefixes, or nil if they select all streams.
 func (p Prefixes) List() []string { return split(p.joined) }
 
-func (q *Query) request(f nodes.Freshness) *edriv1.ReadRequest {
-	typ, types := q.Type, q.Types.List()
-	if typ == "" && len(types) == 1 {
-		typ, types = types[0], nil // older servers understand Type, but not Types
+// hiddenFlag is a boolean that == ignores, because its two values are 0 and -0. Programs compare an empty list of a
+// Query with the zero value, but Query.check must tell the two apart.
+type hiddenFlag float64
+
+func hide(set bool) hiddenFlag {
+	if set {
+		return hiddenFlag(math.Copysign(0, -1))
 	}
+	return 0
+}
+
+func (f hiddenFlag) isSet() bool { return math.Signbit(float64(f)) }
+
+// check refuses an empty list, which would select all events.
+func (q *Query) check() error {
+	switch {
+	case q.Types.empty.isSet():
+		return event.Errorf(event.CodeInvalid, "Query.Types: TypesOf got no type; to read all types, leave the field unset")
+	case q.StreamPrefixes.empty.isSet():
+		return event.Errorf(event.CodeInvalid, "Query.StreamPrefixes: PrefixesOf got no prefix, or an empty one; to read all streams, leave the field unset")
+	}
+	return nil
+}
+
+func (q *Query) request(f nodes.Freshness) *edriv1.ReadRequest {
 	request := &edriv1.ReadRequest{
-		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: q.StreamPrefixes.List(), Type: typ, Types: types, TypePrefix: q.TypePrefix,
+		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: q.StreamPrefixes.List(), Type: q.Type, Types: q.Types.List(), TypePrefix: q.TypePrefix,
 		Subject: q.Subject, Source: q.Source, Correlation: q.Correlation, Actor: q.Actor,
 		EventId: q.EventID, HideOwn: q.HideOwn, Where: q.Where,
 		From: uint64(q.From), To: uint64(q.To),

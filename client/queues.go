@@ -30,7 +30,7 @@ func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits workf
 }
 
 // DeclareQueue applies the limits that the code gives a queue, except for the limits that SetQueue has set. A worker
-// with the defaults of 0.7 calls it when it starts.
+// calls it when it starts.
 func (c *Client) DeclareQueue(ctx context.Context, q *workflows.Queue) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DeclareQueue, &edriv1.DeclaredQueue{Name: q.Name(), Limits: runwire.LimitsMessage(q.Limits())}))
 	return err

@@ -3,9 +3,7 @@ package client
 import (
 	"context"
 	"iter"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -62,7 +60,6 @@ type Reader struct {
 	query  Query // the rest of the read; Cursor, Limit and MinPosition change with each batch
 	pause  nodes.Backoff
 	tried  nodes.Tries // failures since the last batch
-	older  []string    // URLs of the servers found too old for Query.Where since the last batch
 
 	ctx    context.Context
 	cancel func()
@@ -107,7 +104,7 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 		}
 	}
 	r.ctx, r.cancel = c.cluster.Until(ctx)
-	r.err = c.checkQuery(ctx, &q)
+	r.err = q.check()
 	return r
 }
 
@@ -133,7 +130,7 @@ func (r *Reader) fill() bool {
 
 // OnProgress sets a callback that reports how far the read has got. Next calls f with a position once the caller has
 // received all matching events up to that position. In a tail, f is also called within about 20 ms after an event that
-// does not match. Call OnProgress before Next. Older servers report no progress, so f is not called.
+// does not match. Call OnProgress before Next.
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
 // OnWarning makes Next call f if deleted events affect the read. That is the case if retention or a purge has deleted
@@ -220,7 +217,7 @@ func (r *Reader) receive() bool {
 	}
 	next := r.nextResponse
 	if r.stream == nil {
-		if err := r.client.cluster.CheckLevel(r.ctx); err != nil {
+		if err := r.client.cluster.CheckVersion(r.ctx); err != nil {
 			if !r.done.Load() {
 				r.err = err
 			}
@@ -309,7 +306,7 @@ func (r *Reader) accept(b []byte) bool {
 		}
 	}
 	r.pause.Succeeded()
-	r.tried, r.older = nodes.Tries{}, nil
+	r.tried = nodes.Tries{}
 	if r.epoch.IsZero() {
 		r.epoch = r.server.LastEpoch()
 		if len(batch) == 0 {
@@ -336,9 +333,6 @@ func (r *Reader) accept(b []byte) bool {
 // This method handles a failed attempt, and reports whether the read should try another server. If so, it first waits
 // for the backoff. Otherwise it sets r.err.
 func (r *Reader) again(e *event.Error, answered bool) bool {
-	if r.query.Where != "" && e.Code == event.CodeInvalid && strings.HasSuffix(e.Message, "bytes of unknown fields") {
-		e = r.refusedByOlder()
-	}
 	r.tried.Failed(r.ctx, nodes.Failure{Server: r.server, Err: e, Answered: answered})
 	if r.ctx.Err() == nil && rpcerr.Retryable(e.Code) {
 		r.client.cluster.Failed(r.server, e, answered)
@@ -355,18 +349,4 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 		r.err = nodes.Ended(r.ctx, r.tried.Last)
 	}
 	return false
-}
-
-// refusedByOlder records that the current server is too old for Query.Where. While another server may still support
-// Where, the returned error is retryable (code unavailable). Otherwise the error is permanent (code invalid).
-func (r *Reader) refusedByOlder() *event.Error {
-	if !slices.Contains(r.older, r.server.URL) {
-		r.older = append(r.older, r.server.URL)
-	}
-	code := event.CodeUnavailable
-	if _, err := r.client.cluster.Consult(r.ctx, r.server); err == nil && r.client.cluster.Servers.AllAmong(r.older) {
-		// All nodes are too old. The list of nodes is current, because it was just refreshed.
-		code = event.CodeInvalid
-	}
-	return event.Errorf(code, "where: the node at %s runs a release that cannot select by data; upgrade it", r.server.URL)
 }

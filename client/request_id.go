@@ -62,11 +62,6 @@ func (c *Client) attach(ctx context.Context, request event.Position, epoch []byt
 	err = c.cluster.Await(ctx, c.cluster.Servers.Any, func(ctx context.Context, n *nodes.Server) error {
 		m := &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait), Epoch: epoch}
 		response, err := requestsAttach.Call(ctx, n, m)
-		if err != nil && epoch != nil && strings.Contains(err.Error(), "unknown fields") {
-			// The node runs an earlier release that does not know the Epoch field, so retry without it.
-			m.Epoch = nil
-			response, err = requestsAttach.Call(ctx, n, m)
-		}
 		if err == nil {
 			outcome, err = newOutcome(response.Bytes)
 		}

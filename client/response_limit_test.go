@@ -23,7 +23,7 @@ import (
 // otherLimit replaces the limit that the client tells, and counts the calls of lists.
 type otherLimit struct {
 	http.Transport
-	limit string // empty: the node acts as an older one
+	limit string // empty: the node ignores the limit
 	lists atomic.Int32
 }
 

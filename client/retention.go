@@ -32,7 +32,7 @@ type Retention struct {
 	// event is kept, First is the next position.
 	First, Last event.Position
 	// Window is the deduplication window: the cluster detects duplicates among this many of the
-	// latest events. It is 0 if the server is too old to report it.
+	// latest events.
 	Window uint64
 }
 
@@ -118,8 +118,7 @@ func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, e
 // warnOfHidden logs a warning if a purge by prefix has left events in streams that the caller may not list.
 func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
 	left, err := c.PreviewPurges(ctx, prefix)
-	// The code internal means that the node is too old for previews.
-	if err != nil && event.CodeOf(err) != event.CodeInternal {
+	if err != nil {
 		c.urgent.Warn(warnings.IncompletePurge, "could not check whether a purge has left streams", "prefix", prefix, "error", err)
 	}
 	for _, u := range left.Unreached {

@@ -35,10 +35,10 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 	if err != nil {
 		return Schedule{}, err
 	}
-	if err := c.checkSchedule(ctx, name, spec, nil); err != nil {
+	if err := c.checkSchedule(name, spec, nil); err != nil {
 		return Schedule{}, err
 	}
-	c.completeSchedule(ctx, m)
+	completeSchedule(m)
 	request := &edriv1.CreateSchedule{Name: name, Spec: m}
 	s, unsure, err := changeSchedule(ctx, c, schedulesCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
@@ -62,11 +62,11 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	if err != nil {
 		return Schedule{}, err
 	}
-	if err := c.checkSchedule(ctx, name, spec, was); err != nil {
+	if err := c.checkSchedule(name, spec, was); err != nil {
 		return Schedule{}, err
 	}
 	keepUnknown(m, was.GetSpec())
-	c.completeSchedule(ctx, m)
+	completeSchedule(m)
 	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
 	s, unsure, err := changeSchedule(ctx, c, schedulesUpdate, request)
 	if unsure && event.CodeOf(err) == event.CodeRevisionConflict {
@@ -245,9 +245,6 @@ func (c *Client) PreviewSpec(ctx context.Context, spec ScheduleSpec, after time.
 	}
 	m, err := specMessage(spec)
 	if err != nil {
-		return nil, err
-	}
-	if err := c.checkCronSteps(ctx, spec); err != nil {
 		return nil, err
 	}
 	return c.preview(ctx, &edriv1.PreviewScheduleRequest{Spec: m, After: nanoseconds(after), Count: uint32(max(n, 0))})

@@ -1,8 +1,6 @@
 package client
 
 import (
-	"context"
-	"strconv"
 	"strings"
 	"time"
 
@@ -190,13 +188,10 @@ func (f Fired) Failed() bool {
 	return true
 }
 
-// cronValues has the number of values in each field of a cron expression with seconds.
-var cronValues = []int{60, 60, 24, 31, 12, 7}
-
 // checkSchedule warns of settings that probably make a schedule fire more or less often than intended, and returns
 // the error for a mistake. was is nil for a new schedule. The command line shows these warnings too, and uses their
 // attributes.
-func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec, was *edriv1.Schedule) error {
+func (c *Client) checkSchedule(name string, s ScheduleSpec, was *edriv1.Schedule) error {
 	warn := func(w warnings.Warning, reason string, args ...any) {
 		c.urgent.Warn(w, "a schedule may fire more or less often than you mean", append([]any{"schedule", name, "reason", reason}, args...)...)
 	}
@@ -218,32 +213,14 @@ func (c *Client) checkSchedule(ctx context.Context, name string, s ScheduleSpec,
 		warn(warnings.ScheduleEnded, "the schedule's End has passed")
 	}
 	if start := s.Action.Start; start != nil && start.Signal != nil {
-		if err := lossless.Refusal(start.Signal.Input); err != nil {
-			return err
-		}
-	}
-	return c.checkCronSteps(ctx, s)
-}
-
-// checkCronSteps reports the steps that exceed their field, such as */90 for the minutes.
-func (c *Client) checkCronSteps(ctx context.Context, s ScheduleSpec) error {
-	for _, expression := range append([]string{s.Cron}, s.ExcludeCron...) {
-		fields := strings.Fields(expression)
-		if len(fields) != 5 && len(fields) != 6 {
-			continue // a descriptor, or an expression that the cluster refuses
-		}
-		for i, values := range cronValues[len(cronValues)-len(fields):] {
-			for item := range strings.SplitSeq(fields[i], ",") {
-				_, text, _ := strings.Cut(item, "/")
-				if step, err := strconv.Atoi(text); err != nil || step <= values {
-					continue
-				}
-				w := warnings.CronStepTooLarge
-				if err := c.reporter(ctx).Warn(w, w.Text, "cron", expression, "item", item, "step", text, "values", values); err != nil {
-					return err
-				}
-			}
-		}
+		return lossless.Refusal(start.Signal.Input)
 	}
 	return nil
+}
+
+// completeSchedule sets the option that a node would add, so that the spec equals the stored one after a lost answer.
+func completeSchedule(spec *edriv1.ScheduleSpec) {
+	if start := spec.GetAction().GetStart(); start.GetConflict() == edriv1.StartRun_USE {
+		start.SameWorkflow = true
+	}
 }

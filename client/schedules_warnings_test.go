@@ -23,7 +23,7 @@ func TestSurprisingSchedulesAreLogged(t *testing.T) {
 	} {
 		var logged strings.Builder
 		c := &Client{urgent: warnings.Reporter{Logger: slog.New(slog.NewTextHandler(&logged, nil))}}
-		c.checkSchedule(t.Context(), "s", spec, was)
+		c.checkSchedule("s", spec, was)
 		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("got %q, want %q", got, want)
 		}

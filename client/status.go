@@ -48,8 +48,7 @@ type Status struct {
 	Diverged bool
 	// Paused is true if the cluster was restored, and starts no work automatically until ResumeCluster is called.
 	Paused bool
-	// Lineage has the cluster's epochs, and the position of each restore. It is empty if the node is
-	// too old to report it.
+	// Lineage has the cluster's epochs, and the position of each restore.
 	Lineage origin.Lineage
 	// RoundTrips has the network's round-trip times between the members, as far as they are measured.
 	RoundTrips []RoundTrip
@@ -107,7 +106,7 @@ type Pulse struct {
 
 // Status returns the status of the first server that answers.
 func (c *Client) Status(ctx context.Context) (status Status, err error) {
-	err = c.cluster.RetryAtAnyLevel(ctx, c.cluster.Servers.InOrder, nodes.Brief, func(ctx context.Context, n *nodes.Server) error {
+	err = c.cluster.RetryAtAnyVersion(ctx, c.cluster.Servers.InOrder, nodes.Brief, func(ctx context.Context, n *nodes.Server) error {
 		status, err = c.statusOf(ctx, n)
 		return err
 	})

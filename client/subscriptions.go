@@ -83,8 +83,8 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
 	}
-	s = c.completeSubscription(ctx, s)
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: c.subscriptionStart(ctx, start)}
+	s = completeSubscription(s)
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: subscriptionStart(s, start)}
 	info, unsure, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.Subscription(ctx, s.Name, Linearizable); failed == nil && sameConfig(there.Subscription, s) {
@@ -110,7 +110,7 @@ func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, s
 	if err != nil {
 		return SubscriptionInfo{}, nil, err
 	}
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: c.subscriptionStart(ctx, start), Ensure: true}
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: subscriptionStart(s, start), Ensure: true}
 	info, _, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	return info, was, err
 }
@@ -123,7 +123,7 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 	}
 	request := &edriv1.GetSubscriptionRequest{Name: s.Name, Consistency: Linearizable.wire()}
 	was, err = nodes.Invoke(ctx, c.askBeforeReplacing, subscriptionsGet, request)
-	config = configMessage(c.completeSubscription(ctx, s))
+	config = configMessage(completeSubscription(s))
 	keepUnknown(config, was.GetConfig())
 	return config, was, err
 }
@@ -242,27 +242,10 @@ func changeSubscription[Req any](ctx context.Context, c *Client,
 		return err
 	})
 	if err != nil {
-		return info, unsure, explainUnknownSetting(err)
+		return info, unsure, err
 	}
 	info, err = newSubscriptionInfo(m)
 	return info, unsure, rpcerr.TookEffect(err)
-}
-
-// explainUnknownSetting replaces the error with which a node of an earlier release refuses a setting. The new error
-// names the setting, and tells the user to upgrade.
-func explainUnknownSetting(err error) error {
-	switch {
-	case event.CodeOf(err) != event.CodeInvalid:
-	case strings.HasSuffix(err.Error(), "config: not a valid protobuf message: unknown field 17"):
-		return event.Errorf(event.CodeInvalid, "target: a node runs a release that cannot push, start runs or signal; upgrade all nodes first")
-	case strings.HasSuffix(err.Error(), "unknown field 8"):
-		return event.Errorf(event.CodeInvalid, "headers: a node runs a release that cannot push with headers; upgrade all nodes first")
-	case strings.HasSuffix(err.Error(), "unknown field 19"):
-		return event.Errorf(event.CodeInvalid, "on_loss: a node runs a release that does not record losses; upgrade all nodes first")
-	case strings.HasSuffix(err.Error(), "unknown field 18"):
-		return event.Errorf(event.CodeInvalid, "where: a node runs a release that cannot select by data; upgrade all nodes first")
-	}
-	return err
 }
 
 // Subscription returns one subscription, or not_found.

@@ -3,7 +3,6 @@ package client
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -194,15 +193,5 @@ func TestListsGoOverPages(t *testing.T) {
 	})
 	for _, err := range c.Subscriptions(ctx, "b", Stale) {
 		wantCode(t, err, event.CodeInternal) // a filter of a later version
-	}
-}
-
-func TestTheRefusalOfATargetByAnEarlierReleaseSaysWhatToDo(t *testing.T) {
-	t.Parallel()
-	for field, want := range map[string]string{"17": "upgrade all nodes", "170": "unknown field 170"} {
-		refusal := event.Errorf(event.CodeInvalid, "config: not a valid protobuf message: unknown field %s", field)
-		if err := explainUnknownSetting(refusal); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), want) {
-			t.Errorf("field %s: got %v, want %q", field, err, want)
-		}
 	}
 }

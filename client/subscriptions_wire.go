@@ -29,7 +29,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 		Where:            s.Where,
 		OnLoss:           s.OnLoss,
 	}
-	if s.OnDead != event.OnDeadContinue { // omit the default, because earlier releases do not know this field
+	if s.OnDead != event.OnDeadContinue {
 		m.OnDead = s.OnDead
 	}
 	if t := s.Target; t != nil {
@@ -45,6 +45,32 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 		m.Backoff = append(m.Backoff, int64(wait))
 	}
 	return m
+}
+
+// completeSubscription sets the options that a node would add, so that the config equals the stored one after a lost
+// answer. A target with a maker was read from the cluster. It stays as it is, because a change would make the caller
+// its maker.
+func completeSubscription(s event.Subscription) event.Subscription {
+	if s.OnLoss == "" {
+		s.OnLoss = event.OnLossAlarm
+	}
+	if t := s.Target; t != nil && t.StartWorkflow != "" && t.Signal != "" && t.Maker == "" {
+		s.Target = new(*t)
+		s.Target.SameWorkflow = true
+	}
+	return s
+}
+
+// subscriptionStart returns where a new subscription begins. The cluster ignores it for an existing subscription.
+// A target has no default: the node then refuses the subscription if it matches stored events.
+func subscriptionStart(s event.Subscription, start managers.Start) *edriv1.Start {
+	switch {
+	case !start.IsZero():
+		return startMessage(start)
+	case s.Target != nil:
+		return nil
+	}
+	return startMessage(managers.Start{First: true})
 }
 
 func startMessage(s managers.Start) *edriv1.Start {

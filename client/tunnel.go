@@ -91,8 +91,8 @@ func (t *Tunnel[In, Out]) Wait() error { return t.a.end.Wait() }
 
 // Close is the caller's last call. After Detach or the tunnel's end it only frees the caller's memory.
 //
-// With the defaults of 0.7, it leaves a kept tunnel like CloseSend, Flush and Detach, so the handler finishes all
-// messages. Call Abort first if the input is incomplete. Any other tunnel is aborted, unless both directions have ended.
+// It leaves a kept tunnel like CloseSend, Flush and Detach, so the handler finishes all messages. Call Abort first
+// if the input is incomplete. Any other tunnel is aborted, unless both directions have ended.
 func (t *Tunnel[In, Out]) Close() error { return t.a.end.Close() }
 
 // Abort ends the tunnel at once. The handler's context ends, and the messages that it has not committed are discarded.

@@ -15,7 +15,6 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/tunnelstream"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -142,7 +141,6 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 	a = attachment{id: event.Position(t.Id), key: request.Key, existed: t.Callers > 1}
 	a.end = c.tunnels.Join(ctx, t, frames.Config{
 		Ticket: request.Ticket, Again: a.existed, After: o.After, Confirm: o.Confirm, Input: o.Input, Problem: tunnelProblem,
-		Gentle: c.cluster.Defaults(ctx) >= defaults.V07,
 	})
 	return a, nil
 }

@@ -16,7 +16,7 @@ import (
 // askBeforeReplacing reads the settings that a call is about to replace. It succeeds even if the settings are missing
 // or may not be read, because the later call reports a wrong name or a missing right.
 func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Context, *nodes.Server) error) error {
-	if err := c.cluster.CheckLevel(ctx); err != nil {
+	if err := c.cluster.CheckVersion(ctx); err != nil {
 		return err
 	}
 	err := c.cluster.Ask(ctx, get)

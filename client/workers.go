@@ -17,8 +17,7 @@ type ConnectedWorker struct {
 	Workflows []workflows.Workflow
 	Runs      uint64 // number of runs in the worker's memory
 	Slots     int    // maximum number of concurrent steps; 0 if not reported yet
-	// SDK is the worker's language and version, such as "python 0.6.0". It is empty if the worker, the edri process
-	// that hosts it, or the leader is too old to report it.
+	// SDK is the worker's language and version, such as "python 0.8.0". It is empty if the worker reports none.
 	SDK string
 }
 

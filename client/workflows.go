@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
@@ -44,22 +44,24 @@ func StartRunOp(s workflows.Start) Op {
 	if err != nil {
 		return Op{err: err}
 	}
-	op := keyOp(ops.StartRun, m)
 	if s.Signal != nil {
-		op.signal = s.Signal.Input
+		if err := lossless.Refusal(s.Signal.Input); err != nil {
+			return Op{err: err}
+		}
 	}
-	if s.Conflict == workflows.ConflictUse && !s.SameWorkflow {
-		return op.as(opStartOrReuse)
-	}
-	return op
+	return keyOp(ops.StartRun, m)
 }
 
 // SignalRunOp returns the operation that sends a run a signal.
 func SignalRunOp(run RunID, s workflows.Signal) Op {
-	op := keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
-	op.signal = s.Input
-	return op.to(run)
+	if err := lossless.Refusal(s.Input); err != nil {
+		return Op{err: err}
+	}
+	return keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s), Follow: follows(run)})
 }
+
+// follows reports whether a call goes to the run's last successor. A run without a number is the latest already.
+func follows(run RunID) bool { return run.Number != 0 }
 
 // StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A start
 // without an ID gets a new one. The boolean result is true if this call started the run, and false if the run existed
@@ -89,7 +91,7 @@ func (c *Client) SignalRun(ctx context.Context, run RunID, s workflows.Signal) e
 // CancelRun asks a run's code to clean up and end; a run that waits for its delayed start ends at once. It is safe to
 // repeat.
 func (c *Client) CancelRun(ctx context.Context, run RunID, reason string) error {
-	_, err := c.commitOne(ctx, keyOp(ops.CancelRun, &edriv1.CancelRun{Id: run.ID, Number: run.Number, Reason: reason}).to(run))
+	_, err := c.commitOne(ctx, keyOp(ops.CancelRun, &edriv1.CancelRun{Id: run.ID, Number: run.Number, Reason: reason, Follow: follows(run)}))
 	return err
 }
 
@@ -147,14 +149,13 @@ func (c *Client) DeleteRun(ctx context.Context, run RunID) error {
 }
 
 // UpdateRun asks a run's code to change something, and returns its answer. If the update is refused
-// or fails, the error is a *workflows.Error. Calls with the same id count as one update. With the defaults of 0.7,
-// an id that belongs to an update with another name fails with id_conflict.
+// or fails, the error is a *workflows.Error. Calls with the same id count as one update. An id that belongs to an update
+// with another name fails with id_conflict.
 func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, input []byte) ([]byte, error) {
 	if id == "" {
 		id = uuid.Must(uuid.NewV7()).String()
 	}
-	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
-	request.SameName = c.cluster.Defaults(ctx) >= defaults.V07
+	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input), Follow: follows(run)}
 	var m *edriv1.UpdateOutcome
 	err := c.cluster.RepeatAt(ctx, c.cluster.Servers.Any, nodes.Lasting, func(ctx context.Context, n *nodes.Server) error {
 		response, err := workflowsUpdate.Call(ctx, n, request)
@@ -174,8 +175,18 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 
 // QueryRun sends a query to a run's code and returns the answer. It needs a worker with the run's
 // version. If there is none before ctx ends, the error is unavailable.
+//
+// If the run has continued as new, or was retried or reset, the run that has taken over answers; see QueryExactRun.
 func (c *Client) QueryRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error) {
-	request := &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input), Follow: c.follows(ctx, run)}
+	return c.queryRun(ctx, &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input), Follow: follows(run)})
+}
+
+// QueryExactRun is like QueryRun, but asks the run with the given number, even if another run has taken over from it.
+func (c *Client) QueryExactRun(ctx context.Context, run RunID, name string, input []byte) ([]byte, error) {
+	return c.queryRun(ctx, &edriv1.QueryRunRequest{Id: run.ID, Number: run.Number, Name: name, Input: string(input)})
+}
+
+func (c *Client) queryRun(ctx context.Context, request *edriv1.QueryRunRequest) ([]byte, error) {
 	m, err := nodes.Invoke(ctx, c.cluster.Ask, workflowsQuery, request)
 	if err != nil {
 		return nil, nodes.Unavailable(ctx, err)
@@ -254,7 +265,7 @@ func (c *Client) History(ctx context.Context, run string, ranges []workflows.Ran
 			}
 		}
 		if len(rest) > 0 {
-			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read its workflow (on a node of an earlier release, all workflows)", run))
+			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read its workflow", run))
 		}
 	}
 }

@@ -2,12 +2,8 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
@@ -60,19 +56,8 @@ type FailureGroup struct {
 }
 
 // Failures counts the unresolved failures of a workflow. An empty name selects all workflows that the client may read.
-// If the node is too old for this call, the error wraps errors.ErrUnsupported.
 func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error) {
-	var m *edriv1.ListFailuresResponse
-	err := c.cluster.Ask(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
-		m, err = repairsListFailures.Call(ctx, n, &edriv1.ListFailuresRequest{Workflow: workflow})
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
-			return nil
-		}
-		return err
-	})
-	if err == nil && m == nil {
-		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
-	}
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, repairsListFailures, &edriv1.ListFailuresRequest{Workflow: workflow})
 	f := Failures{Complete: m.GetComplete(), RepairsInBulk: m.GetRepairsInBulk()}
 	f.OtherErrors, f.Steps = map[string][]string{}, map[string][]workflows.FailedStep{}
 	for _, g := range m.GetGroups() {
@@ -103,14 +88,10 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 }
 
 func failureGroupOf(m *edriv1.FailureGroup) FailureGroup {
-	g := FailureGroup{
-		ID: m.Id, Workflow: m.Workflow, State: workflows.FailureState(m.State), Runs: m.Runs,
+	return FailureGroup{
+		ID: m.Id, Workflow: m.Workflow, State: workflows.FailureState(m.State), Runs: m.Runs, Unfinished: describeUnfinished(m.Unfinished),
 		Example: RunID{ID: m.ExampleId, Number: m.ExampleNumber}, Error: m.Error, Step: m.Step, Time: timeOf(m.Time),
 	}
-	if g.State.Ended() { // An older node also reports the work that an open run would leave if it were terminated.
-		g.Unfinished = describeUnfinished(m.Unfinished)
-	}
-	return g
 }
 
 // DismissRun says that a run which has failed, timed out or left unfinished work needs no repair. The run keeps its status, and
@@ -152,9 +133,9 @@ func describeUnfinished(messages []*edriv1.UnfinishedWork) string {
 }
 
 // PreviewBulkRepair tells what StartBulkRepair would do, and changes nothing. To repair only the previewed runs, give
-// the repair the preview's Cutoff. If the leader is too old for this call, the error wraps errors.ErrUnsupported.
+// the repair the preview's Cutoff.
 func (c *Client) PreviewBulkRepair(ctx context.Context, b workflows.BulkRepair) (workflows.BulkPreview, error) {
-	answer, err := c.askPreview(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Bulk{Bulk: bulkMessage(b, "")}})
+	answer, err := nodes.Invoke(ctx, c.cluster.Ask, repairsPreview, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Bulk{Bulk: bulkMessage(b, "")}})
 	m := answer.GetBulk()
 	p := workflows.BulkPreview{
 		Runs: m.GetRuns(), Cutoff: cutoffOf(m.GetCutoff()), Unfinished: unfinishedOf(m.GetUnfinished()),
@@ -167,28 +148,20 @@ func (c *Client) PreviewBulkRepair(ctx context.Context, b workflows.BulkRepair) 
 	for _, risk := range m.GetRisks() {
 		p.Risks = append(p.Risks, workflows.BulkRisk{Example: riskOf(risk.Example), Runs: risk.Runs})
 	}
-	return p, unsupportedIfUnknown(err)
+	return p, err
 }
 
 // StartBulkRepair makes the cluster retry or dismiss failed runs in the background, with the client's rights. It
 // returns the repair's number, under which Failures reports its progress. If the same repair is already running, it
-// returns the number of that repair. A repair with a Cutoff is refused until all nodes are upgraded.
+// returns the number of that repair.
 func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
 	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, bulkMessage(b, note)))
-	return r.bulkRepair, unsupportedIfUnknown(err)
+	return r.bulkRepair, err
 }
 
 // StopBulkRepair stops a bulk repair after at most 128 more runs.
 func (c *Client) StopBulkRepair(ctx context.Context, workflow string, number uint64) error {
 	_, err := c.commitOne(ctx, keyOp(ops.StopBulkRepair, &edriv1.StopBulkRepair{Workflow: workflow, Number: number}))
-	return err
-}
-
-// unsupportedIfUnknown explains the error with which an older node refuses a field that it does not know.
-func unsupportedIfUnknown(err error) error {
-	if event.CodeOf(err) == event.CodeInvalid && strings.Contains(err.Error(), "unknown field") {
-		return fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
-	}
 	return err
 }
 

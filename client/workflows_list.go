@@ -124,7 +124,7 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 	}
 	run.Number = request.Number
 	p, err := c.previewReset(ctx, request)
-	if err := checkPreview(p, err, to.Strict); err != nil {
+	if err != nil {
 		return RunID{}, err
 	}
 	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {

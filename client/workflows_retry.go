@@ -3,11 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-
-	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
@@ -101,10 +97,7 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 		}
 	}
 	p, err := c.PreviewRetry(ctx, run, with)
-	if err != nil && len(with.Results) > 0 { // an older node would ignore Results, and repeat the work
-		return RunID{}, err
-	}
-	if err := checkPreview(p, err, with.Strict); err != nil {
+	if err != nil {
 		return RunID{}, err
 	}
 	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
@@ -115,18 +108,6 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 		c.warnOfRisks(p, with.Accept)
 	}
 	return next, err
-}
-
-// checkPreview decides from a preview and its error whether a retry or reset may proceed. A node that is too old to
-// preview or to check risks causes an error only if strict is true.
-func checkPreview(p RepairPreview, err error, strict bool) error {
-	switch {
-	case err != nil && !errors.Is(err, errors.ErrUnsupported):
-		return err
-	case strict && !p.ChecksRisks:
-		return fmt.Errorf("%w: a strict repair needs all nodes to be upgraded", errors.ErrUnsupported)
-	}
-	return nil
 }
 
 func (c *Client) warnOfRisks(p RepairPreview, accept workflows.Risks) {
@@ -145,8 +126,7 @@ func risksOf(names ...string) (set workflows.Risks) {
 	return set
 }
 
-// PreviewRetry tells what RetryFailedRunWith would repeat, or returns its error. It changes nothing. If the node is too
-// old for this call, the error wraps errors.ErrUnsupported.
+// PreviewRetry tells what RetryFailedRunWith would repeat, or returns its error. It changes nothing.
 func (c *Client) PreviewRetry(ctx context.Context, run RunID, with RunRetry) (RepairPreview, error) {
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Retry{Retry: with.message(run)}})
 }
@@ -164,31 +144,16 @@ func (c *Client) previewReset(ctx context.Context, request *edriv1.ResetRun) (Re
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Reset_{Reset_: request}})
 }
 
-func (c *Client) askPreview(ctx context.Context, request *edriv1.PreviewRepairRequest) (*edriv1.RepairPreview, error) {
-	var m *edriv1.RepairPreview
-	err := c.cluster.Ask(ctx, func(ctx context.Context, n *nodes.Server) (err error) {
-		m, err = repairsPreview.Call(ctx, n, request)
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
-			return nil
-		}
-		return err
-	})
-	if err == nil && m == nil {
-		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
-	}
-	return m, err
-}
-
 func riskOf(m *edriv1.RepairRisk) workflows.Risk {
 	return workflows.Risk{Kind: risksOf(m.GetKind()), Run: m.GetRun(), Why: m.GetWhy()}
 }
 
 func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepairRequest) (RepairPreview, error) {
-	m, err := c.askPreview(ctx, request)
+	m, err := nodes.Invoke(ctx, c.cluster.Ask, repairsPreview, request)
 	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings(), ChecksRisks: m.GetChecksRisks()}
 	for _, risk := range m.GetRisks() {
 		preview.Risks = append(preview.Risks, riskOf(risk))
-		// The node repeats risks as warnings for older clients. Remove the duplicate.
+		// The node also lists each risk as a warning. Remove the duplicate.
 		preview.Warnings = slices.DeleteFunc(preview.Warnings, func(line string) bool { return line == risk.Why })
 	}
 	for _, u := range m.GetUndecided() {
@@ -201,9 +166,6 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 // are allowed to repeat. Other reasons for refusal are left to the operation itself.
 func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) error {
 	p, err := c.PreviewRetry(ctx, run, RunRetry{Repeat: repeat})
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil
-	}
 	switch event.CodeOf(err) {
 	case event.CodeCheckFailed, event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
 		return nil

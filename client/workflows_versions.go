@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -54,12 +53,7 @@ func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]Workf
 // WorkflowWorkers is like WorkflowVersions, but counts only the workers. So it is quick however many
 // runs are open. It may leave out versions that only runs use.
 func (c *Client) WorkflowWorkers(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
-	list, err := c.listVersions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow, WorkersOnly: true})
-	if event.CodeOf(err) == event.CodeInvalid {
-		// A node of an earlier release does not know WorkersOnly, so let it count the runs too.
-		return c.WorkflowVersions(ctx, workflow)
-	}
-	return list, err
+	return c.listVersions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow, WorkersOnly: true})
 }
 
 func (c *Client) listVersions(ctx context.Context, request *edriv1.ListVersionsRequest) ([]WorkflowVersions, error) {

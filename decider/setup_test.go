@@ -78,7 +78,7 @@ func setup(t *testing.T) *bank {
 }
 
 func (b *bank) connect(cfg client.Config) *client.Client {
-	cfg.Defaults, cfg.Servers = "0.7", []string{b.url}
+	cfg.Servers = []string{b.url}
 	c, err := client.New(cfg)
 	b.must(c, err)
 	b.Cleanup(func() { _ = c.Close() })

@@ -21,8 +21,8 @@ type Cluster interface {
 	// settlement. A change of leader does not interrupt it.
 	//
 	// Before it returns, it waits for all calls of Handle and sends their settlements. It gives
-	// back deliveries that arrived too late; they do not count as attempts. With the defaults of
-	// 0.7, a client does not wait for a call that hangs, which means that it has run for twice c.Timeout.
+	// back deliveries that arrived too late; they do not count as attempts. A client
+	// does not wait for a call that hangs, which means that it has run for twice c.Timeout.
 	//
 	// It returns nil when ctx ends. It returns an *event.Error only if a retry cannot help:
 	//
@@ -40,8 +40,8 @@ type EpochReader interface {
 	Epoch(ctx context.Context) (event.Epoch, error)
 }
 
-// Start says where a new subscription begins. It never moves an existing one. The zero Start means First with
-// the defaults of 0.7. It means Now without them, and for seeks and links.
+// Start says where a new subscription begins. It never moves an existing one. The zero Start means First, but
+// Now for seeks and links. A new subscription with a target needs a Start if it matches stored events.
 type Start struct {
 	First    bool           // with the oldest event that is kept
 	Position event.Position // with the event at this position, or the next; 0: not set
@@ -100,10 +100,10 @@ type Delivery struct {
 	// Lease is when the lease expires. Consume extends it.
 	Lease time.Time
 	// Deadline is when the caller stops waiting, by the cluster's time. It is zero if the event is not a
-	// request. From feature level 5, a handler's late successful response to a recorded request is still stored.
+	// request. A handler's late successful response to a recorded request is still stored.
 	Deadline time.Time
 	// EffectKey is EffectID without the subscription's name: at most 40 bytes, for systems that take only
-	// short keys. It is empty until the cluster has feature level 5.
+	// short keys.
 	EffectKey string
 	// EventKey begins the default ids of the handler's events; empty: EffectKey does. All requests of one
 	// call have one EffectKey, but each has its own EventKey.
@@ -116,7 +116,7 @@ func (d *Delivery) EffectID() string {
 	return d.Subscription + "/" + d.key()
 }
 
-// key is EffectKey at every feature level.
+// key is EffectKey, or a substitute if the delivery has none.
 func (d *Delivery) key() string {
 	if d.EffectKey != "" {
 		return d.EffectKey
@@ -190,10 +190,10 @@ type Append struct {
 	Event    event.Event
 	// At delays the append until then; zero: no delay. Expected must be event.ExpectAny.
 	At time.Time
-	// Delay, if positive, replaces At with a time after the commit, by the cluster's clock. It needs feature level 7.
+	// Delay, if positive, replaces At with a time after the commit, by the cluster's clock.
 	Delay time.Duration
-	// IDPerTime makes each due time of a delayed event another event, which is appended with the id ID@TIME. The
-	// defaults of 0.7 set it if the program has chosen the id.
+	// IDPerTime makes each due time of a delayed event another event, which is appended with the id ID@TIME. A client
+	// sets it if the program has chosen the id.
 	IDPerTime bool
 	// GeneratedID says that edri has derived the id from the handler's work. If that work is repeated, its delayed
 	// event must stay a duplicate, although its due time differs.

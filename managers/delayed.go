@@ -13,7 +13,7 @@ type DelayedID struct {
 }
 
 // CancelLater takes back the delayed events with a source and id; see DelayedID. It is no error if none waits. It
-// applies before the appends, so the same effects can schedule the event again. It needs feature level 7.
+// applies before the appends, so the same effects can schedule the event again.
 func (e *Effects) CancelLater(source, id string) {
 	addEffect(&e.Cancels, DelayedID{Source: source, ID: id})
 }

@@ -10,7 +10,7 @@
 //	managers.Handle(m, "order.placed", func(ctx context.Context, o Order) (managers.Effects, error) {
 //		return managers.Emit("bill/"+o.ID, "bill.made", Bill{Total: o.Total}), nil
 //	})
-//	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{"http://127.0.0.1:7420"}})
+//	c, err := client.New(client.Config{Servers: []string{"http://127.0.0.1:7420"}})
 //	err = m.Run(ctx, c) // until ctx ends
 //
 // A handler returns [Effects], which are committed with the acknowledgement or not at all: events

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
@@ -99,8 +98,8 @@ func (e *Effects) Len() int {
 	return len(e.Checks) + len(e.Cancels) + len(e.Appends) + len(e.Keys) + len(e.Runs)
 }
 
-// refusal is Err, and also covers the values that have lost data, if the defaults refuse that.
-func (e *Effects) refusal(version defaults.Version) error {
+// refusal is Err, and also covers the values that have lost data.
+func (e *Effects) refusal() error {
 	err := e.err
 	for i := range e.Appends {
 		err = cmp.Or(err, lossless.Refusal(e.Appends[i].Event.Data))
@@ -140,7 +139,6 @@ type origin struct {
 	source   string
 	delivery *Delivery
 	commit   string // distinguishes the commits of a tunnel; empty for a settlement
-	defaults defaults.Version
 }
 
 // id is the id of the delivery's effect with this index: the same for every attempt,
@@ -158,7 +156,7 @@ var errNoRequest = park(errors.New("the handler responds, and the event is no re
 // complete returns the effects with the missing attributes of their events. The handler's own are not changed.
 // If any cluster would refuse one of them, the error rejects the event: another attempt would only repeat the work.
 func (o origin) complete(e Effects) (Effects, error) {
-	if err := e.refusal(o.defaults); err != nil {
+	if err := e.refusal(); err != nil {
 		return Effects{}, park(err)
 	}
 	if e.Response != nil && !o.delivery.isRequest() {

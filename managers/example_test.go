@@ -22,7 +22,7 @@ const (
 
 // The receipt, the event order.placed and the acknowledgement of the request are one commit.
 func ExampleHandleRequest() {
-	m, err := managers.New("shop", managers.Config{Defaults: "0.7"})
+	m, err := managers.New("shop", managers.Config{})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -56,8 +56,6 @@ type instance struct {
 	pending map[uint64]expected
 	lastID  uint64
 	idStep  uint64 // between two ids
-	// comparesReplies is from the hello. It is set before the process gets a tunnel.
-	comparesReplies bool
 	// tunnels is nil unless the hello asked for some. draining: the process has exited.
 	tunnels  map[uint64]*workerTunnel
 	draining bool

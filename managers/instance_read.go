@@ -131,7 +131,6 @@ func (i *instance) greet(h *workerHello) error {
 	if tunnels > 0 {
 		i.tunnels = make(map[uint64]*workerTunnel)
 	}
-	i.comparesReplies = h.CompareReplies
 	i.silence = time.Duration(h.HeartbeatMs) * time.Millisecond
 	if h.Name != "" {
 		i.title = cut(h.Name, maxLastWords)

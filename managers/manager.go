@@ -30,9 +30,8 @@ const (
 // manager's. The newer manager takes over. The old one has settled or given back its deliveries.
 var ErrSuperseded = errors.New("superseded by a newer version of the manager")
 
-// ErrDeleted is returned by Manager.Run with the defaults of 0.7, if somebody has deleted the subscription that Run
-// made. Let the program's other managers go on. Another call of Run would create the subscription anew, and handle all
-// its events again.
+// ErrDeleted is returned by Manager.Run if somebody has deleted the subscription that Run made. Let the program's other
+// managers go on. Another call of Run would create the subscription anew, and handle all its events again.
 var ErrDeleted = errors.New("its subscription was deleted")
 
 // Config says how a manager consumes. The zero Config handles one event at a time.
@@ -41,7 +40,7 @@ type Config struct {
 	// selects among the events of the handled types. Raise Version with every change of this config
 	// or of the types. The newest version wins, and Run of older managers returns ErrSuperseded.
 	Subscription event.Subscription
-	// Start is where the subscription begins when it is made.
+	// Start is where the subscription begins when it is made; default: at the first event.
 	Start Start
 	// Existing uses an existing subscription without changing it. Only Subscription.Name is used.
 	Existing bool
@@ -66,8 +65,7 @@ type Config struct {
 	Silence string
 	// Around is the middleware around each Go handler, outermost first. It does not wrap processes.
 	Around []Middleware
-	// Defaults declares the release whose defaults the program wants, such as "0.7"; see client.Config. One
-	// declaration is enough for a manager and its client, and Run fails if the two differ.
+	// Defaults is the oldest release whose behavior the program needs, such as "0.7"; see client.Config.
 	Defaults string
 }
 
@@ -81,8 +79,6 @@ type Manager struct {
 	processes []processRoute
 	err       error // the first of Handle and HandleProcess
 	killed    bool  // under living.mu
-
-	hasEmptyList bool // HandleProcess got a list without types
 }
 
 // New returns a manager without handlers.
@@ -102,7 +98,7 @@ func New(name string, cfg Config) (*Manager, error) {
 func (m *Manager) Name() string { return m.name }
 
 func (cfg Config) normalised() (Config, error) {
-	if _, err := defaults.Parse(cfg.Defaults); err != nil {
+	if err := defaults.Check(cfg.Defaults); err != nil {
 		return cfg, err
 	}
 	if _, err := cfg.Subscription.Normalised(); err != nil {

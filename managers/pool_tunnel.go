@@ -64,7 +64,7 @@ func (p *pool) releaseTunnelSlot(i *instance) {
 // serveTunnel is the handler of a tunnel for which a slot of the process was taken.
 func (i *instance) serveTunnel(ctx context.Context, t *rawTunnel) (err error) {
 	release := func() { i.pool.releaseTunnelSlot(i) }
-	out, err := newWorkerOutput(t, i.comparesReplies || t.isDeclared())
+	out, err := newWorkerOutput(t)
 	if err != nil {
 		release()
 		return err
@@ -109,23 +109,19 @@ func receive(t *rawTunnel, w *workerTunnel) {
 type workerOutput struct {
 	tunnel *rawTunnel
 	origin origin
-	// sent is the last frame that the tunnel has, and next the number of a frame that names none.
+	// sent is the last frame that earlier attempts wrote, and next the number of a frame that names none.
 	sent, next uint64
-	// compares says that the tunnel's end drops repeats. Otherwise the numbers decide.
-	compares bool
 }
 
-func newWorkerOutput(t *rawTunnel, compare bool) (*workerOutput, error) {
-	o := &workerOutput{tunnel: t, origin: origin{source: t.source, delivery: t.delivery}, compares: compare && t.Kept()}
-	if o.compares {
-		err := t.end.Compare()
-		final, left := t.end.Earlier()
-		o.sent, o.next = final+uint64(left), final+1
-		return o, err
+func newWorkerOutput(t *rawTunnel) (*workerOutput, error) {
+	if err := t.end.Compare(); err != nil {
+		return nil, err
 	}
-	sent, err := t.end.Flush()
-	o.sent, o.next = sent, sent-uint64(t.Continue())+1
-	return o, err
+	final, left := t.end.Earlier()
+	return &workerOutput{
+		tunnel: t, origin: origin{source: t.source, delivery: t.delivery},
+		sent: final + uint64(left), next: final + 1,
+	}, nil
 }
 
 func (o *workerOutput) take(line tunnelLine) error {
@@ -141,6 +137,10 @@ func (o *workerOutput) take(line tunnelLine) error {
 }
 
 func (o *workerOutput) commit(c *workerCommit) error {
+	read, err := o.covered(c)
+	if err != nil {
+		return err
+	}
 	effects, err := c.effects(o.origin)
 	if err != nil {
 		return err
@@ -150,25 +150,28 @@ func (o *workerOutput) commit(c *workerCommit) error {
 		if replies[i], err = c.Replies[i].message(); err != nil {
 			return err
 		}
-		if o.compares {
-			o.noteJump(c.Replies[i].N)
-		}
-	}
-	if !o.compares {
-		o.sent += uint64(len(replies))
-		o.next = o.sent + 1 // the commit covers all output so far
+		o.noteJump(c.Replies[i].N)
 	}
 	if effects.Len() == 0 && len(replies) == 0 {
-		o.tunnel.checkEmptyCommit(c.Read)
+		o.tunnel.checkEmptyCommit(read)
 	}
-	if err := o.tunnel.commitThrough(c.Read, effects, replies...); err != nil {
-		return err
-	}
-	o.tunnel.checkReadAhead(effects.Len() > 0)
-	return nil
+	return o.tunnel.commitThrough(read, effects, replies...)
 }
 
-// noteJump counts a frame that is compared. A worker that leaves numbers out keeps the replies of earlier attempts.
+// covered returns the last input frame that a commit covers. Only the worker knows how much of its input it has read.
+// So if a kept tunnel has an open frame, a commit must say whether it covers that frame.
+func (o *workerOutput) covered(c *workerCommit) (uint64, error) {
+	if c.Read != nil {
+		return *c.Read, nil
+	}
+	if received := o.tunnel.Received(); o.tunnel.Kept() && received > o.tunnel.end.Marked() {
+		return 0, event.Errorf(event.CodeInvalid,
+			"the commit has no field read, but the frames up to %d are open; set read to the last frame that the worker has handled, or to 0", received)
+	}
+	return 0, nil
+}
+
+// noteJump counts a frame. A worker that leaves numbers out keeps the replies of earlier attempts.
 func (o *workerOutput) noteJump(number uint64) {
 	if number > o.next {
 		o.tunnel.Continue()
@@ -176,27 +179,20 @@ func (o *workerOutput) noteJump(number uint64) {
 	o.next = max(o.next, number) + 1
 }
 
-// send sends a frame, unless the tunnel has it already.
+// send sends a frame, unless it is a repeat. A kept tunnel's end tells that by the data, a live tunnel by the number.
 func (o *workerOutput) send(f *frameMessage) error {
 	m, err := f.message()
 	if err != nil {
 		return err
 	}
-	if o.compares {
-		o.noteJump(f.N)
-		return o.tunnel.Send(m)
-	}
-	if f.N != 0 {
-		o.next = f.N
-	}
-	if o.next > o.sent+1 {
-		return event.Errorf(event.CodeInvalid, "the worker wrote frame %d after frame %d; leave no gap", o.next, o.sent)
-	}
-	o.next++
-	if o.next <= o.sent+1 {
+	switch {
+	case o.tunnel.Kept() || f.N == 0:
+	case f.N > o.next:
+		return event.Errorf(event.CodeInvalid, "the worker wrote frame %d after frame %d; leave no gap", f.N, o.next-1)
+	case f.N < o.next:
 		return nil
 	}
-	o.sent++
+	o.noteJump(f.N)
 	return o.tunnel.Send(m)
 }
 

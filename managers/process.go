@@ -48,7 +48,7 @@ type processRoute struct {
 }
 
 // HandleProcess makes a process the handler of the given event types. Without types, it handles all
-// events that have no other handler. With the defaults of 0.7, an empty list that is not nil is invalid. Call it before
+// events that have no other handler. An empty list that is not nil is invalid. Call it before
 // Run. If the registration is invalid, Run returns the error.
 func (m *Manager) HandleProcess(p Process, types ...string) {
 	p, err := p.normalised()
@@ -56,11 +56,14 @@ func (m *Manager) HandleProcess(p Process, types ...string) {
 		m.note(err)
 		return
 	}
+	if types != nil && len(types) == 0 {
+		m.note(event.Errorf(event.CodeInvalid, "HandleProcess got an empty list of types; to handle all types, pass no list"))
+		return
+	}
 	if _, all := m.types(); all && len(types) == 0 {
 		m.note(event.Errorf(event.CodeInvalid, "two processes have no event types; only one can handle all other types"))
 		return
 	}
-	m.hasEmptyList = m.hasEmptyList || types != nil && len(types) == 0
 	route := processRoute{process: p}
 	for _, typ := range types {
 		if slices.Contains(route.types, typ) || !m.claim(typ) {

@@ -122,7 +122,7 @@ type workerHello struct {
 	Answers []string `json:"answers"`
 	// Tunnels is how many tunnels it serves at a time, beside its deliveries.
 	Tunnels int `json:"tunnels"`
-	// CompareReplies asks that the replies of a kept tunnel's retry are compared, as with the defaults of 0.7.
+	// CompareReplies is accepted and has no effect, because the replies of a kept tunnel's retry are always compared.
 	CompareReplies bool `json:"compareReplies"`
 }
 
@@ -164,10 +164,9 @@ type workerAppend struct {
 	Expected expectedJSON    `json:"expected"`
 	Event    json.RawMessage `json:"event"`
 	At       time.Time       `json:"at"`
-	// CheckOnly makes the item a StreamCheck. An older host would ignore a step's list of checks, but
-	// refuses an append without an event.
+	// CheckOnly makes the item a StreamCheck.
 	CheckOnly bool `json:"checkOnly"`
-	// Cancel makes the item a DelayedID, in this list for the same reason.
+	// Cancel makes the item a DelayedID.
 	Cancel  *workerCancel `json:"cancel"`
 	DelayMs foreign.Ms    `json:"delayMs"`
 }

@@ -33,7 +33,7 @@ type workerPut struct {
 	// TTLMs is after how many milliseconds it expires; 0: never; absent: as the bucket says.
 	TTLMs    *int64       `json:"ttlMs"`
 	Expected expectedJSON `json:"expected"`
-	// CheckOnly replaces the value. An older host refuses a put without a value.
+	// CheckOnly replaces the value.
 	CheckOnly bool `json:"checkOnly"`
 }
 

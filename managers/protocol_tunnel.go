@@ -58,7 +58,7 @@ type workerTunnelEnd struct {
 // workerCommit commits effects while a tunnel is open, and marks the input up to frame Read as read.
 type workerCommit struct {
 	ID     uint64         `json:"id"`
-	Read   uint64         `json:"read"`
+	Read   *uint64        `json:"read"`
 	Append []workerAppend `json:"append"`
 	Put    []workerPut    `json:"put"`
 	Delete []workerDelete `json:"delete"`

@@ -13,12 +13,11 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
-// levelPause is the time between a manager's attempts while the cluster's feature level is too low.
-const levelPause = 5 * time.Second
+// upgradePause is the time between a manager's attempts while the nodes are too old.
+const upgradePause = 5 * time.Second
 
 // run is a manager while it runs on a cluster.
 type run struct {
@@ -37,7 +36,7 @@ type run struct {
 // ErrDeleted after a deletion of the subscription. It returns other errors only if a retry cannot help.
 //
 // If c is an EpochReader and the cluster is restored or replaced, Run creates the subscription again.
-// If the cluster's feature level is too low for the declared defaults, Run waits and logs why.
+// If the nodes are too old for this SDK, Run waits and logs why.
 //
 // Under `edri workflow check`, Run only waits until ctx ends.
 func (m *Manager) Run(ctx context.Context, c Cluster) error {
@@ -46,9 +45,9 @@ func (m *Manager) Run(ctx context.Context, c Cluster) error {
 		return nil
 	}
 	err := m.runOn(ctx, c)
-	for errors.As(err, new(*defaults.LevelError)) {
+	for errors.As(err, new(*defaults.OldNodeError)) {
 		m.cfg.Logger.Warn("manager waits until the cluster is upgraded", "manager", m.name, "error", err)
-		if timing.Sleep(ctx, levelPause) != nil {
+		if timing.Sleep(ctx, upgradePause) != nil {
 			return nil
 		}
 		err = m.runOn(ctx, c)
@@ -60,14 +59,6 @@ func (m *Manager) Run(ctx context.Context, c Cluster) error {
 }
 
 func (m *Manager) runOn(ctx context.Context, c Cluster) error {
-	version, err := defaults.OfWorker(m.cfg.Defaults, c)
-	if err != nil {
-		return err
-	}
-	if m.hasEmptyList && version >= defaults.V07 {
-		return warnings.Reporter{Defaults: version}.Warn(warnings.EmptyValue, "HandleProcess got an empty list of types; to handle all types, pass no list")
-	}
-	ctx = defaults.With(ctx, version) // the contexts of all handlers derive from this one
 	s, err := m.subscription()
 	if err != nil {
 		return err
@@ -105,9 +96,7 @@ func (m *Manager) subscribe(ctx context.Context, c Cluster, s event.Subscription
 			return epoch, err
 		}
 	}
-	start := m.cfg.Start
-	start.First = start.First || start.IsZero() && defaults.Of(ctx) >= defaults.V07
-	return epoch, c.Subscribe(ctx, s, start)
+	return epoch, c.Subscribe(ctx, s, m.cfg.Start)
 }
 
 // ended returns the result of Run after an error of the cluster.
@@ -118,7 +107,7 @@ func (m *Manager) ended(ctx context.Context, err error) error {
 	case event.CodeOf(err) == event.CodeExists:
 		m.cfg.Logger.Warn("manager is superseded", "manager", m.name, "version", m.cfg.Subscription.Version, "error", err)
 		return fmt.Errorf("%w: %w", ErrSuperseded, err)
-	case event.CodeOf(err) == event.CodeNotFound && defaults.Of(ctx) >= defaults.V07 && !m.cfg.Existing:
+	case event.CodeOf(err) == event.CodeNotFound && !m.cfg.Existing:
 		// Subscribe also fails in this way, if the deletion comes between the creation and its answer.
 		return fmt.Errorf("%w: %w", ErrDeleted, err)
 	}
@@ -248,7 +237,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 		return Settlement{Verb: Ack, Hosted: hosted.Commit(effects.ops)}
 	}
 	if err == nil {
-		effects, err = origin{source: r.cfg.Source, delivery: &d, defaults: defaults.Of(ctx)}.complete(effects)
+		effects, err = origin{source: r.cfg.Source, delivery: &d}.complete(effects)
 	}
 	if err == nil {
 		r.cfg.Logger.Debug("event handled", r.fields(&d, "took", time.Since(began))...)

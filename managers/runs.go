@@ -30,10 +30,10 @@ type RunChange struct {
 	// PassSignal starts the next run with the signal if the existing run ends without reading it.
 	// It needs ID, Workflow and Signal, and no Cause.
 	PassSignal bool
-	// SameWorkflow refuses a start with a signal if the existing run belongs to another workflow. The defaults of 0.7 set it.
+	// SameWorkflow refuses a start with a signal if the existing run belongs to another workflow. A client sets it.
 	SameWorkflow bool
 	// Once starts nothing if the workflow already has a run with the ID, even an ended run. It stands for ConflictUse,
-	// ReuseNever and SameWorkflow. A Signal for an ended run is refused. It needs feature level 7.
+	// ReuseNever and SameWorkflow. A Signal for an ended run is refused.
 	Once bool
 	// Cancel asks the last run with the ID to end, and Terminate ends it at once. They exclude the fields above.
 	Cancel, Terminate bool
@@ -112,8 +112,7 @@ type workerSignal struct {
 	ID    name            `json:"id"`
 	Name  name            `json:"name"`
 	Input json.RawMessage `json:"input"`
-	// End is "cancel" or "terminate" instead of Name. An older host would ignore another list, but refuses a signal
-	// without a name.
+	// End is "cancel" or "terminate" instead of Name.
 	End    string `json:"end"`
 	Reason string `json:"reason"`
 }

@@ -25,11 +25,8 @@ import (
 // The next attempt of a kept tunnel begins at the last mark, which Commit sets. It receives the input after the mark
 // again. A handler that greets its caller asks Resumed first.
 //
-// With the defaults of 0.7, the attempt's replies are compared with those that were sent after the mark. The caller gets
-// no reply twice. If they differ, the caller is told that the answer starts again.
-//
-// With earlier defaults, a Receive loop also sets a mark after each message. The attempt's first replies are dropped
-// unseen, as many as were sent after the mark. So a handler that does not repeat itself calls Continue.
+// The attempt's replies are compared with those that were sent after the mark. The caller gets no reply twice. If they
+// differ, the caller is told that the answer starts again.
 func HandleTunnel[In, Out any](m *Manager, typ schema.Tunnel[In, Out], h func(context.Context, *Tunnel[In, Out]) error) {
 	switch {
 	case h == nil:
@@ -53,10 +50,8 @@ func typedTunnelHandler[In, Out any](h func(context.Context, *Tunnel[In, Out]) e
 				return park(event.Errorf(event.CodeInvalid, "the opening event: %s", event.AsError(err).Message))
 			}
 		}
-		if s.isDeclared() {
-			if err := s.end.Compare(); err != nil {
-				return err
-			}
+		if err := s.end.Compare(); err != nil {
+			return err
 		}
 		return h(ctx, t)
 	}
@@ -78,24 +73,12 @@ func (t *Tunnel[In, Out]) Kept() bool { return t.end.Kept() }
 // Receive yields the caller's messages, until the caller closes its direction. After a message that cannot
 // be decoded (invalid) the loop may go on. Any other error is the last.
 //
-// In a kept tunnel, pass a message's effects to Commit, because a retry loses what EffectsFrom(ctx) held. Without the
-// defaults of 0.7, a retry does not receive the messages that the loop has passed, so collect messages with Next.
+// In a kept tunnel, pass a message's effects to Commit, because a retry loses what EffectsFrom(ctx) held.
 func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 	return func(yield func(In, error) bool) {
 		t.checkEffects()
-		frames.ReceiveThen[In](t.end, t.passed)(yield)
-		t.received.Store(true)
+		frames.ReceiveThen[In](t.end, t.markLateReplies)(yield)
 	}
-}
-
-// passed is called when a Receive loop asks for its next message.
-func (s *served) passed() {
-	if s.end.Compares() {
-		s.markLateReplies()
-		return
-	}
-	s.checkMark()
-	s.end.Mark()
 }
 
 func (s *served) markLateReplies() {
@@ -104,11 +87,9 @@ func (s *served) markLateReplies() {
 	}
 }
 
-// Next returns the caller's next message, or io.EOF after the last. It marks no message as handled.
+// Next returns the caller's next message, or io.EOF after the last.
 func (t *Tunnel[In, Out]) Next() (In, error) {
-	if t.end.Compares() {
-		t.markLateReplies()
-	}
+	t.markLateReplies()
 	return frames.Next[In](t.end)
 }
 
@@ -117,7 +98,6 @@ func (t *Tunnel[In, Out]) Received() uint64 { return t.end.Received() }
 
 // Send sends a message of up to 1 MiB. It waits only while earlier messages fill the window.
 func (t *Tunnel[In, Out]) Send(message Out) error {
-	t.checkSummary()
 	return frames.Send(t.end, 0, message)
 }
 
@@ -131,26 +111,22 @@ func (t *Tunnel[In, Out]) Flush() error {
 }
 
 // Commit commits effects, unless another attempt has the tunnel by now (stale_token). In a kept tunnel the
-// same commit marks all received messages as handled, and writes all output with the messages out. So
+// same commit marks the received message as handled, and writes all output with the messages out. So
 // each message has its effect once. In a live tunnel, out is sent after the commit.
 //
 // If the effects are refused, there is no mark and out is not sent. The tunnel goes on. So pass a reply that
 // depends on a conditional write as out, and not to Send.
 //
-// With the defaults of 0.7, the attempt fails if the commit would mark several messages. Use CommitThrough then.
+// The attempt fails if the commit would mark several messages. Use CommitThrough then.
 func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) (err error) {
 	through := uint64(frames.All)
-	if t.end.Compares() {
+	if t.Kept() {
 		if through, err = t.end.OnlyOpen(); err != nil {
 			return err
 		}
 	}
-	t.checkCommit()
-	if err := t.commitThrough(through, effects, out...); err != nil {
-		return err
-	}
-	t.checkReadAhead(effects.Len() > 0)
-	return nil
+	t.checkEffects()
+	return t.commitThrough(through, effects, out...)
 }
 
 // CommitThrough is Commit for a handler that reads ahead, or handles several messages at once. It marks only the
@@ -159,7 +135,7 @@ func (t *Tunnel[In, Out]) CommitThrough(number uint64, effects Effects, out ...O
 	if received := t.Received(); number > received {
 		return event.Errorf(event.CodeInvalid, "commit through message %d: the last message that the handler has received is %d", number, received)
 	}
-	t.checkCommit()
+	t.checkEffects()
 	return t.commitThrough(number, effects, out...)
 }
 
@@ -175,21 +151,16 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 	if err != nil {
 		return err
 	}
-	if err := t.end.Commit(number, completed, encoded); err != nil {
-		t.checkConflict(err)
-		return err
-	}
-	return nil
+	return t.end.Commit(number, completed, encoded)
 }
 
 // Resumed reports whether this attempt begins after a mark. Do not send again what came before the mark,
 // such as a greeting: it would be taken for the output after the mark.
 func (t *Tunnel[In, Out]) Resumed() bool {
-	t.informed.Store(true)
 	return t.end.Resumed()
 }
 
-// Continue keeps the replies of earlier attempts, and makes Send neither skip nor compare. It returns how many
+// Continue keeps the replies of earlier attempts, and stops the comparison. It returns how many
 // messages the caller has got from earlier attempts since the last mark. Call it before the first Send.
 func (t *Tunnel[In, Out]) Continue() (sent int) { return t.end.Continue() }
 
@@ -198,7 +169,7 @@ func (t *Tunnel[In, Out]) Continue() (sent int) { return t.end.Continue() }
 func (t *Tunnel[In, Out]) Reader() io.Reader { return t.end.Reader() }
 
 // Writer returns a writer that sends bytes, in messages of up to 64 KiB. Its Close is CloseSend. In a
-// further attempt it skips or compares bytes, not messages.
+// further attempt it compares bytes, not messages.
 func (t *Tunnel[In, Out]) Writer() io.WriteCloser { return t.end.Writer() }
 
 // SendFile describes the bytes that follow. The gateway serves them as a download with this name and type.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/frames"
 )
@@ -32,15 +31,12 @@ type served struct {
 
 // complete returns effects for frames.End, or nil if there are none.
 func (s *served) complete(place string, e Effects) (frames.Effects, error) {
-	e, err := origin{s.source, s.delivery, commitName(place, &e), defaults.Of(s.run.serving.life)}.complete(e)
+	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
 	if err != nil || e.Len() == 0 {
 		return nil, err
 	}
 	return func() ([][]byte, error) { return s.encode(&e) }, nil
 }
-
-// isDeclared reports whether the handler has the defaults of 0.7.
-func (s *served) isDeclared() bool { return defaults.Of(s.run.serving.life) >= defaults.V07 }
 
 // serving has the tunnels of a run.
 type serving struct {
@@ -135,7 +131,6 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 func (r *run) serve(s *served, h tunnelHandler) {
 	defer s.end.Stop(errStopping)
 	s.run = r
-	s.committed.Store(s.end.Marked())
 	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
 	err := r.callTunnel(ctx, s, h)
 	if err == nil || errors.Is(err, ErrSkip) {
@@ -143,15 +138,11 @@ func (r *run) serve(s *served, h tunnelHandler) {
 		if err != nil {
 			last = Effects{}
 		}
-		if int64(last.Len()) > s.effects.Load() {
-			s.checkSummary()
-		}
 		var effects frames.Effects
 		if effects, err = s.complete(endPlace, last); err == nil {
 			if err = s.end.Finish(frames.Ending{Verb: frames.Done}, effects); err == nil {
 				return
 			}
-			s.checkConflict(err)
 		}
 	}
 	over := ctx.Err() != nil // then the error is no news

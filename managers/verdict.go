@@ -19,7 +19,7 @@ const maxReasonBytes = 8 << 10
 var ErrSkip = errors.New("done without effect")
 
 // Reject wraps an error so that a handler's event goes to the dead letters at once, with err as the
-// reason. With the defaults of 0.7, it also ends the attempts of a workflow's step.
+// reason. It also ends the attempts of a workflow's step.
 func Reject(err error) error { return &verdict{verb: Park, err: orUnknown(err), declared: true} }
 
 // park is Reject for a failure that the handler may not expect, such as data that cannot be decoded.
@@ -34,7 +34,7 @@ func levelOf(err error) slog.Level {
 }
 
 // RetryAfter wraps an error so that the event is redelivered after wait, instead of the
-// subscription's backoff. The limit max_deliver still applies. With the defaults of 0.7, it also sets the wait
+// subscription's backoff. The limit max_deliver still applies. It also sets the wait
 // before the next attempt of a workflow's step.
 func RetryAfter(err error, wait time.Duration) error {
 	return &verdict{verb: Nak, delay: wait, err: orUnknown(err)}

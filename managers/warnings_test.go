@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -30,11 +29,8 @@ func TestAHandlersOwnRejectIsNoWarning(t *testing.T) {
 	}
 }
 
-func TestALossyEffectIsRefusedWithTheDeclaration(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "")
-	var logged strings.Builder
-	defer slog.SetDefault(slog.Default())
-	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+func TestALossyEffectIsRefusedEvenIfItsCodeIsSilenced(t *testing.T) {
+	t.Parallel()
 	lossy := struct{ cents int }{70}
 	for what, add := range map[string]func(*managers.Effects){
 		"Emit":    func(e *managers.Effects) { e.Appends = managers.Emit("s", "t", lossy).Appends },
@@ -51,14 +47,8 @@ func TestALossyEffectIsRefusedWithTheDeclaration(t *testing.T) {
 		handle := runOn(t, m).consumer.Handle
 		request := managers.Delivery{Recorded: event.Recorded{Event: placed("1", `{}`)}, Deadline: time.Now().Add(time.Hour)}
 		request.Extensions = map[string]event.Value{event.AttrKind: event.String(event.KindRequest)}
-		if s := handle(t.Context(), request); s.Verb != managers.Ack {
-			t.Errorf("%s without a declaration: got %+v", what, s)
+		if s := handle(t.Context(), request); s.Verb != managers.Park || !strings.Contains(s.Reason, "/cents") {
+			t.Errorf("%s: got %+v", what, s)
 		}
-		if s := handle(defaults.With(t.Context(), defaults.V07), request); s.Verb != managers.Park || !strings.Contains(s.Reason, "[lossy-value]") {
-			t.Errorf("%s with 0.7: got %+v", what, s)
-		}
-	}
-	if strings.Contains(logged.String(), "code=lossy-value") {
-		t.Errorf("a silenced code was logged: %s", &logged)
 	}
 }

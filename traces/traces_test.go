@@ -22,7 +22,6 @@ import (
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/integration/collector"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/traces"
@@ -68,17 +67,12 @@ func patient(t *testing.T) context.Context {
 	return ctx
 }
 
-// node returns the client of a new node, once the node takes traces of runs.
+// node returns the client of a new node.
 func node(t *testing.T) *client.Client {
 	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
 	must(t, err)
 	t.Cleanup(func() { c.Close() })
-	for ctx := patient(t); ; time.Sleep(10 * time.Millisecond) {
-		status, err := c.Status(ctx)
-		if must(t, err); status.FeatureLevel >= feature.Traces {
-			return c
-		}
-	}
+	return c
 }
 
 // background runs f until stop is called or the test ends.

@@ -181,19 +181,6 @@ func (e *End) markLocked(through uint64, sent *Direction) Mark {
 	return e.commit.mark.Max(Mark{Read: min(through, e.in.read), Frames: sent.Frames, Bytes: sent.Bytes})
 }
 
-// Mark marks all input that was read as handled, and all output as final. The next batch commits the mark. Only a kept
-// tunnel's handler has marks.
-func (e *End) Mark() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if !e.cfg.Kept || !e.cfg.Handler || e.in.read <= e.cfg.Mark.Read {
-		return
-	}
-	e.commit.mark = e.markLocked(All, &e.out.sent)
-	e.out.skipFrames, e.out.skipBytes = 0, 0
-	e.scheduleLocked()
-}
-
 // Marked returns the last input frame that is marked.
 func (e *End) Marked() uint64 {
 	e.mu.Lock()
@@ -212,26 +199,15 @@ func (e *End) SentAfterMark() bool {
 func (e *End) Resumed() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.earlier.on {
-		return e.cfg.Mark.Read > 0 || e.earlier.final > 0 // a restart moves the mark too
-	}
-	return e.cfg.Mark != Mark{}
+	return e.cfg.Mark.Read > 0 || e.earlier.final > 0 // a restart moves the mark too
 }
 
-// Skipping reports whether this attempt has yet to repeat some output of an earlier attempt.
-func (e *End) Skipping() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.out.skipFrames > 0
-}
-
-// Continue stops the skipping or comparing of output, and returns how many messages were still to be repeated.
+// Continue stops the comparing of output, and returns how many messages were still to be repeated.
 func (e *End) Continue() int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.awaitComparisonLocked()
-	n := int(e.out.skipFrames) + len(e.earlier.left())
-	e.out.skipFrames, e.out.skipBytes = 0, 0
+	n := len(e.earlier.left())
 	e.earlier.end()
 	return n
 }
@@ -268,7 +244,6 @@ func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 		e.scheduleLocked()
 		return err
 	case e.cfg.Kept:
-		e.out.skipFrames, e.out.skipBytes = 0, 0
 		e.earlier.end()
 		return nil
 	}

@@ -37,8 +37,6 @@ var errRestartAfterClose = event.Errorf(event.CodeInvalid,
 // comparison has the replies that earlier attempts sent after the mark, until this attempt has repeated them or has
 // taken them back.
 type comparison struct {
-	// on says that Compare was called.
-	on bool
 	// final is the last reply that a commit of an earlier attempt covers.
 	final   uint64
 	replies []Frame
@@ -96,10 +94,10 @@ func (c *comparison) isCompletedBy(out []Frame) bool {
 
 func isSame(a, b Frame) bool { return a.Kind == b.Kind && bytes.Equal(a.Data, b.Data) }
 
-// Compare makes a kept tunnel's handler compare its replies with those that earlier attempts sent after the mark,
-// instead of skipping as many. Call it before the first Send. It does nothing in a live tunnel, or if it is repeated.
+// Compare makes a kept tunnel's handler compare its replies with those that earlier attempts sent after the mark.
+// Each handler must call it once, before its first Send. It does nothing in a live tunnel.
 func (e *End) Compare() error {
-	if !e.cfg.Kept || e.Compares() {
+	if !e.cfg.Kept {
 		return nil
 	}
 	c, err := e.readEarlier()
@@ -109,14 +107,13 @@ func (e *End) Compare() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.earlier = c
-	e.out.skipFrames, e.out.skipBytes = 0, 0
 	return nil
 }
 
 // readEarlier reads the output from the mark on. The frame at the mark is needed because it may be a restart.
 func (e *End) readEarlier() (comparison, error) {
 	mark := e.cfg.Mark.Frames
-	c := comparison{on: true, final: mark}
+	c := comparison{final: mark}
 	for after := max(mark, 1) - 1; after < e.cfg.Written.Frames; {
 		list, err := e.cfg.ReadOutput(e.ctx, after)
 		if err != nil {
@@ -140,13 +137,6 @@ func (e *End) readEarlier() (comparison, error) {
 		}
 	}
 	return c, nil
-}
-
-// Compares reports whether Compare has taken effect.
-func (e *End) Compares() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.earlier.on
 }
 
 // Earlier returns the last reply that earlier attempts have committed, and how many of their later replies this
@@ -201,7 +191,7 @@ func (e *End) resendLocked() error {
 	if err := e.sendLocked(Frame{Kind: KindRestart, Data: data}); err != nil {
 		return err
 	}
-	// The same commit moves the mark, so that a successor that only counts does not count the frames taken back.
+	// The same commit moves the mark, so that a successor does not take the discarded frames for replies.
 	e.commit.mark = e.markLocked(0, &s.sent)
 	for _, f := range again {
 		if err := e.sendLocked(Frame{Kind: f.Kind, Data: f.Data}); err != nil {

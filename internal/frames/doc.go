@@ -28,9 +28,9 @@
 // A sender commits its frames in batches, one commit at a time. A receiver asks its node for the
 // frames after its last, and asks again when it has room. A handler's commits also carry its mark:
 // the last input that it has handled, and how much output there was then. The next attempt reads from
-// the mark on, and skips as much output as was written after the mark.
+// the mark on.
 //
-// After End.Compare it reads that output instead, and drops only what it repeats exactly. At the first difference it
+// End.Compare reads the output after the mark, and the attempt drops what it repeats exactly. At the first difference it
 // sends a restart, which takes back all output after the mark, and then all of its own output. A commit, the half-close
 // and a good end count as a difference if some of the earlier output is not repeated yet.
 //

@@ -32,8 +32,6 @@ type Config struct {
 	Input io.ReaderAt
 	// Problem returns the error for a handler's problem, which is JSON.
 	Problem func(problem string) error
-	// Gentle: Close lets a kept tunnel's handler finish, instead of breaking the tunnel off.
-	Gentle bool
 
 	// ReadOutput returns the next stored frames of a handler's own direction after a number.
 	ReadOutput func(ctx context.Context, after uint64) ([]Frame, error)

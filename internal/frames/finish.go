@@ -83,12 +83,12 @@ func (e *End) commitLast(write []byte, effects Effects) error {
 	return e.send(ctx, write, effects)
 }
 
-// Close is the caller's last call. It breaks the tunnel off, unless the tunnel or both its directions
-// have ended. In the second case the handler finishes by itself. With Config.Gentle, it always does so in a kept tunnel.
+// Close is the caller's last call. It lets the handler finish if the tunnel is kept, or if both its directions have
+// ended. Otherwise it breaks the tunnel off.
 func (e *End) Close() error {
 	e.mu.Lock()
 	finished := e.stopped == nil && e.out.sent.Closed && e.in.closed && len(e.in.queue) == 0
-	if e.hasLeftLocked() || !finished && !(e.cfg.Kept && e.cfg.Gentle) {
+	if e.hasLeftLocked() || !finished && !e.cfg.Kept {
 		e.mu.Unlock()
 		return e.Abort()
 	}

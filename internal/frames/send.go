@@ -30,9 +30,6 @@ type sender struct {
 	next    uint64
 	// moved is when the other end last took a frame or resumed, or when the queue was last empty.
 	moved time.Time
-
-	// skipFrames and skipBytes measure the output that an earlier attempt sent after its mark.
-	skipFrames, skipBytes uint64
 }
 
 // forgotten returns the last frame that has left the queue.
@@ -63,10 +60,6 @@ func (e *End) beginSending() {
 	}
 	if cfg.Kept && cfg.Handler {
 		e.commit.mark, e.commit.marked = cfg.Mark, cfg.Mark
-		s.skipFrames, s.skipBytes = s.sent.Frames-cfg.Mark.Frames, s.sent.Bytes-cfg.Mark.Bytes
-		if s.sent.Closed && s.skipFrames > 0 {
-			s.skipFrames--
-		}
 	}
 }
 
@@ -75,14 +68,6 @@ func (e *End) beginSending() {
 func (e *End) Send(f Frame) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if s := &e.out; s.skipFrames > 0 && f.Kind != KindClose && e.overLocked() == nil {
-		s.skipFrames--
-		s.skipBytes -= min(s.skipBytes, uint64(f.Payload()))
-		if s.skipFrames == 0 {
-			s.skipBytes = 0
-		}
-		return nil
-	}
 	e.awaitComparisonLocked()
 	if e.earlier.repeats(f) {
 		return e.overLocked()
@@ -105,14 +90,8 @@ func (e *End) CloseSend() error {
 func (e *End) sendBytes(data []byte) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	s := &e.out
-	skipped := min(s.skipBytes, uint64(len(data)))
-	s.skipBytes -= skipped
-	if s.skipBytes == 0 {
-		s.skipFrames = 0
-	}
 	e.awaitComparisonLocked()
-	if data = e.earlier.passBytes(data[skipped:]); len(data) == 0 {
+	if data = e.earlier.passBytes(data); len(data) == 0 {
 		return e.overLocked()
 	}
 	if err := e.restartLocked(); err != nil {

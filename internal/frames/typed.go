@@ -117,11 +117,11 @@ func Next[T any](e *End) (value T, err error) {
 	return Decode[T](f)
 }
 
-// Receive yields the messages as values, and marks each one when the loop asks for the next. A message
-// that cannot be decoded yields an error, and the loop may go on. Any other error is the last.
-func Receive[T any](e *End) iter.Seq2[T, error] { return ReceiveThen[T](e, e.Mark) }
+// Receive yields the messages as values. A message that cannot be decoded yields an error, and the loop may go on.
+// Any other error is the last.
+func Receive[T any](e *End) iter.Seq2[T, error] { return ReceiveThen[T](e, func() {}) }
 
-// ReceiveThen is like Receive, but calls handled after each message instead of setting a mark.
+// ReceiveThen is like Receive, but calls handled when the loop asks for its next message.
 func ReceiveThen[T any](e *End, handled func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for {

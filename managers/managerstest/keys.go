@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/managers"
 )
@@ -19,12 +18,12 @@ func (c *Cluster) CreateBucket(name string) {
 	c.buckets[name] = true
 }
 
-// ReadKey returns a key. Keys never expire here, and their changes are not recorded as events. In a handler with the
-// defaults of 0.7, the error for a bucket that does not exist wraps client.ErrNoBucket.
-func (c *Cluster) ReadKey(ctx context.Context, bucket, key string) (managers.Key, error) {
+// ReadKey returns a key. Keys never expire here, and their changes are not recorded as events. The error for a
+// bucket that does not exist wraps client.ErrNoBucket.
+func (c *Cluster) ReadKey(_ context.Context, bucket, key string) (managers.Key, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.buckets[bucket] && defaults.Of(ctx) >= defaults.V07 {
+	if !c.buckets[bucket] {
 		return managers.Key{}, nobucket.Refusal(bucket)
 	}
 	k, ok := c.keys[[2]string{bucket, key}]

@@ -79,7 +79,7 @@ func newer(s *subscription) error {
 // beforeLocked returns the position behind which a subscription begins.
 func (c *Cluster) beforeLocked(start managers.Start) event.Position {
 	switch {
-	case start.First:
+	case start.First, start.IsZero():
 		return 0
 	case start.Position > 0:
 		return start.Position - 1

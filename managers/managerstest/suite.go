@@ -137,7 +137,7 @@ func (s *scene) subscribe(name, typ string, def event.Subscription) {
 	if def.Backoff == nil {
 		def.Backoff = []time.Duration{10 * time.Millisecond}
 	}
-	if err := s.Cluster.Subscribe(s.ctx, def, managers.Start{}); err != nil {
+	if err := s.Cluster.Subscribe(s.ctx, def, managers.Start{Now: true}); err != nil {
 		s.Fatalf("subscribe: %v", err)
 	}
 }

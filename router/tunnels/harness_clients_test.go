@@ -187,7 +187,7 @@ func (p *client) accept(within time.Duration) *frames.End {
 		attached := len(got) > 0 && p.c.do(ops.AttachTunnel, op) == nil
 		if m.Leave(true); attached {
 			t := p.c.row(event.Position(op.Position))
-			return p.line.Attach(p.c.ctx, frames.Config{
+			e := p.line.Attach(p.c.ctx, frames.Config{
 				Tunnel: t.ID, Handler: true, Ticket: op.Ticket, Kept: t.Kept, Written: t.sides[handler].written, Mark: t.Mark, Lost: t.Lost, Commit: p.c.write,
 				ReadOutput: func(_ context.Context, after uint64) ([]frames.Frame, error) {
 					v := p.c.leading().View()
@@ -195,6 +195,10 @@ func (p *client) accept(within time.Duration) *frames.End {
 					return Output(v, t.ID, op.Ticket, after, func(core.Right) error { return nil })
 				},
 			})
+			if err := e.Compare(); err != nil {
+				e.Stop(err)
+			}
+			return e
 		}
 	}
 	return nil

@@ -40,7 +40,7 @@ func TestKeptFramesArePurgedAnHourAfterTheEnd(t *testing.T) {
 		p.passes(p.caller, p.handler, "old")
 		young, id := p.from.open("young", frames.Config{Kept: true})
 		p.passes(young, p.to.accept(time.Minute), "young")
-		p.ok(young.Close())
+		p.ok(young.Abort())
 		jump(keptAfterEnd-time.Minute, "[old young]")
 		jump(time.Minute, "[old]")
 		if _, err := p.leading().row(id); event.CodeOf(err) != event.CodeNotFound {
@@ -174,7 +174,7 @@ func TestForgettingSparesTheStreamsOfUsers(t *testing.T) {
 				p.Errorf("the stream of the frames is not reserved")
 			}
 			p.passes(p.caller, p.handler, "a")
-			p.ok(p.caller.Close())
+			p.ok(p.caller.Abort())
 			p.ahead.Add(int64(keptAfterEnd))
 			if time.Sleep(2 * time.Second); fmt.Sprint(p.frames(event.TunnelStreamPrefix)) != "[mine]" {
 				p.Errorf("%s: the events are %q", name, p.frames(event.TunnelStreamPrefix))
@@ -183,7 +183,7 @@ func TestForgettingSparesTheStreamsOfUsers(t *testing.T) {
 	}
 }
 
-func TestClosingATunnelWithUnhandledMessagesIsWarnedOf(t *testing.T) {
+func TestAbortingATunnelWithUnhandledMessagesIsWarnedOf(t *testing.T) {
 	t.Parallel()
 	for handled, want := range []string{"messages=2", "messages=1", ""} {
 		var logged strings.Builder
@@ -196,7 +196,7 @@ func TestClosingATunnelWithUnhandledMessagesIsWarnedOf(t *testing.T) {
 			p.passes(p.caller, p.handler, "b")
 			p.ok(p.handler.Commit(uint64(handled), nil, nil))
 			p.ok(p.caller.CloseSend())
-			p.ok(p.caller.Close())
+			p.ok(p.caller.Abort())
 			time.Sleep(time.Second)
 		})
 		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {

@@ -21,13 +21,10 @@ import (
 func withKeptPair(t *testing.T, test func(*pair)) { withPair(t, frames.Config{Kept: true}, test) }
 
 // retry fails the handler's attempt, and begins the next.
-func (p *pair) retry(compares bool) {
+func (p *pair) retry() {
 	p.Helper()
 	p.ok(p.handler.Finish(frames.Ending{Verb: frames.Fail}, nil))
 	p.handler = p.to.accept(time.Minute)
-	if compares {
-		p.ok(p.handler.Compare())
-	}
 }
 
 func (p *pair) says(words string) {
@@ -74,8 +71,8 @@ func TestARetryIsComparedWithTheEarlierReplies(t *testing.T) {
 		"another, committed":  {func(p *pair) { p.says("a"); p.ok(p.handler.Commit(0, nil, texts("c"))) }, "a b -2 a c"},
 		"another kind":        {func(p *pair) { p.ok(frames.Send(p.handler, 0, []byte("a"))) }, "a b -2 a"},
 		"continued":           {func(p *pair) { p.handler.Continue(); p.says("x") }, "a b x"},
-		"twice":               {func(p *pair) { p.says("x"); p.retry(true); p.says("y") }, "a b -2 x -1 y"},
-		"then undeclared":     {func(p *pair) { p.says("x"); p.retry(false); p.says("x y") }, "a b -2 x y"},
+		"twice":               {func(p *pair) { p.says("x"); p.retry(); p.says("y") }, "a b -2 x -1 y"},
+		"then the same":       {func(p *pair) { p.says("x"); p.retry(); p.says("x y") }, "a b -2 x y"},
 		"a refused commit": {func(p *pair) {
 			if p.handler.Commit(0, func() ([][]byte, error) { return nil, event.Errorf(event.CodeCheckFailed, "no") }, texts("a b")) == nil {
 				p.Errorf("the commit is not refused")
@@ -86,7 +83,7 @@ func TestARetryIsComparedWithTheEarlierReplies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withKeptPair(t, func(p *pair) {
 				p.says("a b")
-				p.retry(true)
+				p.retry()
 				test.retry(p)
 				p.hears(test.want)
 			})
@@ -99,14 +96,14 @@ func TestARestartIsNoProgress(t *testing.T) {
 	withKeptPair(t, func(p *pair) {
 		p.ok(p.handler.SendFile(schema.File{Name: "a"}))
 		p.says("hello")
-		p.retry(true)
+		p.retry()
 		p.says("hi")
-		p.retry(true)
+		p.retry()
 		if p.handler.Resumed() {
 			p.Errorf("the attempt is resumed, although nothing is committed")
 		}
 		p.ok(p.handler.Commit(0, nil, texts("hi")))
-		p.retry(true)
+		p.retry()
 		if !p.handler.Resumed() {
 			p.Errorf("the attempt is not resumed after a commit")
 		}
@@ -119,11 +116,11 @@ func TestAClosedAnswerCannotStartAgain(t *testing.T) {
 	withKeptPair(t, func(p *pair) {
 		p.says("a")
 		p.ok(p.handler.CloseSend())
-		p.retry(true)
+		p.retry()
 		if frames.Send(p.handler, 0, "b") == nil || p.handler.Finish(frames.Ending{Verb: frames.Done}, nil) == nil {
 			p.Errorf("an attempt with another answer has succeeded")
 		}
-		p.retry(true)
+		p.retry()
 		p.says("a")
 		p.ok(p.handler.CloseSend())
 		p.hears("a")
@@ -134,7 +131,7 @@ func TestACallerWithoutOnRestartGetsNoMixedAnswer(t *testing.T) {
 	t.Parallel()
 	withKeptPair(t, func(p *pair) {
 		p.says("a")
-		p.retry(true)
+		p.retry()
 		p.says("b")
 		p.ok(p.handler.Finish(frames.Ending{Verb: frames.Done}, nil))
 		got, err := io.ReadAll(p.caller.Reader())
@@ -177,7 +174,7 @@ func TestAnAnswerOfBytesIsWholeWheneverItsHandlersCrash(t *testing.T) {
 				if attempt < 6 {
 					time.AfterFunc(time.Duration(r.IntN(25))*latency, func() { e.Stop(errors.New("crashed")) })
 				}
-				err := e.Compare()
+				var err error
 				for piece := range slices.Chunk(answer, 10_000+r.IntN(90_000)) {
 					if err == nil {
 						_, err = e.Writer().Write(piece)

@@ -1,23 +1,18 @@
 package consumer
 
 import (
-	"context"
 	"slices"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/encode"
-	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// completeEffects is like completeOps, for a handler's effects. There, a start with a signal uses an open run.
-func completeEffects(ctx context.Context, c *nodes.Cluster, e managers.Effects) managers.Effects {
-	if c.Defaults(ctx) < defaults.V07 {
-		return e
-	}
+// completeEffects sets the options of a handler's effects. A delayed event with a chosen id makes an event for each due
+// time, and a start with a signal uses only a run of the same workflow.
+func completeEffects(e managers.Effects) managers.Effects {
 	if slices.ContainsFunc(e.Appends, managers.Append.IsDelayed) {
 		e.Appends = slices.Clone(e.Appends)
 		for i, a := range e.Appends {

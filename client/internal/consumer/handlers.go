@@ -99,7 +99,7 @@ func (m *member) work(w *worker) {
 	}()
 	for d := range w.deliveries {
 		s := m.handle(d)
-		s.Effects = completeEffects(m.base, m.cluster, s.Effects)
+		s.Effects = completeEffects(s.Effects)
 		effects, err := encodeEffects(d, s)
 		isHosted := s.Hosted.Ops() != nil
 		if isHosted {

@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/client/internal/tunnelstream"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -39,7 +38,7 @@ func Run(ctx context.Context, c *nodes.Cluster, tunnels *tunnelstream.Stream, su
 	if err := event.CheckName("subscription", subscription); err != nil {
 		return err
 	}
-	if err := c.CheckLevel(ctx); err != nil {
+	if err := c.CheckVersion(ctx); err != nil {
 		return err
 	}
 	k, err := normaliseConsumer(k)
@@ -75,9 +74,7 @@ func runMember(ctx context.Context, c *nodes.Cluster, tunnels *tunnelstream.Stre
 	helpers.Go(func() { m.shutDownOnCancel(stop) })
 	handling, handled := context.WithCancel(context.WithoutCancel(ctx))
 	var stalled error
-	if c.Defaults(ctx) >= defaults.V07 {
-		helpers.Go(func() { stalled = m.watchHangs(handling) })
-	}
+	helpers.Go(func() { stalled = m.watchHangs(handling) })
 	err := m.run()
 	m.end()
 	m.stopHandles(err)

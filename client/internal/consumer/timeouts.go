@@ -42,7 +42,7 @@ func (m *member) setOverdue(d *delivery, after time.Duration) time.Time {
 const longestHangLook = time.Second
 
 // watchHangs keeps hung handlers from stalling the member, until ctx ends. A handler hangs if it has ignored the end of
-// its time for a further Consumer.Timeout. Only the defaults of 0.7 call it.
+// its time for a further Consumer.Timeout.
 //
 // It returns an error if it has ended the member, because all handlers hung.
 func (m *member) watchHangs(ctx context.Context) (stalled error) {

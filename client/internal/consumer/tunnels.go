@@ -42,5 +42,5 @@ func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.
 }
 
 func (m *member) encodeTunnelEffects(e *managers.Effects) ([][]byte, error) {
-	return runwire.EncodeEffects(new(completeEffects(m.base, m.cluster, *e)))
+	return runwire.EncodeEffects(new(completeEffects(*e)))
 }

@@ -11,19 +11,18 @@ import (
 	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/client/internal/transport"
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // Config has the checked settings of a client. client.Config explains the fields of the same names.
 type Config struct {
-	Addresses     transport.Addresses
-	HTTPClient    *http.Client
-	OwnHTTP       bool // see Cluster
-	Checking      bool // see Cluster
-	Defaults      defaults.Version
-	GiveUpAfter   time.Duration
-	Logger        *slog.Logger
-	RestoreLogger *slog.Logger // gets the warning that the cluster was restored
+	Addresses       transport.Addresses
+	HTTPClient      *http.Client
+	OwnHTTP         bool // see Cluster
+	Checking        bool // see Cluster
+	AllowOlderNodes bool
+	GiveUpAfter     time.Duration
+	Logger          *slog.Logger
+	RestoreLogger   *slog.Logger // gets the warning that the cluster was restored
 }
 
 // Cluster is one client's view of its cluster. It owns the client's background goroutines. Its exported fields do not
@@ -40,13 +39,12 @@ type Cluster struct {
 	// tests can change them. Their defaults are the constants watchInterval, FirstPatience and leastPatience.
 	WatchEvery, SilenceAfter, MonitorPatience time.Duration
 
-	addresses   transport.Addresses
-	giveUpAfter time.Duration
-	declared    defaults.Version
-	hasLevel    atomic.Bool // CheckLevel has succeeded
-	writes      ownWrites
-	cancel      context.CancelCauseFunc
-	running     sync.WaitGroup // the background goroutines, which send commits, read keys and discover nodes
+	addresses       transport.Addresses
+	giveUpAfter     time.Duration
+	versionAccepted atomic.Bool // CheckVersion has succeeded, or is not needed
+	writes          ownWrites
+	cancel          context.CancelCauseFunc
+	running         sync.WaitGroup // the background goroutines, which send commits, read keys and discover nodes
 
 	mu       sync.Mutex
 	closed   bool
@@ -70,8 +68,8 @@ func (c *Cluster) Init(cfg Config) {
 		MonitorPatience: leastPatience,
 		addresses:       cfg.Addresses,
 		giveUpAfter:     cfg.GiveUpAfter,
-		declared:        cfg.Defaults,
 	}
+	c.versionAccepted.Store(cfg.AllowOlderNodes || cfg.Checking)
 	c.Life, c.cancel = context.WithCancelCause(context.Background())
 	c.Servers.cluster = c
 }
@@ -116,6 +114,3 @@ func (c *Cluster) Until(ctx context.Context) (_ context.Context, end func()) {
 	stop := context.AfterFunc(c.Life, func() { cancel(context.Cause(c.Life)) })
 	return ctx, func() { stop(); cancel(nil) }
 }
-
-// Defaults returns the version that a call follows. In a step, that is the version of the step's run.
-func (c *Cluster) Defaults(ctx context.Context) defaults.Version { return c.declared.In(ctx) }

@@ -154,7 +154,7 @@ func (l *monitor) needed() bool {
 }
 
 // run asks the other nodes in turn whether the cluster has lost contact with the monitored node. It backs off after
-// failures, because older nodes do not support AwaitLoss.
+// failures.
 func (l *monitor) run() {
 	pauses := timing.Backoff{First: FirstLook, Max: MaxWatch}
 	turn := 0

@@ -40,7 +40,7 @@ const (
 	// callsIdle is how long the stream stays open without a call.
 	callsIdle = 10 * time.Second
 	// streamlessTime is how long calls use separate requests after a stream has ended without any result. The
-	// server may be an older release, or behind a proxy that buffers streams.
+	// server may be behind a proxy that buffers or refuses streams.
 	streamlessTime = 30 * time.Second
 )
 
@@ -94,7 +94,7 @@ func (c *Calls) Call(ctx context.Context, request *SendFrame) ([]byte, error) {
 	select {
 	case r := <-result:
 		if r.err != nil && connect.CodeOf(r.err) == connect.CodeUnimplemented {
-			return c.Call(ctx, request) // the server has no call stream, so retry as a separate request
+			return c.Call(ctx, request) // a proxy does not pass the stream on, so retry as a separate request
 		}
 		return r.outcome, r.err
 	case <-ctx.Done():

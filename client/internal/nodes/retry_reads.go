@@ -32,14 +32,14 @@ func (c *Cluster) Await(ctx context.Context, next func() *Server, call func(cont
 }
 
 func (c *Cluster) retry(ctx context.Context, next func() *Server, length CallLength, call func(context.Context, *Server) error) error {
-	if err := c.CheckLevel(ctx); err != nil {
+	if err := c.CheckVersion(ctx); err != nil {
 		return err
 	}
-	return c.RetryAtAnyLevel(ctx, next, length, call)
+	return c.RetryAtAnyVersion(ctx, next, length, call)
 }
 
-// RetryAtAnyLevel is the loop of all retry policies. It does not check the cluster's feature level.
-func (c *Cluster) RetryAtAnyLevel(ctx context.Context, next func() *Server, length CallLength, call func(context.Context, *Server) error) error {
+// RetryAtAnyVersion is the loop of all retry policies. It does not check the node's version.
+func (c *Cluster) RetryAtAnyVersion(ctx context.Context, next func() *Server, length CallLength, call func(context.Context, *Server) error) error {
 	pause := c.NewBackoff(MaxReadWait)
 	ctx, end := c.Until(ctx)
 	defer end()

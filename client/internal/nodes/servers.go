@@ -28,10 +28,7 @@ const heedTime = 5 * time.Second
 type Servers struct {
 	addresses transport.Addresses
 	callers   transport.Clients
-	// level is the feature level that a server reported last. levelAsked is when tracesRuns last asked for it.
-	level      atomic.Uint32
-	levelAsked atomic.Pointer[time.Time]
-	cluster    *Cluster // runs the goroutines that detect node failures; nil in tests
+	cluster   *Cluster // runs the goroutines that detect node failures; nil in tests
 	// Chosen is the server that the client prefers because of its measured latency. It is nil if no server was
 	// chosen, or if that server has failed since.
 	Chosen atomic.Pointer[Server]
@@ -73,7 +70,7 @@ func (s *Servers) atLocked(url string) *Server {
 	return n
 }
 
-// Adopt adopts the epoch, list of nodes and feature level from a server's status. After an error, the next call goes
+// Adopt adopts the epoch and the list of nodes from a server's status. After an error, the next call goes
 // to another server.
 func (s *Servers) Adopt(n *Server, status *edriv1.StatusResponse) *event.Error {
 	if err := s.speaksForCluster(n, status); err != nil {
@@ -84,7 +81,6 @@ func (s *Servers) Adopt(n *Server, status *edriv1.StatusResponse) *event.Error {
 		n.epochs.Meet(n.URL, &n.epoch, revisions.EpochOf(status.Epoch))
 	}
 	s.learn(status.Members)
-	s.level.Store(status.FeatureLevel)
 	return nil
 }
 
@@ -131,13 +127,6 @@ func (s *Servers) allRefuse() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !slices.ContainsFunc(s.urls, func(url string) bool { return !s.callers.Refused(url) })
-}
-
-// AllAmong reports whether the given list contains the URL of every known server.
-func (s *Servers) AllAmong(urls []string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return !slices.ContainsFunc(s.urls, func(url string) bool { return !slices.Contains(urls, url) })
 }
 
 func (s *Servers) nextLocked() string { return s.urls[s.next%len(s.urls)] }

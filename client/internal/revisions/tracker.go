@@ -48,8 +48,8 @@ func (e *Tracker) Meet(url string, last *event.Epoch, epoch event.Epoch) {
 	}
 }
 
-// Of returns the epoch that Meet has stored for a server. Older nodes report their epoch only in their status. If a
-// server has not reported an epoch yet, the result is the current epoch.
+// Of returns the epoch that Meet has stored for a server. If the server has not reported an epoch yet, the result
+// is the current epoch.
 func (e *Tracker) Of(last *event.Epoch) event.Epoch {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -55,7 +55,7 @@ func OpenWork(ctx context.Context, c *nodes.Cluster, w workflows.Worker) (workfl
 	if c.Life.Err() != nil {
 		return nil, rpcerr.WithCause(event.Errorf(event.CodeUnavailable, "worker not connected"), rpcerr.ErrClosed)
 	}
-	if err := c.CheckLevel(ctx); err != nil {
+	if err := c.CheckVersion(ctx); err != nil {
 		return nil, err
 	}
 	n, epoch, failed := c.Locate(ctx)

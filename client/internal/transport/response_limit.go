@@ -26,8 +26,8 @@ func (c LimitClient) Do(r *http.Request) (*http.Response, error) {
 	return c.Next.Do(duplex.WholeMessages(r))
 }
 
-// Oversized reports whether the client has refused a message above MaxResponse, which only an older server sends. It
-// also checks the error's text, because Connect uses the same code when an overloaded proxy resets the stream.
+// Oversized reports whether the client has refused a message above MaxResponse. It also checks the error's text,
+// because Connect uses the same code when an overloaded proxy resets the stream.
 func Oversized(err error) bool {
 	return connect.CodeOf(err) == connect.CodeResourceExhausted && !connect.IsWireError(err) &&
 		strings.Contains(err.Error(), "larger than configured max")

@@ -56,7 +56,7 @@ func ask(ctx context.Context, c *client.Client, question string, out io.Writer) 
 
 func TestGoCodeOfTheTunnelsPageRuns(t *testing.T) {
 	t.Parallel()
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: harness.Start(t, 1).URLs()})
+	c, err := client.New(client.Config{Servers: harness.Start(t, 1).URLs()})
 	harness.Must(t, err)
 	defer c.Close()
 	ctx, stop := context.WithCancel(harness.Within(t, time.Minute))

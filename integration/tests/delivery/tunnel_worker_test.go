@@ -154,8 +154,8 @@ func TestProcessWorkersServeTunnels(t *testing.T) {
 	t.Cleanup(func() { _ = c.Close() })
 	for name, test := range map[string]func(*testing.T, *client.Client){
 		"successor": workerGoesOnAfterTheLastCommit, "windows": workerWindowsKeepTunnelsApart,
-		"compares": workerHasItsRepliesCompared,
-		"ends":     workerTunnelsEndAlone, "old": oldWorkerGetsAnEvent, "flood": workerThatIgnoresItsWindowGoesOn,
+		"compares": workerHasItsRepliesCompared, "read": workerMustSayWhatItsCommitCovers,
+		"ends": workerTunnelsEndAlone, "old": oldWorkerGetsAnEvent, "flood": workerThatIgnoresItsWindowGoesOn,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -195,14 +195,14 @@ func workerGoesOnAfterTheLastCommit(t *testing.T, c *client.Client) {
 }
 
 func workerHasItsRepliesCompared(t *testing.T, c *client.Client) {
-	w := startBridgedWorker(t, c, `,"tunnels":1`)
+	w := startBridgedWorker(t, c, `,"compareReplies":true,"tunnels":1`) // the field is accepted, but not needed
 	tunnel, discarded := w.open(true), 0
 	tunnel.OnRestart(func(count int) { discarded += count })
 	w.expect(`"next":1,"sent":0}`)
 	w.say(`{"commit":{"id":1,"replies":[{"text":"a"}]}}`, `{"frame":{"id":1,"text":"b"}}`, `{"frame":{"id":1,"text":"c"}}`)
 	harness.Must(t, w.conn.(*net.TCPConn).CloseWrite())
 
-	w.greet(`,"compareReplies":true,"tunnels":1`)
+	w.greet(`,"tunnels":1`)
 	w.expect(`"next":2,"sent":3}`)
 	w.say(`{"frame":{"id":1,"text":"b"}}`, `{"frame":{"id":1,"text":"x"}}`, `{"nak":{"id":1}}`)
 	w.expect(`"next":2,"sent":3}`) // this attempt keeps the earlier replies
@@ -212,6 +212,23 @@ func workerHasItsRepliesCompared(t *testing.T, c *client.Client) {
 	if discarded != 2 {
 		t.Errorf("%d messages were taken back, want 2", discarded)
 	}
+}
+
+func workerMustSayWhatItsCommitCovers(t *testing.T, c *client.Client) {
+	w := startBridgedWorker(t, c, `,"tunnels":1`)
+	tunnel := w.open(true)
+	harness.Must(t, tunnel.Send("one"))
+	w.expect(`"attempt":1`)
+	w.expect(`{"frame":{"id":1,"n":1,"text":"one"}}`)
+	w.say(`{"commit":{"id":1,` + w.effect(1) + `}}`)
+	w.expect(`{"end":{"id":1,"error":`, "set read")
+
+	w.expect(`"attempt":2`)
+	w.expect(`{"frame":{"id":2,"n":1,"text":"one"}}`)
+	w.say(`{"commit":{"id":2,"read":0,`+w.effect(2)+`}}`, `{"commit":{"id":2,"read":1,`+w.effect(3)+`}}`)
+	w.say(`{"commit":{"id":2,`+w.effect(4)+`}}`, `{"ack":{"id":2}}`) // no frame is open
+	harness.Must(t, tunnel.Wait())
+	w.hasMade("2", "3", "4")
 }
 
 func workerWindowsKeepTunnelsApart(t *testing.T, c *client.Client) {

@@ -22,7 +22,7 @@ func Error(bucket string) *event.Error {
 // ErrMissing is client.ErrNoBucket.
 var ErrMissing = errors.New("the bucket does not exist; create it, or correct its name")
 
-// Refusal returns the error that a Go program with the defaults of 0.7 gets instead of Error. Its code is invalid, so
+// Refusal returns the error that a Go program gets instead of Error. Its code is invalid, so
 // that a test for not_found matches only a missing key.
 func Refusal(bucket string) error {
 	e := event.Errorf(event.CodeInvalid, "read bucket %q", bucket)

@@ -14,16 +14,16 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-func TestAnOversizedAnswerOfAnOlderNodeIsNotAskedForAgain(t *testing.T) {
+func TestAnOversizedAnswerIsNotAskedForAgain(t *testing.T) {
 	slow.Test(t)
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/proto")
 		if r.URL.Path == string(typesList) {
 			_, _ = w.Write(make([]byte, transport.MaxResponse+1))
 		}
 	}))
-	defer older.Close()
-	c, err := New(Config{Servers: []string{older.URL}, HTTPClient: older.Client()})
+	defer server.Close()
+	c, err := New(Config{Servers: []string{server.URL}, HTTPClient: server.Client()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,24 +7,24 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestUnknownDefaultsAreRefused(t *testing.T) {
 	t.Parallel()
-	_, err := New(Config{Defaults: "0.99"})
-	wantCode(t, err, event.CodeInvalid)
+	for _, declared := range []string{"0.6", "0.99"} {
+		_, err := New(Config{Defaults: declared})
+		wantCode(t, err, event.CodeInvalid)
+	}
 }
 
-func TestDeclaredDefaultsNeedTheirFeatureLevel(t *testing.T) {
-	slow.Test(t)
+func TestCallsFailUntilTheNodesAreUpgraded(t *testing.T) {
 	t.Parallel()
 	cluster, ctx := newFakeCluster(t, 1), testContext(t)
-	cluster.with(func() { cluster.level = 6 })
-	mustAppend(t, cluster.client(t, Config{Defaults: "0.6"}), "s", "1")
-	c := cluster.client(t, Config{Defaults: "0.7"})
+	cluster.with(func() { cluster.version = "v0.7.0" })
+	mustAppend(t, cluster.client(t, Config{AllowOlderNodes: true}), "s", "1")
+	c := cluster.client(t, Config{})
 	var calls sync.WaitGroup
 	for name, call := range map[string]func() (any, error){
 		"Append":    func() (any, error) { return c.Append(ctx, "s", event.ExpectAny, testEvent("2")) },
@@ -46,8 +46,8 @@ func TestDeclaredDefaultsNeedTheirFeatureLevel(t *testing.T) {
 	} {
 		calls.Go(func() {
 			_, err := call()
-			if e, ok := errors.AsType[*defaults.LevelError](err); !ok || e.Has != 6 || e.Needed != 7 || event.CodeOf(err) != event.CodeInvalid {
-				t.Errorf("%s: got %v, want an error with both levels", name, err)
+			if e, ok := errors.AsType[*defaults.OldNodeError](err); !ok || e.URL != cluster.nodes[0].url || event.CodeOf(err) != event.CodeInvalid {
+				t.Errorf("%s: got %v, want an error that names the node", name, err)
 			}
 		})
 	}
@@ -55,6 +55,18 @@ func TestDeclaredDefaultsNeedTheirFeatureLevel(t *testing.T) {
 	if _, err := c.Status(ctx); err != nil {
 		t.Error(err)
 	}
-	cluster.with(func() { cluster.level = 7 })
+	cluster.with(func() { cluster.version = "v0.8.0" })
 	mustAppend(t, c, "s", "4")
+}
+
+func TestTheVersionIsCheckedOnce(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"v0.8.0", ""} { // a caller without the right to read the status gets no version
+		cluster := newFakeCluster(t, 1)
+		cluster.with(func() { cluster.version = version })
+		c := cluster.client(t, Config{})
+		mustAppend(t, c, "s", "1")
+		cluster.with(func() { cluster.version = "v0.7.0" })
+		mustAppend(t, c, "s", "2")
+	}
 }

@@ -25,9 +25,9 @@ func awaited[T any](t *testing.T, ctx context.Context, values <-chan T) (v T) {
 	return v
 }
 
-func TestDefaultsOfDeletedSubscriptions(t *testing.T) {
-	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
-		direct := newClient(t, client.Config{Servers: []string{c.url}, Defaults: c.Defaults()})
+func TestADeletedSubscriptionEndsOnlyItsManager(t *testing.T) {
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
+		direct := newClient(t, client.Config{Servers: []string{c.url}})
 		handled := make(chan string, 10)
 		run := func(name string) <-chan error {
 			m, err := managers.New(name, managers.Config{Start: managers.Start{First: true}, Logger: slog.New(slog.DiscardHandler)})
@@ -48,7 +48,7 @@ func TestDefaultsOfDeletedSubscriptions(t *testing.T) {
 		awaited(t, ctx, handled)
 		awaited(t, ctx, handled)
 		succeed(t, c.DeleteSubscription(ctx, "mail"))
-		if err := awaited(t, ctx, mail); event.CodeOf(err) != event.CodeNotFound || errors.Is(err, managers.ErrDeleted) != c.declared {
+		if err := awaited(t, ctx, mail); event.CodeOf(err) != event.CodeNotFound || !errors.Is(err, managers.ErrDeleted) {
 			t.Errorf("Run returns %v", err)
 		}
 		place()
@@ -60,10 +60,10 @@ func TestDefaultsOfDeletedSubscriptions(t *testing.T) {
 	})
 }
 
-func TestDefaultsOfHungHandlers(t *testing.T) {
+func TestConsumeDoesNotWaitForHungHandlers(t *testing.T) {
 	const timeout = 50 * time.Millisecond
-	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
-		direct := newClient(t, client.Config{Servers: []string{c.url}, Defaults: c.Defaults()})
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
+		direct := newClient(t, client.Config{Servers: []string{c.url}})
 		began, release := make(chan struct{}, 100), make(chan struct{})
 		defer close(release)
 		consume := func(ctx context.Context, name string) <-chan error {
@@ -98,31 +98,23 @@ func TestDefaultsOfHungHandlers(t *testing.T) {
 		goesOn(stalled) // one of its two slots is free
 
 		stop()
-		if c.declared {
-			succeed(t, awaited(t, ctx, stopped))
-		} else {
-			goesOn(stopped)
-		}
+		succeed(t, awaited(t, ctx, stopped))
 
 		appendOne(t, c.Client)
 		awaited(t, ctx, began)
-		if !c.declared {
-			goesOn(stalled)
-		} else if err := awaited(t, ctx, stalled); event.CodeOf(err) != event.CodeDeadlineExceeded {
+		if err := awaited(t, ctx, stalled); event.CodeOf(err) != event.CodeDeadlineExceeded {
 			t.Errorf("Consume returns %v", err)
 		}
 	})
 }
 
-func TestDefaultsOfWatches(t *testing.T) {
-	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
+func TestAWatchReportsEveryLaterWrite(t *testing.T) {
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
 		appendOne(t, c.Client)
 		down := httptest.NewServer(http.NotFoundHandler())
 		down.Close()
 		c.moveTo(down.URL)
-		if c.declared {
-			time.AfterFunc(5500*time.Millisecond, func() { c.moveTo(c.url) }) // later than an undeclared Watch waits
-		}
+		time.AfterFunc(time.Second, func() { c.moveTo(c.url) })
 		bucket := c.Bucket("default")
 		w := bucket.Watch(ctx, client.WatchOptions{})
 		c.moveTo(c.url)
@@ -136,7 +128,7 @@ func TestDefaultsOfWatches(t *testing.T) {
 				t.Fatal(w.Err())
 			}
 		}
-		if key := w.Changes()[0].Key; (key == "first") != c.declared {
+		if key := w.Changes()[0].Key; key != "first" {
 			t.Errorf("the first change is of the key %s", key)
 		}
 

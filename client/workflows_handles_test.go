@@ -21,7 +21,7 @@ var monthly = workflows.Define("monthly", 1, func(ctx workflows.Context, month i
 })
 
 // useHandle starts monthly, and uses the first run's id and number in the third month.
-func (c versioned) useHandle(ctx context.Context, of workflows.Client) client.RunID {
+func (c nodeClient) useHandle(ctx context.Context, of workflows.Client) client.RunID {
 	run, err := monthly.Start(ctx, of, 1, workflows.StartOptions{ID: "r"})
 	succeed(c.t, err)
 	for month := []byte(nil); string(month) != "3"; {
@@ -29,11 +29,11 @@ func (c versioned) useHandle(ctx context.Context, of workflows.Client) client.Ru
 		succeed(c.t, ctx.Err())
 	}
 	month, err := of.QueryRun(ctx, run.RunID(), "month", nil)
-	if want := map[bool]string{false: "1", true: "3"}[c.declared]; err != nil || string(month) != want {
-		c.t.Errorf("query: got %s, %v; want %s", month, err, want)
+	if err != nil || string(month) != "3" {
+		c.t.Errorf("query: got %s, %v; want 3", month, err)
 	}
-	c.wantCodes("update", errorOf(of.UpdateRun(ctx, run.RunID(), "", "month", nil)), event.CodeRunEnded, "")
-	c.wantCodes("signal", of.SignalRun(ctx, run.RunID(), workflows.Signal{Name: "s"}), event.CodeRunEnded, "")
+	c.wantCode("update", errorOf(of.UpdateRun(ctx, run.RunID(), "", "month", nil)), "")
+	c.wantCode("signal", of.SignalRun(ctx, run.RunID(), workflows.Signal{Name: "s"}), "")
 	return run.RunID()
 }
 
@@ -49,34 +49,44 @@ func workOnMonthly(t *testing.T, ctx context.Context, cluster workflows.Cluster)
 	}
 }
 
-func TestDefaultsOfHandles(t *testing.T) {
-	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
+func TestAHandleFollowsItsRun(t *testing.T) {
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
 		defer workOnMonthly(t, ctx, newClient(t, client.Config{Servers: []string{c.url}}))()
 		first := c.useHandle(ctx, c.Client)
 		succeed(t, c.DeleteRun(ctx, first))
-		c.wantCodes("cancel after retention", c.CancelRun(ctx, first, ""), event.CodeNotFound, "")
+		c.wantCode("cancel after retention", c.CancelRun(ctx, first, ""), "")
+	})
+}
+
+func TestQueryExactRunReadsAnEarlierRun(t *testing.T) {
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
+		defer workOnMonthly(t, ctx, newClient(t, client.Config{Servers: []string{c.url}}))()
+		first := c.useHandle(ctx, c.Client)
+		for run, want := range map[client.RunID]string{first: "1", {ID: first.ID}: "3"} {
+			if month, err := c.QueryExactRun(ctx, run, "month", nil); err != nil || string(month) != want {
+				t.Errorf("run %v: got %s, %v; want %s", run, month, err, want)
+			}
+		}
 	})
 }
 
 func TestAHandleNeverReachesARunThatReusesItsID(t *testing.T) {
-	withBothDefaults(t, func(t *testing.T, ctx context.Context, c versioned) {
+	withNode(t, func(t *testing.T, ctx context.Context, c nodeClient) {
 		defer workOnMonthly(t, ctx, newClient(t, client.Config{Servers: []string{c.url}}))()
 		first := c.useHandle(ctx, c.Client)
 		succeed(t, c.TerminateRun(ctx, client.RunID{ID: "r"}, ""))
 		c.useHandle(ctx, c.Client)
-		c.wantCodes("cancel", c.CancelRun(ctx, first, ""), event.CodeRunEnded, event.CodeRunEnded)
-		if month, err := c.QueryRun(ctx, first, "month", nil); err != nil || (string(month) == "3") != c.declared {
+		c.wantCode("cancel", c.CancelRun(ctx, first, ""), event.CodeRunEnded)
+		if month, err := c.QueryRun(ctx, first, "month", nil); err != nil || string(month) != "3" {
 			t.Errorf("query of the ended chain: got %s, %v", month, err)
 		}
 		succeed(t, c.DeleteRun(ctx, first))
-		c.wantCodes("cancel after retention", c.CancelRun(ctx, first, ""), event.CodeNotFound, event.CodeNotFound)
+		c.wantCode("cancel after retention", c.CancelRun(ctx, first, ""), event.CodeNotFound)
 	})
 }
 
-func TestDefaultsOfHandlesInATestCluster(t *testing.T) {
-	for _, version := range []string{"", "0.7"} {
-		workflowstest.TestWith(t, workflowstest.Config{Defaults: version}, func(ctx context.Context, c *workflowstest.Cluster) {
-			versioned{t: t, declared: version != ""}.useHandle(ctx, c)
-		}, monthly)
-	}
+func TestAHandleFollowsItsRunInATestCluster(t *testing.T) {
+	workflowstest.TestWith(t, workflowstest.Config{}, func(ctx context.Context, c *workflowstest.Cluster) {
+		nodeClient{t: t}.useHandle(ctx, c)
+	}, monthly)
 }
