@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 )
 
 // Consistency says how fresh the result of a read must be.
@@ -73,8 +74,11 @@ func (c *Client) catchUp(ctx context.Context, n *nodes.Server, source nodes.Read
 // readAt reads at node n, as fresh as the options and the client's own writes require. It may call read
 // several times, and the last call counts. That call's context lasts until ctx ends, which the caller must ensure.
 func (c *Client) readAt(ctx context.Context, n *nodes.Server, source nodes.ReadSource, o ReadOptions, read nodes.ReadCall) error {
-	required := nodes.Freshness{Linearizable: o.Consistency != AllowStale, Min: o.MinPosition}
-	if required.Linearizable || o.MinPosition > 0 {
+	required := nodes.Freshness{
+		Linearizable: o.Consistency == Linearizable || o.Consistency == Stale && !priorwrites.Assumed(ctx),
+		Min:          o.MinPosition,
+	}
+	if required.Linearizable || o.Consistency == AllowStale && o.MinPosition > 0 {
 		return read(ctx, required)
 	}
 	return c.cluster.ReadOwnWrites(ctx, n, source, required, o == ReadOptions{}, read)

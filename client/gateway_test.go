@@ -41,7 +41,7 @@ func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, g.body)
 }
 
-// clientOf returns a client that knows the gateway alone.
+// clientOf returns a client that knows the gateway alone. It needs no status, because it does not check the version.
 func (g *gateway) clientOf(t *testing.T) *Client {
 	t.Helper()
 	s := httptest.NewUnstartedServer(g)
@@ -49,7 +49,7 @@ func (g *gateway) clientOf(t *testing.T) *Client {
 	s.Config.Protocols.SetUnencryptedHTTP2(true)
 	s.Start()
 	t.Cleanup(s.Close)
-	c, err := New(Config{Servers: []string{s.URL}, GiveUpAfter: 5 * time.Second})
+	c, err := New(Config{Servers: []string{s.URL}, GiveUpAfter: 5 * time.Second, AllowOlderNodes: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestACallIsNotRepeatedForAnAnswerOfAGateway(t *testing.T) {
 	calls := map[string]func(context.Context, *Client) error{
 		"trigger":      func(ctx context.Context, c *Client) error { _, err := c.Trigger(ctx, "s"); return err },
 		"cancel later": func(ctx context.Context, c *Client) error { return c.CancelLater(ctx, "/s", "1") },
-		"redrive":      func(ctx context.Context, c *Client) error { _, err := c.Redrive(ctx, "s"); return err },
+		"redrive":      func(ctx context.Context, c *Client) error { _, err := c.RedriveAll(ctx, "s"); return err },
 		"backfill": func(ctx context.Context, c *Client) error {
 			_, err := c.Backfill(ctx, "s", time.Unix(1, 0), time.Unix(2, 0))
 			return err

@@ -36,7 +36,7 @@ func TestACallWithoutAConnectionWasNeverSent(t *testing.T) {
 				default:
 				}
 			})
-			c, err := New(Config{Servers: []string{url}, HTTPClient: h})
+			c, err := New(Config{Servers: []string{url}, HTTPClient: h, AllowOlderNodes: true}) // so the first request is the call
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -84,7 +84,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 		return SubscriptionInfo{}, err
 	}
 	s = completeSubscription(s)
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: subscriptionStart(s, start)}
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: configMessage(s), Start: subscriptionStart(ctx, s, start)}
 	info, unsure, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	if unsure && event.CodeOf(err) == event.CodeExists {
 		if there, failed := c.Subscription(ctx, s.Name, Linearizable); failed == nil && sameConfig(there.Subscription, s) {
@@ -110,7 +110,7 @@ func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, s
 	if err != nil {
 		return SubscriptionInfo{}, nil, err
 	}
-	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: subscriptionStart(s, start), Ensure: true}
+	request := &edriv1.CreateSubscription{Name: s.Name, Config: config, Start: subscriptionStart(ctx, s, start), Ensure: true}
 	info, _, err := changeSubscription(ctx, c, subscriptionsCreate, request)
 	return info, was, err
 }

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"context"
 	"encoding/json"
 	"reflect"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nostart"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -62,12 +64,12 @@ func completeSubscription(s event.Subscription) event.Subscription {
 }
 
 // subscriptionStart returns where a new subscription begins. The cluster ignores it for an existing subscription.
-// A target has no default: the node then refuses the subscription if it matches stored events.
-func subscriptionStart(s event.Subscription, start managers.Start) *edriv1.Start {
+// Targets and edri's own tools have no default: the node then refuses the subscription if it matches stored events.
+func subscriptionStart(ctx context.Context, s event.Subscription, start managers.Start) *edriv1.Start {
 	switch {
 	case !start.IsZero():
 		return startMessage(start)
-	case s.Target != nil:
+	case s.Target != nil, nostart.Asked(ctx):
 		return nil
 	}
 	return startMessage(managers.Start{First: true})

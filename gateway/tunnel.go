@@ -116,8 +116,7 @@ func (x *exchange) tunnelKey(rt *sitedef.Route) (string, error) {
 // after which the tunnel waits for another attachment unless it was closed.
 func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, detach func(), err error) {
 	x.createBuckets(ctx)
-	// The site decides whether a handler finishes (see letsFinish). So Close must abort, whatever the client declares.
-	life, cancel := context.WithCancel(defaults.Without(context.WithoutCancel(ctx), x.client))
+	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
 	defer time.AfterFunc(limits.AnswerTime, cancel).Stop()
 	if call.resumes {

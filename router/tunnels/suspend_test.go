@@ -64,7 +64,7 @@ func TestASuspendedTunnelGoesOnWhenItsCallerReturns(t *testing.T) {
 func TestASuspendedTunnelGetsASlotThatNobodyNeeds(t *testing.T) {
 	t.Parallel()
 	withPair(t, keptConfig, func(p *pair) {
-		p.ok(p.displace().Close())
+		p.ok(p.displace().Abort())
 		if p.to.accept(time.Second) == nil || p.row(p.id).State != stateAttached {
 			p.Errorf("the tunnel is %+v", p.row(p.id))
 		}
@@ -98,7 +98,7 @@ func TestATunnelWithWorkKeepsItsSlot(t *testing.T) {
 			if state, alarm := p.row(p.id).State, p.alarm(fullAlarm+"s"); state != stateAttached || !strings.Contains(alarm, "no free slot") {
 				p.Errorf("%s: the tunnel is %s, and the alarm %q", name, state, alarm)
 			}
-			p.ok(next.Close())
+			p.ok(next.Abort())
 			time.Sleep(alarmTime + time.Second)
 			if alarm := p.alarm(fullAlarm + "s"); alarm != "" {
 				p.Errorf("%s: the alarm stays: %s", name, alarm)
@@ -137,7 +137,7 @@ func TestARevocationEndsASuspendedTunnel(t *testing.T) {
 			if row := p.row(p.id); row.State != stateEnded || !strings.Contains(row.message, "lost its rights") {
 				p.Errorf("after the revocation %s, the tunnel is %+v", name, row)
 			}
-			_ = next.Close() // it may have lost its right too
+			_ = next.Abort() // it may have lost its right too
 			if p.to.accept(5*time.Second) != nil {
 				p.Errorf("after the revocation %s, the tunnel got the free slot", name)
 			}

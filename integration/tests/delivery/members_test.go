@@ -150,7 +150,7 @@ func awaitCounted(ctx context.Context, t *testing.T, c *client.Client, total int
 	last := map[string]int{}
 	for e, err := range c.Tail(ctx, client.Query{Type: effectType}) {
 		if err != nil {
-			info, failed := c.Subscription(context.WithoutCancel(ctx), subscription, client.Stale)
+			info, failed := c.Subscription(context.WithoutCancel(ctx), subscription, client.AllowStale)
 			t.Fatalf("%d of %d effects: %v; the subscription is %+v (%v)", len(seen), total, err, info, failed)
 		}
 		var in counted

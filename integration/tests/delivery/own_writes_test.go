@@ -23,14 +23,14 @@ func TestAFollowerServesOwnWritesAndReadsWithoutAQuorum(t *testing.T) {
 		name := fmt.Sprint("order-", i)
 		done, err := c.Append(ctx, name, event.ExpectAny, event.Event{Source: "/shop", Type: "placed"})
 		harness.Must(t, err)
-		_, err = c.Get(ctx, done.Position, client.ReadOptions{})
+		_, err = c.Get(ctx, done.Position, client.ReadOptions{Consistency: client.AllowStale})
 		harness.Must(t, err)
 
 		// This commit does not advance the position.
 		_, err = c.Commit(ctx, client.AppendLaterOp(name, event.Event{Source: "/shop", Type: "due"}, time.Now().Add(time.Hour)))
 		harness.Must(t, err)
 		found := 0
-		for _, err := range c.DelayedEvents(ctx, client.DelayedQuery{Stream: name}) {
+		for _, err := range c.DelayedEvents(ctx, client.DelayedQuery{Stream: name, Consistency: client.AllowStale}) {
 			harness.Must(t, err)
 			found++
 		}
