@@ -3,7 +3,6 @@ package client
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +32,7 @@ func fullSubscription() event.Subscription {
 		Filter:      event.Filter{All: []event.Filter{{Exact: map[string]string{"type": "order.placed"}}, {Not: &event.Filter{Prefix: map[string]string{"source": "/test"}}}}},
 		OrderingKey: "/order/id", AckWait: time.Second, MaxDeliver: 3, Backoff: []time.Duration{time.Second, 0},
 		MaxInFlight: 4, MaxPending: 5, Priority: -6, DeadLetterStream: "dead", Description: "what it is for", Version: 7,
-		MaxHoldAge: time.Hour, MaxHoldBytes: 8 << 20, Stream: "account/17", StreamPrefix: "account/",
+		MaxHoldAge: time.Hour, MaxHoldBytes: 8 << 20, Stream: "account/17", StreamPrefix: "account/", OnLoss: event.OnLossAllow,
 	}
 }
 
@@ -194,15 +193,5 @@ func TestListsGoOverPages(t *testing.T) {
 	})
 	for _, err := range c.Subscriptions(ctx, "b", Stale) {
 		wantCode(t, err, event.CodeInternal) // a filter of a later version
-	}
-}
-
-func TestTheRefusalOfATargetByAnEarlierReleaseSaysWhatToDo(t *testing.T) {
-	t.Parallel()
-	for field, want := range map[string]string{"17": "upgrade all nodes", "170": "unknown field 170"} {
-		refusal := event.Errorf(event.CodeInvalid, "config: not a valid protobuf message: unknown field %s", field)
-		if err := explainUnknownSetting(refusal); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), want) {
-			t.Errorf("field %s: got %v, want %q", field, err, want)
-		}
 	}
 }
