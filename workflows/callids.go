@@ -6,15 +6,14 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
-// Each of these is a "call", and its effect id is made from its hash. With the defaults of 0.7, a wait for an event is
-// a call too, so that a replay compares its match.
+// Each of these is a "call", and its effect id is made from its hash. From replayrules.Defaults07 on, a wait for an
+// event is a call too, so that a replay compares its match.
 //
 //  1. A call that the history records keeps its hash, even if new code changes its input. For the
 //     exception, see deploy_answers.go.
@@ -96,7 +95,7 @@ func (m *machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
 // no further record. Either the history records a later call, such as a step, or it shows that the code has run with
 // these inputs until it waited.
 func (m *machine) hasPassed() bool {
-	return m.seq < m.ids.highest || m.call.replays != 0 && m.replay.rests && m.defaults() >= defaults.V07
+	return m.seq < m.ids.highest || m.call.replays != 0 && m.replay.rests && m.rules() >= replayrules.Defaults07
 }
 
 func (c *callIDs) give(o *op) {

@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // recordIDsAfter is how long a step may run while the hash of its effect id is not in the history. The
@@ -32,10 +31,6 @@ type idRecording struct {
 // first steps.
 func (r *live) recordIDs(a *Advance) {
 	m := r.m
-	if r.run.Feature < feature.RunKeys {
-		m.ids.unrecorded = nil
-		return
-	}
 	place := carrierOf(a.Records)
 	if place < 0 && !r.recording.due && !m.answers.due && !r.h.alwaysReplays && !(r.draining && len(r.tasks) > 0) {
 		return
@@ -43,7 +38,7 @@ func (r *live) recordIDs(a *Advance) {
 	r.recording.stop()
 	m.answers.due = false
 	calls := m.takeUnrecorded(r.recording.begun)
-	if m.defaults() >= defaults.V07 && slices.ContainsFunc(a.Records, isCancel) {
+	if m.rules() >= replayrules.Defaults07 && slices.ContainsFunc(a.Records, isCancel) {
 		calls = r.recordBegunFirst(a, calls)
 		place = carrierOf(a.Records)
 	}
@@ -86,7 +81,7 @@ func (r *live) recordBegunFirst(a *Advance, calls []ids.RecordedCall) (later []i
 
 // formatCalls returns the words that record calls, in parts that each fit one event.
 //
-// With the defaults of 0.7, it also spells out the name of each open step once, because a person's answer about a
+// From replayrules.Defaults07 on, it also spells out the name of each open step once, because a person's answer about a
 // dropped step needs that name.
 func (m *machine) formatCalls(calls []ids.RecordedCall) (parts []string) {
 	for some := range slices.Chunk(calls, ids.MaxRecordedCalls) {
@@ -94,7 +89,7 @@ func (m *machine) formatCalls(calls []ids.RecordedCall) (parts []string) {
 	}
 	for _, call := range calls {
 		o := m.ops[call.Seq]
-		if o == nil || o.kind != opStep || m.defaults() < defaults.V07 || !m.ids.spell(o.name) {
+		if o == nil || o.kind != opStep || m.rules() < replayrules.Defaults07 || !m.ids.spell(o.name) {
 			continue
 		}
 		word := ids.NameWord(o.name)
@@ -150,10 +145,10 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 		case !ok || id.at != 0:
 		case m.halted() && seq > begun:
 		case !m.hashed() && m.ops[seq] == nil:
-			// Skip finished calls: an older worker may have finished thousands without recording their hashes.
+			// Skip finished calls: an earlier release may have finished thousands without recording their hashes.
 		default:
 			call := ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name, Input: id.input}
-			if o := m.ops[seq]; o != nil && o.kind == opStep && o.data != nil && m.run.Feature >= feature.ProtectedCalls {
+			if o := m.ops[seq]; o != nil && o.kind == opStep && o.data != nil {
 				// Value lets a replay detect a renamed step. Other calls do not need it, because the history has
 				// their names.
 				call.Value = o.data.value

@@ -25,8 +25,8 @@ type ChildOptions struct {
 	// Conflict says what happens if a run with this ID is in progress. An existing run cannot become a child, so
 	// ConflictUse acts like ConflictFail.
 	Conflict ConflictPolicy
-	// OnClose says what happens to the child when its parent ends. If it is empty, the defaults of 0.7 apply
-	// CloseDefault, and earlier defaults apply CloseTerminate.
+	// OnClose says what happens to the child when its parent ends. If it is empty, CloseDefault applies.
+	// A run with older rules applies CloseTerminate instead.
 	OnClose ClosePolicy
 	// Delay is how long the child waits before it begins. Timeout is how long it may then take; 0 means no limit.
 	// Each can be at most 100 years.
@@ -115,8 +115,8 @@ func (m *machine) lastingIDOf(kind string, seq uint64) string {
 	case m.replay.recorded(kind, seq):
 		return identityOf(m.replay.expected[0].data).ID
 	case m.hashed():
-		// Use a new ID only if the run makes its effect ids from hashes. Otherwise an older worker may replay the
-		// run, and must compute the same ID.
+		// Use a new ID only if the run makes its effect ids from hashes. Other runs must compute the same ID as
+		// the release that began them.
 		return m.idOf(seq ^ binary.BigEndian.Uint64(key[:]))
 	}
 	return m.idOf(seq)

@@ -26,7 +26,7 @@ type Client interface {
 }
 
 // RunID names a run by its ID and its unique number. If Number is 0, it names the latest run with that ID.
-// With the defaults of 0.7, queries, signals, updates and cancels follow the run through ContinueAsNew, as WaitRun does.
+// Queries, signals, updates and cancels follow the run through ContinueAsNew, as WaitRun does.
 type RunID struct {
 	ID     string
 	Number uint64

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Cluster is the part of a cluster that workers of workflows need. Package client implements it.
@@ -60,11 +58,11 @@ type Worker struct {
 	Credits int
 	// Held lists the runs that the worker still has from its previous session.
 	Held []Held
-	// Rules is the newest version of the replay algorithm that the worker supports; 0 means 1. Package
+	// Rules is the newest version of the replay algorithm that the worker supports. Package
 	// internal/format/replayrules describes the versions.
 	Rules uint32
-	// FirstRules is the version of the replay algorithm with which the worker begins runs, which depends on its
-	// defaults. Up to version 5, the leader chooses by Rules instead.
+	// FirstRules is the version of the replay algorithm with which the worker begins runs. The leader refuses a
+	// worker that would begin runs with an older version than the newest.
 	FirstRules uint32
 	// Epoch is the cluster epoch to which the worker's workflow definitions and the runs in Held belong.
 	// Zero matches any epoch.
@@ -126,20 +124,11 @@ type Run struct {
 	Correlation string
 	History     []Range
 	Ended       bool
-	// Feature is the cluster's feature level when the run was assigned; 0 means 1.
+	// Feature is the cluster's feature level when the run was assigned.
 	Feature uint32
 	// Rules is the version of the replay algorithm that the run uses (see package replayrules). 0 means that no
 	// version is set. The worker's first commit may then set one; otherwise version 1 applies.
 	Rules uint32
-}
-
-// rules returns the version of the replay algorithm that the run uses (see package replayrules). For a new run that
-// has no version yet, the worker chooses it.
-func (r *Run) rules() uint32 {
-	if r.Rules == 0 && r.Advance == 0 && r.Feature >= feature.ReplayRules {
-		return replayrules.Current
-	}
-	return max(replayrules.EachInput, r.Rules)
 }
 
 // Range is a range of revisions, both ends included, in the stream that stores a run's history (run/ID).

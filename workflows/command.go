@@ -30,28 +30,28 @@ type Advance struct {
 	// Unreceived counts the signals in the history that the workflow's code has not received.
 	// UnreceivedBytes is their approximate size. Both count toward the run's limits.
 	Unreceived, UnreceivedBytes int
-	// Unread counts the unreceived signals by name, for at most 100 names. It needs feature level 5.
+	// Unread counts the unreceived signals by name, for at most 100 names.
 	Unread []SignalCount
 	// Unfinished is the work that the run leaves undone if it ends now. ExpectedError says that this commit
-	// fails the run with one of Options.ExpectedErrors. Both need feature level 6.
+	// fails the run with one of Options.ExpectedErrors.
 	Unfinished    []Unfinished
 	ExpectedError bool
-	// Signals names the signals that the workflow's code waits for, for display. It is empty below feature level 2.
+	// Signals names the signals that the workflow's code waits for, for display.
 	Signals []string
 	// Rules sets the version of the replay algorithm that the run uses (see package replayrules); 0 sets nothing.
-	// The field belongs in a run's first Advance, and needs feature level 2.
+	// The field belongs in a run's first Advance.
 	Rules uint32
 	// Version is the code's version, and is sent with Rules. If the run has moved to another version, the
 	// commit fails with revision_conflict, and the worker loses the run.
 	Version uint32
 	// GracePeriod is how long the run may clean up after its timeout; with 0 the timeout stops it at once. The field
-	// belongs in a run's first Advance, and needs feature level 7.
+	// belongs in a run's first Advance.
 	GracePeriod time.Duration
 	// Strict makes the commit fail with check_failed if signals, updates or a cancel have arrived that the
-	// commit does not consume. It needs feature level 2.
+	// commit does not consume.
 	Strict bool
 	// TraceParent and TraceState are the trace of the runs that this commit starts, as in W3C Trace
-	// Context. They need feature level 4.
+	// Context.
 	TraceParent, TraceState string
 	// Effects are the effects of one step whose result is in Records. Their events have an id, a source and
 	// the run's correlation.
@@ -82,7 +82,7 @@ type Record struct {
 	// Do is the command that the cluster executes with the record, or nil.
 	Do Command
 	// CallIDs has the hashes from which new calls, such as steps, get their effect ids. It becomes the
-	// event's attribute callids, and needs feature level 5.
+	// event's attribute callids.
 	CallIDs string
 }
 
@@ -118,8 +118,7 @@ type DropRequest struct{ Seq uint64 }
 // AwaitEvent waits for the first event that has the type, matches the filter and has all values of Match. The run
 // gets the event as a KindEvent input.
 //
-// The field After is the journal position after which the search starts; 0 means after this commit. That field
-// needs feature level 2, and StreamPrefix needs level 3.
+// The field After is the journal position after which the search starts; 0 means after this commit.
 type AwaitEvent struct {
 	Seq          uint64
 	Type         string
@@ -141,7 +140,7 @@ type StartChild struct {
 	Start Start
 	// OnClose says what happens to the child when its parent ends.
 	OnClose ClosePolicy
-	// WaitForID delays the start if an ending child of this run's predecessor has the ID. It needs feature level 7.
+	// WaitForID delays the start if an ending child of this run's predecessor has the ID.
 	WaitForID bool
 }
 
@@ -154,7 +153,7 @@ const (
 	CloseTerminate ClosePolicy = "terminate" // the child is terminated; the default before 0.7
 	CloseCancel    ClosePolicy = "cancel"
 	CloseAbandon   ClosePolicy = "abandon"
-	// CloseDefault is how a run with the defaults of 0.7 records a child that has no close policy. A parent that
+	// CloseDefault is how a run records a child that has no close policy. A parent that
 	// succeeds waits for the child, a terminated parent terminates it, and any other ending cancels it. To get it,
 	// leave ChildOptions.OnClose empty.
 	CloseDefault ClosePolicy = "default"
@@ -177,7 +176,7 @@ type FinishUpdate struct {
 type SetAttributes struct{ Attributes map[string]any }
 
 // AskPermit makes an attempt of a step wait in a queue. The run gets a KindPermitGranted or
-// KindPermitRefused input. AskPermit needs feature level 4, as DropPermit and Send do.
+// KindPermitRefused input.
 type AskPermit struct {
 	Seq      uint64
 	Queue    *Queue

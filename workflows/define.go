@@ -30,7 +30,7 @@ type Options struct {
 	PanicFails bool
 	// GracePeriod is how long a run waits for its open steps, requests and children after its function has succeeded.
 	// It is also how long a run may clean up after its timeout. If a paused child delays its compensations, it waits up
-	// to a day longer. 0 means one minute, and the limit is 100 years. It applies only with the defaults of 0.7.
+	// to a day longer. 0 means one minute, and the limit is 100 years. Runs with older rules ignore it.
 	GracePeriod time.Duration
 	// Queue makes each run wait for a permit from this queue. The run holds the permit until it ends.
 	// KeyAttribute names the attribute whose value is the run's key for the queue's per-key limits. The
@@ -65,10 +65,6 @@ type definition struct {
 	// worker runs the workflow's code if that code is in another language, and is then used instead of
 	// definition.call. It is nil for Go code.
 	worker foreign.Worker
-	// olderSDK is true if the workflow's SDK does not declare foreign.Workflow.ExactReplay.
-	olderSDK bool
-	// reportsUnfinished is true if the SDK reports the work that a run leaves undone; see foreign.Workflow.
-	reportsUnfinished bool
 }
 
 // Define defines one version of a workflow. Versions count from 1. One Runner can have several

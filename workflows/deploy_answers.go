@@ -28,7 +28,7 @@ const (
 )
 
 // ChangeAnswer tells the runs of a workflow how to treat their unfinished calls with one name, if new code changes,
-// renames or drops these calls. Without an answer, a run with the defaults of 0.7 is paused.
+// renames or drops these calls. Without an answer, the run is paused.
 type ChangeAnswer struct {
 	// Name is the recorded name of a step, the type of a request or an awaited event, a child's workflow, or "timer".
 	Name string

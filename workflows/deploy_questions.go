@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // An unfinished call may already have taken effect. If new code changes, renames or drops it, mending an input looks
-// the same as skipping an item. So a run with the defaults of 0.7 is paused, and asks a person (package changes).
+// the same as skipping an item. So the run is paused, and asks a person (package changes).
 // deploy_answers.go applies the answer.
 //
 // A change shows in one of two ways. The replay diverges at an event of the call, or it ends with a recorded call
@@ -161,7 +161,7 @@ func (c *callInputs) isRecorded(hash ids.Hash) bool {
 
 // askAtDivergence adds a question to a replay's divergence, if the code differs at an unfinished call.
 func (m *machine) askAtDivergence(history iter.Seq2[event.Recorded, error]) error {
-	if m.halt == nil || !m.inputs.protection.on || m.defaults() < defaults.V07 {
+	if m.halt == nil || !m.inputs.protection.on || m.rules() < replayrules.Defaults07 {
 		return nil
 	}
 	d, ok := m.halt.details.(*Divergence)

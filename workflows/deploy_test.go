@@ -122,11 +122,6 @@ func (b *keyedBank) execute(ctx workflows.Context, word, input string) (err erro
 	return err
 }
 
-func inDeclaredWorld(t *testing.T, f func(w *world), flows ...workflows.Defined) {
-	t.Helper()
-	inThisWorld(t, &world{flows: flows, cfg: workflows.Config{Defaults: "0.7"}}, f)
-}
-
 // redeploy replaces the worker's code, and makes the worker replay the run.
 func (w *world) redeploy(code []workflows.Defined) {
 	w.deploy(code...)
@@ -219,7 +214,7 @@ func TestAChangedUnfinishedCallPausesItsRunUntilAPersonAnswers(t *testing.T) {
 			t.Run(name+"/"+when, func(t *testing.T) {
 				var bank keyedBank
 				code := bank.script(c.code)
-				inDeclaredWorld(t, func(w *world) {
+				inWorld(t, func(w *world) {
 					w.start("shop", "r", false)
 					time.Sleep(90 * time.Second)
 					first, _ := w.Look("r")
@@ -255,7 +250,7 @@ func TestAChangedUnfinishedCallPausesItsRunUntilAPersonAnswers(t *testing.T) {
 
 func TestAChangedCallGoesOnAfterARollback(t *testing.T) {
 	var bank keyedBank
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", false)
 		time.Sleep(90 * time.Second)
 		w.redeploy(bank.script("pay:a continue"))
@@ -271,7 +266,7 @@ func TestNoAnswerLetsARunContinueAsNewInsteadOfAnUnfinishedCall(t *testing.T) {
 	for _, call := range []string{"pay:b", "flaky.pay:b", "request.ship:b", "child.kid:b"} {
 		t.Run(call, func(t *testing.T) {
 			var bank keyedBank
-			inDeclaredWorld(t, func(w *world) {
+			inWorld(t, func(w *world) {
 				w.start("shop", "r", false)
 				time.Sleep(90 * time.Second)
 				w.answer(other("pay"), other("ship"), other("kid"))
@@ -285,19 +280,19 @@ func TestNoAnswerLetsARunContinueAsNewInsteadOfAnUnfinishedCall(t *testing.T) {
 	}
 }
 
-func TestOnlyTheDefaultsOf07PauseForAnyChangedCall(t *testing.T) {
+func TestOnlyRules7PauseForAnyChangedCall(t *testing.T) {
 	t.Parallel()
 	for _, code := range []string{"pay:B", "continue"} {
 		t.Run(code, func(t *testing.T) {
 			var bank keyedBank
-			withBothDefaults(t, func(w *world, declared bool) {
+			withOldAndNewRuns(t, func(w *world, isNewRun bool) {
 				w.start("shop", "r", false)
 				time.Sleep(30 * time.Second)
 				w.stop()
 				w.flows = bank.script(code)
 				w.work()
 				time.Sleep(5 * time.Second)
-				w.isPaused(declared)
+				w.isPaused(isNewRun)
 			}, bank.script("pay:b")...)
 		})
 	}
@@ -319,7 +314,7 @@ func TestAnAnswerCoversOnlyWhatThePersonHasSaid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inDeclaredWorld(t, func(w *world) {
+			inWorld(t, func(w *world) {
 				w.answer(c.answer)
 				time.Sleep(c.wait)
 				w.start("shop", "r", false)
@@ -336,7 +331,7 @@ func TestAnAnswerInAHistoryDoesNotCoverTheNextDeploy(t *testing.T) {
 	for _, call := range []string{"flaky.wire", "request.wire", "event.wire"} {
 		t.Run(call, func(t *testing.T) {
 			var bank keyedBank
-			inDeclaredWorld(t, func(w *world) {
+			inWorld(t, func(w *world) {
 				w.start("shop", "r", false)
 				time.Sleep(5 * time.Second)
 				w.answer(same("wire"))
@@ -352,7 +347,7 @@ func TestAnAnswerInAHistoryDoesNotCoverTheNextDeploy(t *testing.T) {
 
 func TestAnEventForADroppedWaitReachesNoOtherWait(t *testing.T) {
 	var bank keyedBank
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", false)
 		synctest.Wait()
 		w.stop()
@@ -371,7 +366,7 @@ func TestWorkThatEndsDuringThePauseIsNeitherLostNorRepeated(t *testing.T) {
 	for _, call := range []string{"child.kid:team", "event.approved:team"} {
 		t.Run(call, func(t *testing.T) {
 			var bank keyedBank
-			inDeclaredWorld(t, func(w *world) {
+			inWorld(t, func(w *world) {
 				w.start("shop", "r", false)
 				time.Sleep(5 * time.Second)
 				w.redeploy(bank.script("pay:a " + call))
@@ -392,7 +387,7 @@ func TestWorkThatEndsDuringThePauseIsNeitherLostNorRepeated(t *testing.T) {
 func TestARunThatTookSignalsBeforeItsEndReplaysWithoutThatEnd(t *testing.T) {
 	var bank keyedBank
 	code := bank.script("go go continue")
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", false)
 		w.succeeds(w.Signal("r", "go", nil))
 		synctest.Wait()
@@ -406,7 +401,7 @@ func TestARunThatTookSignalsBeforeItsEndReplaysWithoutThatEnd(t *testing.T) {
 
 func TestADroppedAtMostOnceStepDoesNotBeginAgainUnderAnotherNumber(t *testing.T) {
 	var bank keyedBank
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", false)
 		time.Sleep(30 * time.Second)
 		w.answer(other("wire"))
@@ -433,7 +428,7 @@ func TestTheRetryOfAFailedRunAsksAboutItsFailedStep(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inDeclaredWorld(t, func(w *world) {
+			inWorld(t, func(w *world) {
 				w.start("shop", "r", false)
 				w.wait("r")
 				w.deploy(bank.script(c.code)...)
@@ -451,7 +446,7 @@ func TestTheRetryOfAFailedRunAsksAboutItsFailedStep(t *testing.T) {
 
 func TestARunWithADroppedCallCanBeRetriedAndReset(t *testing.T) {
 	var bank keyedBank
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", false)
 		time.Sleep(30 * time.Second)
 		w.answer(other("kid"), same("wire"))
@@ -483,7 +478,7 @@ func TestAReplayThatTakesOtherSignalsPausesItsRun(t *testing.T) {
 		"an added wait":   {"go pay:a go", "go pay:a batch:1 go", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withBothDefaults(t, func(w *world, declared bool) {
+			withOldAndNewRuns(t, func(w *world, isNewRun bool) {
 				var bank keyedBank
 				w.replaceCode(bank.script("batch:1 " + c.old)...)
 				w.start("shop", "r", false)
@@ -494,7 +489,7 @@ func TestAReplayThatTakesOtherSignalsPausesItsRun(t *testing.T) {
 				w.succeeds(w.Signal("r", "go", nil))
 				time.Sleep(2 * time.Minute)
 				w.redeploy(bank.script("batch:1 " + c.code))
-				w.isPaused(declared || c.forAll)
+				w.isPaused(isNewRun || c.forAll)
 				if r, _ := w.Look("r"); r.Blocked != nil && !strings.Contains(string(r.Blocked.Details), "that the code took") {
 					w.Errorf("the details are %s", r.Blocked.Details)
 				}
@@ -507,7 +502,7 @@ func TestVersionIsOldBeforeAWaitThatTheRunHasReached(t *testing.T) {
 	t.Parallel()
 	for _, before := range []string{"", "pay:a"} {
 		t.Run("after "+before, func(t *testing.T) {
-			withBothDefaults(t, func(w *world, declared bool) {
+			withOldAndNewRuns(t, func(w *world, isNewRun bool) {
 				var bank keyedBank
 				w.replaceCode(bank.script(before + " go")...)
 				w.start("shop", "r", false)
@@ -516,7 +511,7 @@ func TestVersionIsOldBeforeAWaitThatTheRunHasReached(t *testing.T) {
 				w.start("shop", "later", false)
 				w.finishAll()
 				completed[int](w, "r")
-				if isNew := slices.Contains(w.kinds("r"), workflows.KindVersionMarked); isNew == declared {
+				if isNew := slices.Contains(w.kinds("r"), workflows.KindVersionMarked); isNew == isNewRun {
 					w.Errorf("the history is %v", w.kinds("r"))
 				}
 				if !slices.Contains(w.kinds("later"), workflows.KindVersionMarked) {
@@ -538,7 +533,7 @@ func TestVersionIsNewAfterACommitThatLeftRecordsBehind(t *testing.T) {
 		workflows.Version(ctx, "change", 1, 1)
 		return nil
 	})
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", nil)
 		synctest.Wait()
 		w.succeeds(w.Signal("r", "go", nil))

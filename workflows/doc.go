@@ -18,7 +18,7 @@
 //
 // A program that has a [Runner] is a worker. You can run any number of workers:
 //
-//	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{"http://127.0.0.1:7420"}})
+//	c, err := client.New(client.Config{Servers: []string{"http://127.0.0.1:7420"}})
 //	runner, err := workflows.NewRunner(workflows.Config{}, Hello)
 //	err = runner.Run(ctx, c) // until ctx ends
 //
@@ -61,8 +61,8 @@
 // # Values
 //
 // Values are encoded by encoding/json, and a type's own MarshalJSON or MarshalText is trusted. If a value would
-// lose data, the defaults of 0.7 refuse it. Without them, the sender logs a warning on the default logger, and refuses
-// the value only with EDRI_STRICT_VALUES=1, or if its reader could not decode it at all. These values lose data:
+// lose data, the sender refuses it. A run with older rules logs a warning on the default logger instead, and
+// refuses the value only if its reader could not decode it at all. These values lose data:
 //
 //   - An unexported field that is set: export it, or tag it json:"-". The struct of an event or a
 //     key may have unexported fields beside exported ones.
@@ -78,9 +78,8 @@
 // A time.Time keeps its instant and its offset, but not its time zone. Call its method In before date arithmetic.
 // The sender logs a warning about a zone with daylight saving time, and never refuses the value.
 //
-// If the details of a heartbeat are refused, [Heartbeat] returns an error. If the details of an error are refused,
-// [NewError] adds the reason to the message. Inside a workflow's code, NewError and [SignalOf.Message] check
-// nothing.
+// If the details of a heartbeat are refused, [Heartbeat] returns an error. If the details of a step's error are
+// refused, the worker adds the reason to the error's message. Inside a workflow's code, [NewError] only logs a warning.
 //
 // The remaining sections describe the implementation. The package knows the cluster only as
 // [Cluster], so that the same code runs in a server and in a process of the user's own.
@@ -98,6 +97,8 @@
 //	unfinished  reports of work that a run leaves undone
 //	task        one attempt of a step
 //	foreign     workflows in other languages
+//
+// Files whose names end in _stored serve only the runs that an earlier release has begun; see rules_stored.go.
 //
 // These parts cannot be packages, so the folder has over 40 files. They use released types such as [Error], [Record]
 // and [Run], while [Context], [Future] and [Runner] call them: the imports would form a cycle. Recorded stack traces

@@ -44,8 +44,7 @@ func (e effectIDs) run(index int) string {
 
 // withIDs adds the ids that a command needs: Start.Cause if it starts a run, or the event id if it sends an event.
 //
-// Older runs make their effect ids from counters. For them the cluster sets the cause, because an older worker may
-// send the same command.
+// Older runs make their effect ids from counters. For them the cluster sets the cause, as it did when they began.
 func (m *machine) withIDs(o *op, do Command) Command {
 	switch c := do.(type) {
 	case StartChild:

@@ -106,16 +106,6 @@ func (w *world) runShop(id, cause, input string) {
 	time.Sleep(2 * time.Hour) // for the runs and events that it leaves
 }
 
-// countingWorker is a cluster as workers see it that know no hashed ids.
-type countingWorker struct{ workflows.Cluster }
-
-func asCountingWorker(c workflows.Cluster) workflows.Cluster { return countingWorker{c} }
-
-func (c countingWorker) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
-	w.Rules = replayrules.Permits
-	return c.Cluster.Work(ctx, w)
-}
-
 func TestTheSameCauseAndInputGiveTheSameEffectIDs(t *testing.T) {
 	var bank keyedBank
 	inWorld(t, func(w *world) {
@@ -264,14 +254,15 @@ func TestTheEffectIDsOfManyStepsSurviveADeploy(t *testing.T) {
 }
 
 func TestARetryKeepsEffectIDsAndAResetMakesOthers(t *testing.T) {
-	for name, wrap := range map[string]func(workflows.Cluster) workflows.Cluster{"hashed": nil, "counted": asCountingWorker} {
+	for name, rules := range map[string]uint32{"hashed": 0, "counted": replayrules.AllInputs} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inThisWorld(t, &world{flows: []workflows.Defined{bank.shop("old")}, wrap: wrap}, func(w *world) {
+			inThisWorld(t, &world{flows: []workflows.Defined{bank.shop("old")}, rules: rules}, func(w *world) {
 				bank.refuses.Store(true)
 				w.start("shop", "r", nil)
 				w.wait("r")
-				w.flows, w.wrap = []workflows.Defined{bank.shop("new")}, nil
+				w.flows = []workflows.Defined{bank.shop("new")}
+				w.beginRunsWith(0)
 				w.crash()
 				retry := func() {
 					if err := w.Retry("r"); err != nil {
@@ -307,22 +298,17 @@ func TestAResetGivesARecordedStepAnotherEffectID(t *testing.T) {
 	}, bank.shop("a", "b"))
 }
 
-func TestAFirstStepKeepsItsEffectIDBetweenOlderAndNewerWorkers(t *testing.T) {
-	for name, first := range map[string]func(workflows.Cluster) workflows.Cluster{"newer first": nil, "older first": asCountingWorker} {
+func TestAFirstStepKeepsItsEffectIDAfterACrash(t *testing.T) {
+	for name, rules := range map[string]uint32{"hashed": 0, "counted": replayrules.AllInputs} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inThisWorld(t, &world{flows: []workflows.Defined{bank.shop("x")}, wrap: first}, func(w *world) {
+			inThisWorld(t, &world{flows: []workflows.Defined{bank.shop("x")}, rules: rules}, func(w *world) {
 				w.start("shop", "r", nil)
 				synctest.Wait()
-				if counted := bank.idOf("x") == "r/1/1"; counted != (first != nil) {
+				if counted := bank.idOf("x") == "r/1/1"; counted != (rules != 0) {
 					t.Errorf("the effect id is %q", bank.idOf("x"))
 				}
-				if first == nil {
-					w.wrap = asCountingWorker
-					w.crash()
-					time.Sleep(10 * time.Second)
-				}
-				w.wrap = nil
+				w.beginRunsWith(0)
 				w.crash()
 				completed[int](w, "r")
 				bank.has(t, "x")

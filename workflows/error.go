@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
@@ -129,7 +129,7 @@ func toRecorded(err error) *Error {
 // childError returns a child's error as the parent's code gets it; see changeWrapped.
 func (m *machine) childError(err error) error {
 	e, _ := err.(*Error)
-	if e == nil || len(e.Wrapped) == 0 || m.defaults() >= defaults.V07 {
+	if e == nil || len(e.Wrapped) == 0 || m.rules() >= replayrules.Defaults07 {
 		return err
 	}
 	made := *e

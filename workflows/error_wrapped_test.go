@@ -42,7 +42,7 @@ func judging(judge func(error) bool) workflows.Defined {
 
 func TestErrorsIsFindsAWrappedError(t *testing.T) {
 	flow := judging(func(err error) bool { return errors.Is(err, errNoCustomer) && !errors.Is(err, errNoProduct) })
-	withBothDefaults(t, func(w *world, _ bool) {
+	withOldAndNewRuns(t, func(w *world, _ bool) {
 		for _, of := range []string{"step", "child"} {
 			w.start("flow", of, of)
 			if !completed[bool](w, of) {

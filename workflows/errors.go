@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/workflows/internal/errortext"
@@ -19,25 +18,25 @@ import (
 const incomplete = " (its details are incomplete: "
 
 // NewError returns an error that keeps its type and details when it is recorded. details is stored as JSON, and
-// may be nil. With the defaults of 0.7 or EDRI_STRICT_VALUES=1, the error of a step says in its message if the
-// encoding has lost data.
+// may be nil. The error of a step says in its message if the encoding has lost data.
 func NewError(typ, message string, details any) *Error {
 	e := &Error{Type: typ, Message: message}
 	if details != nil {
 		data, err := json.Marshal(details)
 		if err != nil {
 			data, _ = json.Marshal(fmt.Sprintf("details of type %T: %v", details, err))
-		} else if err := lossless.AdmitEncoded(data, "details of error "+typ, details, lossless.OwnType); isRefused(err) {
-			e.Message += incomplete + err.Error() + ")"
+		} else {
+			_ = lossless.Remember(data, "details of error "+typ, details, lossless.OwnType) // fails only for SameType
+			logLossInWorkflow(lossless.Refusal(data))
 		}
 		e.Details = data
 	}
 	return e
 }
 
-// withLoss returns a step's error with a note if its details have lost data, and the defaults refuse that.
-func (e *Error) withLoss(version defaults.Version) *Error {
-	loss := refusalUnder(version, e.Details)
+// withLoss returns a step's error with a note if its details have lost data.
+func (t *task) withLoss(e *Error) *Error {
+	loss := lossRules(t.r.run.Rules).refusal(e.Details)
 	if loss == nil || strings.Contains(e.Message, incomplete) {
 		return e
 	}
@@ -46,14 +45,14 @@ func (e *Error) withLoss(version defaults.Version) *Error {
 	return noted.bounded()
 }
 
-// isRefused reports whether the caller must be told that a value loses data. Inside workflow code the loss is only
-// logged, because a replay must behave as the original execution did.
-func isRefused(loss error) bool {
-	if loss != nil && onCoroutine() {
-		warnings.Process().Warn(warnings.LossyValue, lossless.Message, "loss", loss.Error())
+// logLossInWorkflow logs a loss of data, which may be nil, if the caller is workflow code. It reports whether it has done
+// so. Such code must not be told of the loss, because a replay must behave as the original execution did.
+func logLossInWorkflow(loss error) bool {
+	if loss == nil || !onCoroutine() {
 		return false
 	}
-	return loss != nil
+	warnings.Process().Warn(warnings.LossyValue, lossless.Message, "loss", loss.Error())
+	return true
 }
 
 // Final returns an error like err that prevents further retries.

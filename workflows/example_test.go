@@ -63,7 +63,7 @@ func Example() {
 		return
 	}
 
-	runner, err := workflows.NewRunner(workflows.Config{Defaults: "0.7"}, Fulfil)
+	runner, err := workflows.NewRunner(workflows.Config{}, Fulfil)
 	if err != nil {
 		fmt.Println(err)
 		return

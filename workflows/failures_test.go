@@ -171,42 +171,6 @@ func TestARetryRepeatsAStepWhoseOutcomeIsUnknownOnlyIfItIsNamed(t *testing.T) {
 	}, flow)
 }
 
-// rules2 is a cluster as workers see it that do not know runs which were repaired.
-type rules2 struct{ workflows.Cluster }
-
-func (c rules2) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
-	w.Rules = 2
-	return c.Cluster.Work(ctx, w)
-}
-
-func TestOlderWorkersDoNotGetARunThatWasRetried(t *testing.T) {
-	var made calls
-	step := workflows.NewStep("step", func(context.Context, string) (string, error) {
-		if made.add("step") <= 2 {
-			return "", errors.New("broken")
-		}
-		return "done", nil
-	}, twice)
-	flow := workflows.Define("plain", 1, func(ctx workflows.Context, _ struct{}) (string, error) { return step.Do(ctx, "") })
-	inThisWorld(t, &world{flows: []workflows.Defined{flow}, wrap: func(c workflows.Cluster) workflows.Cluster { return rules2{c} }}, func(w *world) {
-		w.start("plain", "r", nil)
-		w.wait("r")
-		if err := w.Retry("r"); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Hour)
-		if n := made.of("step"); n != 2 {
-			t.Errorf("an older worker ran the step: %d calls", n)
-		}
-		w.stop()
-		w.wrap = nil
-		w.work()
-		if got := completed[string](w, "r"); got != "done" {
-			t.Errorf("result %q", got)
-		}
-	})
-}
-
 func TestAResetToBeforeACancelKeepsFinishedChildren(t *testing.T) {
 	var made calls
 	slow := workflows.NewStep("slow", func(context.Context, string) (string, error) {

@@ -36,8 +36,6 @@ func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	}
 	options.declareKey()
 	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
-	d.olderSDK = !w.ExactReplay
-	d.reportsUnfinished = w.ReportsUnfinished
 	d.err = d.check()
 	return d
 }
@@ -156,12 +154,12 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	if c.starts {
 		t.Start = &foreignStart{
 			Workflow: m.def.name, Version: m.def.version, ID: m.run.ID, Seed: m.begun.Seed, Position: strconv.FormatUint(uint64(m.position), 10),
-			Input: m.begun.Input, Memo: m.begun.Memo, Parent: m.begun.Parent, Trace: c.trace != nil, Defaults: m.defaults().String(),
+			Input: m.begun.Input, Memo: m.begun.Memo, Parent: m.begun.Parent, Trace: c.trace != nil, Defaults: replayrules.DefaultsOf(m.rules()),
 		}
 		if at := m.begun.ScheduledFor; !at.IsZero() {
 			t.Start.ScheduledFor = at.UnixMilli()
 		}
-		if rules := max(m.run.Rules, m.replay.rules); rules >= replayrules.Adopts {
+		if rules := m.rules(); rules >= replayrules.Adopts {
 			t.Start.Rules = rules
 		}
 		m.begun.Input = nil // free the input, which the SDK keeps from now on

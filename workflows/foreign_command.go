@@ -248,7 +248,7 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 		c.m.oversize.cleanup = true
 	}
 	_, marked := c.marks[do.Name]
-	if marked && c.m.isOptional(do.Name) {
+	if marked && isOptional(do.Name) {
 		return
 	}
 	if marked || !replay {

@@ -189,10 +189,9 @@ func (t *tape) shorten(most int, play func(calls int, next recorded) bool) bool 
 }
 
 // isOptional reports whether an SDK may skip the recorded version of a named change (see Version) in a
-// replay. An older SDK does not know the changes that a newer SDK records. The older SDK may continue the
-// run as long as its commands match the history.
-func (m *machine) isOptional(change string) bool {
-	return change == replayrules.ValuesMark || change == replayrules.InputsMark || m.def.olderSDK && replayrules.IsSDKChange(change)
+// replay.
+func isOptional(change string) bool {
+	return change == replayrules.ValuesMark || change == replayrules.InputsMark
 }
 
 // skipOptionalMarks removes the version records that an SDK may skip (see isOptional) from the records that
@@ -203,7 +202,7 @@ func (m *machine) skipOptionalMarks() int {
 	}
 	all := m.replay.expected
 	m.replay.expected = slices.DeleteFunc(slices.Clone(all), func(r recorded) bool {
-		return r.kind == KindVersionMarked && m.isOptional(identityOf(r.data).Change)
+		return r.kind == KindVersionMarked && isOptional(identityOf(r.data).Change)
 	})
 	return len(all) - len(m.replay.expected)
 }

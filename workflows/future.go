@@ -189,7 +189,7 @@ func Await(ctx Context, cond func() bool) error {
 // Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same
 // order on each replay. If f fails, the future has an *Error in which errors.Is and errors.As find f's error.
 //
-// If the workflow's function succeeds before f returns, the defaults of 0.7 let f continue while it waits for steps,
+// If the workflow's function succeeds before f returns, f continues while it waits for steps,
 // requests or children, for at most Options.GracePeriod. Otherwise f is abandoned.
 //
 // If the workflow's function fails or the run is canceled, the function's context is canceled. The run then waits

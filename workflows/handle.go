@@ -55,7 +55,7 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 	}
 	s, err := f.def.start(in, with)
 	if err == nil {
-		err = checkOutside(ctx, c, "input of workflow "+f.def.name, in, lossless.ReaderOf[In]())
+		err = checkOutside("input of workflow "+f.def.name, in, lossless.ReaderOf[In]())
 	}
 	if err != nil {
 		return RunOf[Out]{c, RunID{ID: with.ID}}, err

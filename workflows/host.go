@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/outage"
 	"github.com/edri-io/edri/internal/base/release"
 	"github.com/edri-io/edri/internal/base/timing"
@@ -157,7 +156,7 @@ func (h *host) asWorker() Worker {
 	defer h.mu.Unlock()
 	h.load.begin()
 	w := Worker{Name: h.cfg.Name, SDK: "go " + release.Version, Rules: replayrules.Newest, Epoch: h.epoch, Credits: max(0, h.cfg.CacheSize-len(h.runs))}
-	w.FirstRules = replayrules.For(defaults.Of(h.base))
+	w.FirstRules = replayrules.Newest
 	for name := range h.defs {
 		w.Workflows = append(w.Workflows, name)
 	}

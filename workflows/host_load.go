@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // The leader prefers workers with free slots. A slot is room for one running step. So a worker reports its
@@ -17,8 +15,6 @@ import (
 type load struct {
 	assigned uint64 // number of runs that were assigned in this session
 	told     Load
-	// This flag is true once the worker knows that the leader supports load reports.
-	tells bool
 }
 
 // begin resets the counts before a new session with the leader.
@@ -38,11 +34,10 @@ func (r *live) updateLoad() {
 }
 
 // countAssigned counts a run that the leader has assigned, for the worker's load reports.
-func (h *host) countAssigned(a *Assign) {
+func (h *host) countAssigned() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.load.assigned++
-	h.load.tells = h.load.tells || a.Run.Feature >= feature.WorkerLoad
 }
 
 func (h *host) loadLocked() Load {
@@ -58,7 +53,7 @@ func (h *host) tellLoad() {
 }
 
 func (h *host) tellLoadLocked() {
-	if h.session == nil || !h.load.tells {
+	if h.session == nil {
 		return
 	}
 	now, told := h.loadLocked(), h.load.told

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -50,7 +49,7 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	now := h.clock.Now()
 	m := newMachine(def, run, h.cfg.StuckAfter)
 	result, err := h.answerAt(m, q, now)
-	if !m.readClock || run.Feature < feature.RunKeys || q.Name == QueryOpenSteps {
+	if !m.readClock || q.Name == QueryOpenSteps {
 		return result, err
 	}
 	// The workflow's code has read a time that is not recorded, and the real run will read a different time. So

@@ -4,7 +4,7 @@ package workflows
 func (h *host) receive(m *Message) {
 	switch {
 	case m.Assign != nil:
-		h.countAssigned(m.Assign)
+		h.countAssigned()
 		h.assign(m.Assign)
 	case m.Entries != nil:
 		e := m.Entries

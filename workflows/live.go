@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
@@ -274,9 +273,8 @@ func (r *live) load() bool {
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
 	m.inputs.strict = r.h.alwaysReplays
-	// Pause the run if an effect id may no longer belong to the same work, but only from this feature level
-	// on. Below it, an operator could not accept the risk and resume the run.
-	m.inputs.protection.on = !r.h.alwaysReplays && r.run.Feature >= feature.ProtectedCalls
+	// Pause the run if an effect id may no longer belong to the same work.
+	m.inputs.protection.on = !r.h.alwaysReplays
 	m.replay.onStrayGoroutine = func() { r.post(func() {}) }
 	r.h.countWhileStuck(m)
 	if r.run.Advance > 0 {

@@ -4,8 +4,6 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
@@ -65,7 +63,7 @@ func (r *live) advance() *Advance {
 		r.recordIDs(a)
 		r.noteChangedInputs(a)
 	}
-	if last := lastEventOf(a.Records); more && last != nil && m.defaults() >= defaults.V07 {
+	if last := lastEventOf(a.Records); more && last != nil && m.rules() >= replayrules.Defaults07 {
 		last.addWords(ids.MoreFollows)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
@@ -75,12 +73,8 @@ func (r *live) advance() *Advance {
 	}
 	r.unreceived, r.unreceivedBytes = m.unreceived()
 	a.Unreceived, a.UnreceivedBytes = r.unreceived, r.unreceivedBytes
-	if r.run.Feature >= feature.UnreadSignals {
-		a.Unread = m.unreadByName()
-	}
-	if r.run.Feature >= feature.AwaitedSignals {
-		a.Signals = m.awaitedSignals()
-	}
+	a.Unread = m.unreadByName()
+	a.Signals = m.awaitedSignals()
 	r.reportUnfinished(a)
 	r.warnOfLostSignals(a)
 	r.locateOutputResult(a)
@@ -109,7 +103,7 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 	if r.run.Advance > 0 || r.m.halted() {
 		return false
 	}
-	return !a.Busy || r.run.Feature >= feature.AwaitedSignals && len(r.m.awaitedSignals()) > 0
+	return !a.Busy || len(r.m.awaitedSignals()) > 0
 }
 
 // callOnce runs the workflow's code once with all waiting inputs. If the inputs from the run's inbox need

@@ -2,57 +2,20 @@ package workflows
 
 import (
 	"slices"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/internal/format/feature"
 )
-
-// upgradePause is how long the worker keeps a run that needs a higher feature level. Then the worker
-// returns the run to the leader, because the next assignment tells the worker the cluster's current level.
-const upgradePause = 10 * time.Second
 
 // resend sends the run's pending commit to the leader, if there is one. It is safe to repeat, because the
 // cluster detects duplicates by Advance.Nonce.
 func (r *live) resend() {
-	switch {
-	case r.sent == nil, r.withheld:
-	case r.sent.level() > max(feature.First, r.run.Feature):
-		r.h.cfg.Logger.Warn("run waits until all nodes of the cluster are upgraded", "run", r.run.ID, "feature_level", r.sent.level())
-		r.later(upgradePause, func() { r.release("it asks for the cluster's feature level") })
-	default:
-		r.updateLoad()
-		r.h.send(Reply{Advance: r.sent})
+	if r.sent == nil || r.withheld {
+		return
 	}
-}
-
-// level returns the feature level that the cluster needs to execute this commit.
-func (a *Advance) level() uint32 {
-	level := uint32(feature.First)
-	for i := range a.Records {
-		switch c := a.Records[i].Do.(type) {
-		case AskPermit, DropPermit:
-			level = max(level, feature.Queues)
-		case Send:
-			if c.Start != nil && c.Start.Cause != "" {
-				return feature.RunKeys
-			}
-			level = max(level, feature.RunsSend)
-		case StartChild:
-			if c.Start.Priority != 0 {
-				level = max(level, feature.Queues)
-			}
-		case AwaitEvent:
-			if c.StreamPrefix != "" {
-				level = max(level, feature.AwaitStreamPrefix)
-			} else if c.After != 0 {
-				level = max(level, feature.AwaitAfter)
-			}
-		}
-	}
-	return level
+	r.updateLoad()
+	r.h.send(Reply{Advance: r.sent})
 }
 
 // advanced handles the leader's answer to a commit of the run's progress.

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -94,9 +93,7 @@ func (r *live) traceAdvance(a *Advance) {
 	if trace.IsZero() {
 		return
 	}
-	if r.run.Feature >= feature.Traces {
-		a.TraceParent, a.TraceState = trace.Parent, trace.State
-	}
+	a.TraceParent, a.TraceState = trace.Parent, trace.State
 	for i := range a.Records {
 		switch c := a.Records[i].Do.(type) {
 		case SendRequest:

@@ -37,7 +37,7 @@ type lateSignal struct {
 
 // ordersInputs reports whether new inputs wake the workflow's code in their order of arrival relative to timers.
 func (m *machine) ordersInputs() bool {
-	return m.run.Rules >= replayrules.TimersInOrder && !m.def.olderSDK
+	return m.run.Rules >= replayrules.TimersInOrder
 }
 
 // arrive gives the next input its phase, which is its place in the order of waking the workflow's code.

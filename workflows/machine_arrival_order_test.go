@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -64,7 +65,6 @@ func offerWithoutWorker(t *testing.T, w *world, wait string, after time.Duration
 		w.succeeds(w.Signal("r", "accepted", nil))
 		w.Append("offers", event.Event{ID: "1", Source: "test", Type: "accepted"})
 		time.Sleep(2 * time.Hour)
-		w.wrap = nil
 		w.work()
 		w.crash() // the result comes from a replay
 		got = completed[string](w, "r")
@@ -85,7 +85,7 @@ func TestTheEarlierOfASignalAndItsTimeoutWins(t *testing.T) {
 }
 
 func TestARunWithOlderRulesKeepsItsLateSignal(t *testing.T) {
-	if got := offerWithoutWorker(t, &world{wrap: asCountingWorker}, "ReceiveFor", 2*time.Hour); got != "accepted" {
+	if got := offerWithoutWorker(t, &world{rules: replayrules.AllInputs}, "ReceiveFor", 2*time.Hour); got != "accepted" {
 		t.Errorf("got %q", got)
 	}
 }

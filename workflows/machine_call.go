@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // call is the state of one call of the workflow's code. In a call, the code gets a group of inputs and runs until
@@ -243,10 +243,10 @@ func (m *machine) noteCall(inputs int, held bool) {
 	}
 }
 
-// waitsAtOnce reports whether the code of a run with the defaults of 0.7 waits right after its start or a reset. The
+// waitsAtOnce reports whether the code of a run with replayrules.Defaults07 waits right after its start or a reset. The
 // history must show that the code has come so far; see machine.hasPassed.
 func (m *machine) waitsAtOnce() bool {
-	return m.call.begins && m.underway == 0 && m.defaults() >= defaults.V07
+	return m.call.begins && m.underway == 0 && m.rules() >= replayrules.Defaults07
 }
 
 // holdCall records the inputs so far without running the workflow's code. The code gets them later,

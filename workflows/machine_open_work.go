@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
@@ -26,8 +25,8 @@ type settling struct {
 	grace    *op // the timer that limits the wait after a success, or nil
 }
 
-// settles reports whether the run follows the rules for endings of the defaults 0.7.
-func (m *machine) settles() bool { return m.defaults() >= defaults.V07 }
+// settles reports whether the run waits for its open work when it ends. Runs with older rules do not.
+func (m *machine) settles() bool { return m.rules() >= replayrules.Defaults07 }
 
 func (d *definition) gracePeriod() time.Duration {
 	return cmp.Or(d.options.GracePeriod, defaultGracePeriod)

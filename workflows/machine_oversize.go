@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// With the defaults of 0.7, a step whose result is too large always blocks its run (failStep). Such runs need this file
+// From replayrules.Defaults07 on, a step whose result is too large always blocks its run (failStep). Such runs need this file
 // only for responses and for their own results. Only older histories need the rules for steps.
 //
 // A step whose result is too large has done its work. But the workflow's code sees a failure, and so does not

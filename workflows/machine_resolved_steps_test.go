@@ -50,7 +50,7 @@ func newHanging(options workflows.StepOptions) *hanging {
 
 func TestAPersonCompletesAStepThatRuns(t *testing.T) {
 	slow.Test(t)
-	for name, in := range map[string]func(*testing.T, func(*world), ...workflows.Defined){"rules 2": inWorld, "rules 1": inOldWorld} {
+	for name, in := range map[string]func(*testing.T, func(*world), ...workflows.Defined){"present rules": inWorld, "rules 1": inOldWorld} {
 		t.Run(name, func(t *testing.T) {
 			h := newHanging(workflows.StepOptions{})
 			in(t, func(w *world) {
@@ -178,31 +178,6 @@ func TestAPersonCompletesAStepWithoutAWorker(t *testing.T) {
 			t.Errorf("result %q, a ran %d times", got, h.calls.of("a"))
 		}
 	}, h.flow)
-}
-
-// A worker of an earlier release has the run: it is taken away from it.
-func TestAnOlderWorkerLosesARunWhoseStepAPersonCompletes(t *testing.T) {
-	h := newHanging(workflows.StepOptions{})
-	inThisWorld(t, &world{flows: []workflows.Defined{h.flow}, wrap: func(c workflows.Cluster) workflows.Cluster { return rules2{c} }}, func(w *world) {
-		w.start("both", "r", struct{}{})
-		synctest.Wait()
-		if err := w.CompleteStep(w.Context(), "r", "charge", 1, "given"); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Minute)
-		if h.canceled.of("a") != 1 || h.canceled.of("b") != 1 || h.calls.of("b") != 1 {
-			t.Errorf("the older worker still has the run: %+v", &h.canceled)
-		}
-		if look, err := w.Look("r"); err != nil || look.Blocked != nil || look.Advances != 0 {
-			t.Errorf("the run is %+v, %v", look, err)
-		}
-		w.stop()
-		w.wrap = nil
-		w.work()
-		if got := completed[string](w, "r"); got != "given, own b" || h.calls.of("b") != 2 {
-			t.Errorf("result %q, b ran %d times", got, h.calls.of("b"))
-		}
-	})
 }
 
 // The run failed by the error that a person gave, and is retried: the step runs again.

@@ -92,7 +92,7 @@ type Reply struct {
 	Credits int
 	// Alive is a keep-alive message. A worker that is silent for 10 s counts as lost.
 	Alive bool
-	// Load reports how busy the worker is. It needs feature level 2: an older leader would end the session.
+	// Load reports how busy the worker is.
 	Load *Load
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -295,7 +296,7 @@ func TestCrashesDoNotChangeWhatWorkflowsDo(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &world{T: t, Cluster: workflowstest.NewCluster(), flows: []workflows.Defined{modelFlow}}
 			if p.old {
-				w.wrap = asLevelOne
+				w.beginRunsWith(replayrules.EachInput)
 			}
 			if problem := playModel(w, tree, p); problem != "" {
 				rt.Fatalf("%s", problem)

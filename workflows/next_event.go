@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Match selects events of the journal.
@@ -44,7 +44,7 @@ func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
 		return &Future[event.Recorded]{o}
 	}
 	record := AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
-	if m.defaults() >= defaults.V07 {
+	if m.rules() >= replayrules.Defaults07 {
 		m.identify(o, mustMarshal(record))
 	}
 	record.Seq = o.seq

@@ -2,18 +2,15 @@ package workflows_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"log/slog"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -100,67 +97,4 @@ func TestWaitsForWhatHardlyAnyEventHasAreLogged(t *testing.T) {
 	if !strings.Contains(said.String(), `to select streams`) {
 		t.Errorf("the log has %s", said.String())
 	}
-}
-
-// upgraded is a cluster that comes to feature level 2 when its nodes are upgraded.
-type upgraded struct {
-	*workflowstest.Cluster
-	level atomic.Uint32
-}
-
-type upgradedSession struct {
-	workflows.Session
-	level *atomic.Uint32
-}
-
-func (c *upgraded) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
-	s, err := c.Cluster.Work(ctx, w)
-	return upgradedSession{s, &c.level}, err
-}
-
-func (s upgradedSession) Receive() ([]workflows.Message, error) {
-	messages, err := s.Session.Receive()
-	for i := range messages {
-		if a := messages[i].Assign; a != nil {
-			a.Run.Feature = s.level.Load()
-		}
-	}
-	return messages, err
-}
-
-// A worker may be upgraded before the nodes. Operations that these do not know would block the
-// run.
-func TestARunWaitsForTheUpgradeThatItNeeds(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := &upgraded{Cluster: workflowstest.NewCluster()}
-		runner, err := workflows.NewRunner(workflows.Config{}, workflows.Define("waits", 1, func(ctx workflows.Context, _ int) (int, error) {
-			_, err := workflows.NextEvent(ctx, workflows.Match{Type: "t", After: workflows.Info(ctx).Position}).Get(ctx)
-			return 0, err
-		}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error)
-		go func() { ended <- runner.Run(ctx, c) }()
-		synctest.Wait()
-		if _, err := c.Start(workflows.Start{ID: "r", Type: "waits"}); err != nil {
-			t.Fatal(err)
-		}
-		c.Append("s", event.Event{ID: "1", Source: "/s", Type: "t"})
-		time.Sleep(time.Hour)
-		if r, err := c.Look("r"); err != nil || r.Advances != 0 || r.Blocked != nil {
-			t.Errorf("before the upgrade: %+v, %v", r, err)
-		}
-		c.level.Store(2)
-		if r, err := c.Wait(ctx, "r"); err != nil || r.Status != workflows.Completed {
-			t.Errorf("after it: %+v, %v", r, err)
-		}
-		stop()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	})
 }

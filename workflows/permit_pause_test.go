@@ -47,8 +47,8 @@ func (w *world) passesAndCatchesUp(b *bank, reason string, mended []workflows.De
 	}
 }
 
-func TestARunThatADeployPausesFreesItsPermitsOnlyWithTheDeclaration(t *testing.T) {
-	withBothDefaults(t, func(w *world, declared bool) {
+func TestARunThatADeployPausesFreesItsPermitsOnlyWithRules7(t *testing.T) {
+	withOldAndNewRuns(t, func(w *world, isNew bool) {
 		var b bank
 		old := withNeighbour(&b, func(ctx workflows.Context) { _ = workflows.Sleep(ctx, time.Minute) })
 		w.replaceCode(old...)
@@ -57,7 +57,7 @@ func TestARunThatADeployPausesFreesItsPermitsOnlyWithTheDeclaration(t *testing.T
 		w.flows = withNeighbour(&b, func(ctx workflows.Context) { _, _ = b.step(workflows.StepOptions{}).Do(ctx, 8) })
 		w.crash()
 		time.Sleep(10 * time.Second)
-		if declared {
+		if isNew {
 			w.passesAndCatchesUp(&b, "divergence", old)
 		} else if q := w.bank(); q.Held != 1 {
 			w.Errorf("the queue is %+v, want one permit in use", q)
@@ -65,9 +65,9 @@ func TestARunThatADeployPausesFreesItsPermitsOnlyWithTheDeclaration(t *testing.T
 	}, withNeighbour(new(bank), nil)...)
 }
 
-func TestAStepThatAPanicInterruptsLosesItsAttemptOnlyWithTheDeclaration(t *testing.T) {
+func TestAStepThatAPanicInterruptsLosesItsAttemptOnlyWithRules7(t *testing.T) {
 	nap := func(ctx workflows.Context) { _ = workflows.Sleep(ctx, 1500*time.Millisecond) }
-	withBothDefaults(t, func(w *world, declared bool) {
+	withOldAndNewRuns(t, func(w *world, isNew bool) {
 		var b bank
 		w.replaceCode(withNeighbour(&b, func(ctx workflows.Context) {
 			nap(ctx)
@@ -75,14 +75,14 @@ func TestAStepThatAPanicInterruptsLosesItsAttemptOnlyWithTheDeclaration(t *testi
 		})...)
 		w.start("pay", "r", 0)
 		time.Sleep(10 * time.Second)
-		if declared {
+		if isNew {
 			w.passesAndCatchesUp(&b, "panic", withNeighbour(&b, nap))
 		} else {
 			w.replaceCode(withNeighbour(&b, nap)...)
 			w.succeeds(w.Resume("r"))
 			completed[int](w, "r")
 		}
-		if slices.Contains(w.kinds("r"), workflows.KindWorkerLost) != declared {
+		if slices.Contains(w.kinds("r"), workflows.KindWorkerLost) != isNew {
 			w.Errorf("the history is %v", w.kinds("r"))
 		}
 	}, withNeighbour(new(bank), nap)...)

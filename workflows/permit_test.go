@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -153,32 +154,12 @@ func TestCrashesNeitherExceedALimitNorLeakAPermit(t *testing.T) {
 	})
 }
 
-// byRulesOne is a cluster of today whose runs began under rules 1.
-type byRulesOne struct{ workflows.Cluster }
-
-func (c byRulesOne) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
-	s, err := c.Cluster.Work(ctx, w)
-	return rulesOneSession{s}, err
-}
-
-type rulesOneSession struct{ workflows.Session }
-
-func (s rulesOneSession) Receive() ([]workflows.Message, error) {
-	messages, err := s.Session.Receive()
-	for _, m := range messages {
-		if m.Assign != nil {
-			m.Assign.Run.Rules = 1
-		}
-	}
-	return messages, err
-}
-
 // inBubble is inWorld within a bubble that exists.
 func inBubble(t *testing.T, old bool, flow workflows.Defined, f func(*world)) {
 	w := &world{T: t, Cluster: workflowstest.NewCluster(), flows: []workflows.Defined{flow}}
 	w.cfg.Logger = slog.New(slog.DiscardHandler)
 	if old {
-		w.wrap = func(c workflows.Cluster) workflows.Cluster { return byRulesOne{c} }
+		w.beginRunsWith(replayrules.EachInput)
 	}
 	w.work()
 	defer func() { w.stop() }()

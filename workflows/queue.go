@@ -18,9 +18,8 @@ type Queue struct {
 	limits Limits
 }
 
-// NewQueue declares a queue. With the defaults of 0.7, Runner.Run applies the limits of all queues that the program
-// has declared by then, except for limits that an operator has set. Otherwise the limits apply only if the queue's
-// first use creates the queue.
+// NewQueue declares a queue. Runner.Run applies the limits of all queues that the program has declared by then, except
+// for limits that an operator has set.
 func NewQueue(name string, limits Limits) *Queue {
 	q := &Queue{name, limits}
 	if limits != (Limits{}) {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
@@ -135,8 +134,8 @@ func describe(kind string, data []byte) string {
 }
 
 // describeRecord is like describe, but names a step that asks for a queue's permit as the code knows it.
-func (m *machine) describeRecord(kind string, data []byte) string {
-	if kind == KindPermitAsked && m.defaults() >= defaults.V07 {
+func describeRecord(kind string, data []byte) string {
+	if kind == KindPermitAsked {
 		kind = "queued step"
 	}
 	return describe(kind, data)
@@ -178,8 +177,8 @@ type Divergence struct {
 	Input string `json:"input,omitempty"`
 	// Risk says what could happen if a person lets the run continue despite InputAstray.
 	Risk string `json:"risk,omitempty"`
-	// Remedy has a line for each command with which a person can answer InputAstray. It is set only for a run with
-	// the defaults of 0.7.
+	// Remedy has a line for each command with which a person can answer InputAstray. It is empty for a run with
+	// older rules.
 	Remedy string `json:"remedy,omitempty"`
 
 	atCall   bool // the code has asked for another operation than the history records
@@ -199,7 +198,7 @@ func (d *Divergence) Error() string {
 // diverge stops the run's code, because the code has asked for another operation than the history records. It takes
 // the recorded event, and the kind and data of the new operation.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
-	d := &Divergence{Revision: was.revision, Recorded: m.describeRecord(was.kind, was.data), Asked: m.describeRecord(kind, data), atCall: true}
+	d := &Divergence{Revision: was.revision, Recorded: describeRecord(was.kind, was.data), Asked: describeRecord(kind, data), atCall: true}
 	d.Seq = identityOf(was.data).Seq
 	if d.Seq == 0 {
 		d.Seq = identityOf(data).Seq
@@ -232,7 +231,7 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	run := Run{Type: def.name, Version: def.version}
 	if wasReset(history) {
-		run.Rules = replayrules.Current // the code may not have been called since the reset
+		run.Rules = replayrules.AllInputs // the code may not have been called since the reset
 	}
 	m := newMachine(def, run, DefaultStuckAfter)
 	defer m.close()

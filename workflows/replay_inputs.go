@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // These values of Divergence.Input say how a call, such as a step, differs from the history in a replay.
@@ -25,7 +24,7 @@ const (
 	InputMoved = "moved"
 	// InputAstray says that an unfinished step or other call may get a new effect id after a change of the code, or
 	// that other work may get the call's id. The run is paused until the workflow's code matches the history again,
-	// or a ChangeAnswer covers the call. Without the defaults of 0.7, a retry must accept RiskRepeat instead.
+	// or a ChangeAnswer covers the call. In a run with older rules, a retry must accept RiskRepeat instead.
 	InputAstray = "astray"
 )
 
@@ -126,7 +125,7 @@ func (m *machine) findAstray() *Divergence {
 	switch p := &m.inputs.protection; {
 	case !p.on:
 		return nil
-	case m.defaults() < defaults.V07:
+	case m.rules() < replayrules.Defaults07:
 		return m.guessAstray()
 	case m.endAt != 0 && p.failed == nil:
 		return nil
@@ -218,7 +217,7 @@ func (c *callInputs) firstChange() *Divergence {
 // step, got a different input in a replay. A history gets at most one such event for each name of a call.
 func (r *live) noteChangedInputs(a *Advance) {
 	c := &r.m.inputs
-	if r.m.halt != nil || r.run.Feature < feature.RunKeys || len(a.Records) == 0 && r.m.underway == 0 {
+	if r.m.halt != nil || len(a.Records) == 0 && r.m.underway == 0 {
 		return
 	}
 	var notes []Record
@@ -243,7 +242,7 @@ type changedWait struct {
 
 // compareWait remembers a wait whose data differs from the next record in the history.
 func (r *replay) compareWait(o *op, kind string, data []byte) {
-	// With the defaults of 0.7, a wait for an event has data, and is compared like any other call.
+	// From replayrules.Defaults07 on, a wait for an event has data, and is compared like any other call.
 	if o.kind != opTimer && o.kind != opEvent || o.data != nil || len(r.expected) == 0 {
 		return
 	}

@@ -6,17 +6,16 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // Taking a signal leaves no event in the history. New code could therefore pass a signal to a step that has
 // finished, or pass it to a second step. So the last event of each call of the code records how many signals of each
 // name the code has taken (ids.Taken), and a replay compares these counts.
 //
-// A run with the defaults of 0.7 is paused at any difference. An older run is paused only if a finished call's input
-// has changed too, and only counts that an event states are compared, because older workers record none.
+// A run is paused at any difference. A run with older rules is paused only if a finished call's input
+// has changed too, and only counts that an event states are compared, because earlier releases recorded none.
 
 // maxTakenNames limits the number of signal names whose counts a run records, so that they fit one attribute.
 const maxTakenNames = 256
@@ -29,7 +28,7 @@ type takenSignals struct {
 	changed  bool           // counts may differ from recorded
 	// ahead has the counts that a replay has read, but that belong to inputs which the code has not got yet.
 	ahead []recordedTaken
-	// differs is the first difference in a run without the defaults of 0.7.
+	// differs is the first difference in a run with older rules.
 	differs *Divergence
 }
 
@@ -73,7 +72,7 @@ func (t *takenSignals) cut(at event.Revision) {
 // unrecordedTaken returns the counts that the history must still get.
 func (m *machine) unrecordedTaken() (counts []ids.Taken) {
 	t := &m.taken
-	if !t.changed || !m.hashed() || m.run.Feature < feature.SafeDeploys {
+	if !t.changed || !m.hashed() {
 		return nil
 	}
 	room := maxTakenNames - len(t.recorded)
@@ -93,7 +92,7 @@ func (m *machine) unrecordedTaken() (counts []ids.Taken) {
 // needsEventForTaken reports whether a call of the code has taken signals, and has no record to carry the counts. That
 // happens if the history has its inputs already, such as the signals that came with the run's start.
 func (m *machine) needsEventForTaken(records []Record) bool {
-	return lastEventOf(records) == nil && m.end == nil && m.defaults() >= defaults.V07 && len(m.unrecordedTaken()) > 0
+	return lastEventOf(records) == nil && m.end == nil && m.rules() >= replayrules.Defaults07 && len(m.unrecordedTaken()) > 0
 }
 
 // recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.
@@ -124,8 +123,8 @@ func (m *machine) compareTaken(next recorded) {
 	if m.halt != nil || !m.inputs.protection.on && !m.inputs.strict {
 		return
 	}
-	declared := m.defaults() >= defaults.V07
-	if atRest := next.kind == "" && m.replay.rests && m.endAt == 0; declared && (len(stated) > 0 || atRest) {
+	exact := m.rules() >= replayrules.Defaults07
+	if atRest := next.kind == "" && m.replay.rests && m.endAt == 0; exact && (len(stated) > 0 || atRest) {
 		stated = slices.Sorted(maps.Keys(t.recorded))
 	}
 	i := slices.IndexFunc(stated, func(name uint32) bool { return t.counts[name] != t.recorded[name] })
@@ -133,7 +132,7 @@ func (m *machine) compareTaken(next recorded) {
 		return
 	}
 	t.differs = m.otherCount(stated[i])
-	if declared {
+	if exact {
 		m.fail(&fault{reason: reasonDivergence, details: t.differs, err: t.differs})
 	}
 }
@@ -148,13 +147,4 @@ func (m *machine) otherCount(sum uint32) *Divergence {
 		Recorded: fmt.Sprintf("that the code took %s named %q", event.FormatCount(m.taken.recorded[sum], "signal"), name),
 		Asked:    fmt.Sprint(m.taken.counts[sum], " of these signals"),
 	}
-}
-
-// misplacedSignal returns the difference in the counts of a run without the defaults of 0.7, if a finished call has
-// got another input too. A signal then reaches no call, or two calls.
-func (m *machine) misplacedSignal() *Divergence {
-	if slices.ContainsFunc(m.inputs.changed, m.hasResult) {
-		return m.taken.differs
-	}
-	return nil
 }

@@ -19,7 +19,7 @@ func TestARunRecordsThatItHasTakenTheSignalsOfThePreviousRun(t *testing.T) {
 			return 0, workflows.Sleep(ctx, time.Hour)
 		})
 	}
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", false)
 		w.succeeds(w.Signal("r", "item", "a"))
 		w.succeeds(w.Signal("r", "item", "b"))

@@ -10,7 +10,7 @@ import (
 // decoded the value, that error would send the run down a path that it never took. Then the run is paused.
 //
 // To tell the two cases apart, the history records how many values the workflow's code could not decode
-// (CallRecord.Undecoded). Older workers and SDKs do not record this count. So a marker in the history
+// (CallRecord.Undecoded). The workers of earlier releases did not record this count. So a marker in the history
 // (ids.CountsUndecoded) shows from which event on the counts are complete.
 //
 // Before the marker, a decoding error pauses the run only if the code then starts work or ends, and the history
@@ -86,7 +86,7 @@ func (m *machine) pauseByValue(message string) {
 // the history counts all decoding errors from there on. announcesCounts returns true at most once.
 func (m *machine) announcesCounts() bool {
 	d := &m.decoding
-	due := !d.announced && d.countedFrom == 0 && m.hashed() && !m.def.olderSDK
+	due := !d.announced && d.countedFrom == 0 && m.hashed()
 	d.announced = true
 	return due
 }

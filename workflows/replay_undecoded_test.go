@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -69,7 +70,7 @@ func TestAHistoryThatNewCodeCannotDecodePausesTheRun(t *testing.T) {
 			}
 			w := &world{flows: old}
 			if how == "uncounted" {
-				w.wrap = asLevelOne
+				w.rules = replayrules.EachInput
 			}
 			inThisWorld(t, w, func(w *world) {
 				w.startLabeling(of)
@@ -92,11 +93,11 @@ func TestAHistoryThatNewCodeCannotDecodePausesTheRun(t *testing.T) {
 
 func TestAValueThatTheRunNeverDecodedFailsAgainInAReplay(t *testing.T) {
 	slow.Test(t)
-	for name, wrap := range map[string]func(workflows.Cluster) workflows.Cluster{"counted": nil, "uncounted": asLevelOne} {
+	for name, rules := range map[string]uint32{"counted": 0, "uncounted": replayrules.EachInput} {
 		for _, of := range []string{"child", "signal"} {
 			t.Run(of+" "+name, func(t *testing.T) {
 				var bank keyedBank
-				inThisWorld(t, &world{flows: labeling(&bank, valueReaders[string]()[of], true), wrap: wrap}, func(w *world) {
+				inThisWorld(t, &world{flows: labeling(&bank, valueReaders[string]()[of], true), rules: rules}, func(w *world) {
 					w.startLabeling(of)
 					w.crash()
 					w.succeeds(w.Signal("r", "delivered", nil))

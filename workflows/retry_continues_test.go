@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -254,13 +255,13 @@ func TestARetryIsRefusedAfterARefundThatIsNoCompensation(t *testing.T) {
 	}, parentOf("manual"), manual)
 }
 
-func TestRetriesKeepTheIDsOfAnOlderWorker(t *testing.T) {
+func TestRetriesKeepTheIDsOfAnOlderRun(t *testing.T) {
 	s := newMendable()
 	order := flowOf("order", func(ctx workflows.Context) (string, error) { return "", s.mail(ctx) })
-	inThisWorld(t, &world{flows: []workflows.Defined{order}, wrap: asLevelOne}, func(w *world) {
+	inThisWorld(t, &world{flows: []workflows.Defined{order}, rules: replayrules.EachInput}, func(w *world) {
 		w.start("order", "o", "")
 		w.wait("o")
-		w.wrap = nil
+		w.beginRunsWith(0)
 		w.crash()
 		if err := w.Retry("o"); err != nil {
 			t.Fatal(err)

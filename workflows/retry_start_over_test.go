@@ -10,7 +10,7 @@ import (
 
 func TestARefusedRetryDoesNotNameACompensationAsRepeatedWork(t *testing.T) {
 	var bank keyedBank
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		w.start("shop", "r", nil)
 		w.wait("r")
 		if got := fmt.Sprint(w.Retry("r")); !strings.Contains(got, "so the step wire would run again") {

@@ -11,29 +11,6 @@ import (
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-// levelOne is a cluster whose runs workers of old versions may have: feature level 1.
-type levelOne struct{ workflows.Cluster }
-
-func asLevelOne(c workflows.Cluster) workflows.Cluster { return levelOne{c} }
-
-type levelOneSession struct{ workflows.Session }
-
-func (c levelOne) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
-	s, err := c.Cluster.Work(ctx, w)
-	return levelOneSession{s}, err
-}
-
-func (s levelOneSession) Receive() ([]workflows.Message, error) {
-	messages, err := s.Session.Receive()
-	for _, m := range messages {
-		if m.Assign != nil {
-			m.Assign.Run.Feature = 1
-			m.Assign.Run.Rules = min(m.Assign.Run.Rules, 1) // such a cluster offers no others
-		}
-	}
-	return messages, err
-}
-
 func TestByRules1AnEndWithUnreadEntriesLooksAgain(t *testing.T) {
 	for name, c := range map[string]struct {
 		take bool

@@ -48,8 +48,8 @@ type Config struct {
 	Silence string
 	// Logger gets failures, such as blocked runs or an unreachable cluster; default slog.Default().
 	Logger *slog.Logger
-	// Defaults is the version of the defaults with which the worker begins runs, such as "0.7". A run keeps these defaults,
-	// whichever worker continues it. Default: the declaration of the client, or else the behaviour of 0.6.
+	// Defaults is the oldest release whose behavior the program needs, such as "0.7". NewRunner fails if this package
+	// is older. It selects no behavior. Default: any release.
 	Defaults string
 }
 
@@ -59,7 +59,7 @@ func (c Config) normalised() (Config, error) {
 			"runner config: CacheSize (%d), Steps (%d), StuckAfter (%v) and Grace (%v) must not be negative",
 			c.CacheSize, c.Steps, c.StuckAfter, c.Grace)
 	}
-	if _, err := defaults.Parse(c.Defaults); err != nil {
+	if err := defaults.Check(c.Defaults); err != nil {
 		return c, err
 	}
 	if c.Name == "" {
@@ -153,11 +153,6 @@ const longSilence = 5 * time.Second
 //
 // If CheckEnv is set, Run replays the histories in that folder instead, and returns.
 func (r *Runner) Run(ctx context.Context, c Cluster) error {
-	version, err := defaults.OfWorker(r.cfg.Defaults, c)
-	if err != nil {
-		return err
-	}
-	ctx = defaults.With(ctx, version)
 	if check := checking.Of(ctx); check != nil {
 		return r.checkInstead(check)
 	}
@@ -194,10 +189,8 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 			return epoch, err
 		}
 	}
-	if defaults.Of(ctx) >= defaults.V07 {
-		if err := r.declareQueues(ctx, c); err != nil {
-			return epoch, err
-		}
+	if err := r.declareQueues(ctx, c); err != nil {
+		return epoch, err
 	}
 	for _, d := range r.defs {
 		err := r.ask(d, func() error { return c.Define(ctx, d.forCluster()) })

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -68,7 +68,7 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 		if err := start.CheckPassSignal(); err != nil {
 			return refusal(err)
 		}
-		start.SameWorkflow = start.Conflict == ConflictUse && m.defaults() >= defaults.V07
+		start.SameWorkflow = start.Conflict == ConflictUse && m.rules() >= replayrules.Defaults07
 		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
 		if s := start.Signal; s != nil {
 			m.signalMustArrive(s)

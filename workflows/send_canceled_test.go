@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-func TestASpawnUsesARunThatIsBeingCanceledOnlyWithoutTheDeclaration(t *testing.T) {
+func TestASpawnUsesARunThatIsBeingCanceledOnlyWithOlderRules(t *testing.T) {
 	slow := workflows.Define("slow", 1, func(ctx workflows.Context, _ any) (any, error) {
 		workflows.Compensate(ctx, func(ctx workflows.Context) error { return workflows.Sleep(ctx, time.Hour) })
 		return nil, workflows.Sleep(ctx, time.Hour)
@@ -20,7 +20,7 @@ func TestASpawnUsesARunThatIsBeingCanceledOnlyWithoutTheDeclaration(t *testing.T
 		_, err := slow.Spawn(ctx, nil, options)
 		return nil, err
 	})
-	withBothDefaults(t, func(w *world, declared bool) {
+	withOldAndNewRuns(t, func(w *world, isNew bool) {
 		w.start("slow", "s", nil)
 		w.start("spawner", "before", false)
 		completed[any](w, "before")
@@ -30,7 +30,7 @@ func TestASpawnUsesARunThatIsBeingCanceledOnlyWithoutTheDeclaration(t *testing.T
 		completed[any](w, "passes")
 		spawnAfter := func(cause string) {
 			w.start("spawner", cause, false)
-			if err := w.wait(cause).Err; (err != nil) != declared || declared && err.Type != "edri.exists" {
+			if err := w.wait(cause).Err; (err != nil) != isNew || isNew && err.Type != "edri.exists" {
 				w.Errorf("after a %s, the spawn's error is %v", cause, err)
 			}
 		}

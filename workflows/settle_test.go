@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -73,21 +74,21 @@ type endingCase struct {
 	timeout time.Duration
 	// act is called 30 seconds after the start.
 	act func(*world) error
-	// These are the run's status, the book after two hours, and the report of unfinished work, without and with
-	// the defaults of 0.7. If before is empty, it is not checked.
+	// These are the run's status, the book after two hours, and the report of unfinished work, with rules 5 and
+	// with rules 7. If before is empty, it is not checked.
 	before, after string
 }
 
 func checkEndings(t *testing.T, cases map[string]endingCase) {
 	for name, c := range cases {
-		for version, want := range map[string]string{"0.6": c.before, "0.7": c.after} {
+		for rules, want := range map[uint32]string{replayrules.HashedIDs: c.before, replayrules.Newest: c.after} {
 			if want == "" {
 				continue
 			}
-			t.Run(name+"/"+version, func(t *testing.T) {
+			t.Run(fmt.Sprint(name, "/rules ", rules), func(t *testing.T) {
 				n := newInn()
 				main := workflows.Define("main", 1, func(ctx workflows.Context, round int) (any, error) { return nil, c.code(n, ctx, round) }, c.options)
-				inThisWorld(t, &world{flows: []workflows.Defined{main, n.room}, cfg: workflows.Config{Defaults: version}}, func(w *world) {
+				inThisWorld(t, &world{flows: []workflows.Defined{main, n.room}, rules: rules}, func(w *world) {
 					report := w.watchReports()
 					_, err := w.Start(workflows.Start{ID: "m", Type: "main", Timeout: c.timeout})
 					w.succeeds(err)
@@ -235,7 +236,7 @@ func TestARetryStartsAChildOverThatHasCompensated(t *testing.T) {
 		}
 		return room.Get(ctx)
 	})
-	inThisWorld(t, &world{flows: []workflows.Defined{main, n.room}, cfg: workflows.Config{Defaults: "0.7"}}, func(w *world) {
+	inThisWorld(t, &world{flows: []workflows.Defined{main, n.room}}, func(w *world) {
 		w.start("main", "m", nil)
 		w.wait("m")
 		fixed = true
@@ -330,7 +331,7 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 				}
 				return kid.StartChild(ctx, c.between, workflows.ChildOptions{ID: fmt.Sprint("kid", c.between), OnClose: c.policy}).Get(ctx)
 			})
-			inDeclaredWorld(t, func(w *world) {
+			inWorld(t, func(w *world) {
 				_, err := w.Start(workflows.Start{ID: "m", Type: "main", Timeout: time.Minute})
 				w.succeeds(err)
 				<-time.After(c.later + time.Hour - time.Second) // The cluster's next check comes during the cleanup.
@@ -357,7 +358,7 @@ func TestATimeoutWaitsForTheRepairOfAPausedChild(t *testing.T) {
 }
 
 func TestATimeoutStopsARunWithoutACommitAtOnce(t *testing.T) {
-	inThisWorld(t, &world{flows: []workflows.Defined{newInn().room}, cfg: workflows.Config{Defaults: "0.7"}}, func(w *world) {
+	inThisWorld(t, &world{flows: []workflows.Defined{newInn().room}}, func(w *world) {
 		w.stop()
 		began := time.Now()
 		_, err := w.Start(workflows.Start{ID: "m", Type: "room", Timeout: time.Hour})
@@ -384,13 +385,13 @@ func TestARunWaitsForTheStepsOfACompensation(t *testing.T) {
 
 func TestAResultThatIsTooLargePausesTheRunAtItsStep(t *testing.T) {
 	step := workflows.NewStep("charge", func(context.Context, any) (string, error) { return strings.Repeat("x", 2<<20), nil })
-	withBothDefaults(t, func(w *world, declared bool) {
+	withOldAndNewRuns(t, func(w *world, isNew bool) {
 		w.start("main", "m", nil)
 		<-time.After(time.Minute)
-		if declared {
+		if isNew {
 			w.succeeds(w.CompleteStep(w.Context(), "m", "charge", 0, "receipt"))
 		}
-		w.endsWith("m", map[bool]string{true: "receipt"}[declared])
+		w.endsWith("m", map[bool]string{true: "receipt"}[isNew])
 	}, workflows.Define("main", 1, func(ctx workflows.Context, _ any) (string, error) {
 		receipt, _ := step.Do(ctx, nil)
 		return receipt, nil

@@ -9,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/internal/hooks"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
@@ -21,6 +23,7 @@ type world struct {
 	flows  []workflows.Defined
 	runner *workflows.Runner
 	stop   func() // the worker, and waits for it
+	rules  uint32 // the replay rules with which runs begin; 0: the newest
 	// wrap changes the worker's view of the cluster; nil: not at all.
 	wrap func(workflows.Cluster) workflows.Cluster
 }
@@ -34,7 +37,7 @@ func inWorld(t *testing.T, f func(w *world), flows ...workflows.Defined) {
 // inOldWorld is inWorld where the code of runs is called by rules 1.
 func inOldWorld(t *testing.T, f func(w *world), flows ...workflows.Defined) {
 	t.Helper()
-	inThisWorld(t, &world{flows: flows, wrap: asLevelOne}, f)
+	inThisWorld(t, &world{flows: flows, rules: replayrules.EachInput}, f)
 }
 
 func inThisWorld(t *testing.T, w *world, f func(w *world)) {
@@ -42,12 +45,16 @@ func inThisWorld(t *testing.T, w *world, f func(w *world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w.T, w.Cluster = t, workflowstest.NewCluster()
+		w.beginRunsWith(w.rules)
 		w.cfg.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
 		w.work()
 		f(w)
 		w.stop()
 	})
 }
+
+// beginRunsWith gives each later run these replay rules, as if an earlier release had begun it. 0 turns that off.
+func (w *world) beginRunsWith(rules uint32) { hooks.Of(w.Cluster).Engine.TestRules.Store(rules) }
 
 // work starts a worker; the one before must have been stopped, or goes on beside it.
 func (w *world) work() {

@@ -30,17 +30,17 @@ type Start struct {
 	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
 	Priority int
 	// Cause says why the run starts, such as an invoice's number, so that external services can recognize repeated
-	// work. It has at most 1,024 bytes, and needs feature level 5.
+	// work. It has at most 1,024 bytes.
 	//
 	// Runs with the same cause, workflow and input give their steps the same EffectID, if their IDs are equal up to
 	// the first slash. A run without a cause gets new effect ids.
 	Cause string
 	// PassSignal prevents the loss of Signal if an existing run gets it and ends without reading it. The cluster
 	// then executes this start again, so that the next run gets the signal. PassSignal needs ConflictUse,
-	// ReuseAlways, no Cause, and feature level 5.
+	// ReuseAlways and no Cause.
 	PassSignal bool
-	// SameWorkflow makes ConflictUse fail with the code exists if the existing run belongs to another workflow. The
-	// defaults of 0.7 set it. It needs feature level 7.
+	// SameWorkflow makes ConflictUse fail with the code exists if the existing run belongs to another workflow. Clients
+	// and nodes set it with that policy.
 	SameWorkflow bool
 }
 

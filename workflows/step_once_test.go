@@ -11,7 +11,7 @@ import (
 // The cluster notes a lost worker before the history has the repetition's start, as it does after a restart.
 func TestALossBeforeItsStartDoesNotUseUpTheRepetitionOfAnAtMostOnceStep(t *testing.T) {
 	t.Parallel()
-	withBothDefaults(t, func(w *world, _ bool) {
+	withOldAndNewRuns(t, func(w *world, _ bool) {
 		w.start("shop", "r", false)
 		time.Sleep(30 * time.Second)
 		w.crash()

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -123,7 +122,7 @@ func (r *live) newTask(o *op) *task {
 	t.output.origin = r.outputOrigin(o.seq)
 	t.returned = make(chan struct{})
 	t.memo, t.around = o.m.begun.Memo, o.m.def.options.Around
-	t.ctx, t.cancel = context.WithCancelCause(defaults.WithRun(r.h.base, r.run.defaults()))
+	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
 	t.takeSuspicion(o)
 	return t
 }

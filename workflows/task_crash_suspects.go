@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -126,7 +125,7 @@ func workerLost(step string) *Error {
 // triesSuspects reports whether the worker looks for the step that has caused a crash. If not, each lost worker
 // costs every running step an attempt.
 func (r *live) triesSuspects() bool {
-	return r.run.Feature >= feature.SuspectSteps && r.run.Rules >= replayrules.AllInputs && r.m.events < maxAskedEvents
+	return r.run.Rules >= replayrules.AllInputs && r.m.events < maxAskedEvents
 }
 
 // nextIsLoss reports whether the next input says that the run's previous worker is gone.
@@ -143,7 +142,7 @@ func (r *live) nextIsLoss() bool {
 // lossIsStale reports whether this worker has recorded the start of an at-most-once step itself. No lost worker can
 // have run that step, so the history must not show a loss after the start.
 func (r *live) lossIsStale() bool {
-	return r.run.Feature >= feature.SafeDeploys && slices.ContainsFunc(r.m.openSteps(), func(o *op) bool {
+	return slices.ContainsFunc(r.m.openSteps(), func(o *op) bool {
 		return o.state == opAsked && o.step.once() && !o.lost && r.tasks[o.seq] == nil
 	})
 }

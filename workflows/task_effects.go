@@ -7,9 +7,8 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -52,7 +51,7 @@ func (t *task) complete() error {
 		made := &e.Appends[i].Event
 		if made.ID == "" {
 			made.ID = t.ids.event(strconv.Itoa(i))
-		} else if t.r.run.defaults() >= defaults.V07 {
+		} else if t.r.run.Rules >= replayrules.Defaults07 {
 			e.Appends[i].IDPerTime = true
 		}
 		if made.Source == "" {
@@ -88,14 +87,14 @@ func (t *task) complete() error {
 
 // completeStart sets the default cause, ID and correlation of a run that the step's effects start.
 func (t *task) completeStart(c *managers.RunChange, index int) {
-	if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
+	if c.Cause == "" {
 		chosenID := c.ID
 		if c.PassSignal { // two such starts with one id can make two runs, which need different causes
 			chosenID = ""
 		}
 		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
 	}
-	if c.Signal != "" && t.r.run.defaults() >= defaults.V07 {
+	if c.Signal != "" {
 		c.SameWorkflow = true
 	}
 	c.ID = cmp.Or(c.ID, t.ids.run(index))

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
@@ -31,8 +30,8 @@ func (t *task) failure(err error) *Error {
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil
 	}
-	e := toRecorded(err).withLoss(defaults.Of(t.ctx))
-	if v, ok := errors.AsType[verdict](err); ok && defaults.Of(t.ctx) >= defaults.V07 {
+	e := t.withLoss(toRecorded(err))
+	if v, ok := errors.AsType[verdict](err); ok {
 		e = e.withVerdict(v)
 	}
 	listed := t.step.options.Retry.NonRetryable

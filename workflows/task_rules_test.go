@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
@@ -23,11 +24,11 @@ func TestAStepFollowsRejectAndRetryAfter(t *testing.T) {
 		}
 		return nil, fmt.Errorf("attempt %d: %w", workflows.Attempt(ctx), managers.Reject(errors.New("closed")))
 	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 3, Jitter: workflows.NoJitter}})
-	withBothDefaults(t, func(w *world, declared bool) {
+	withOldAndNewRuns(t, func(w *world, _ bool) {
 		began := time.Now()
 		w.start("flow", "r", nil)
 		got := fmt.Sprint(w.wait("r").Err, time.Since(began).Round(time.Second))
-		if want := map[bool]string{false: "managers.verdict: attempt 3: closed 3s", true: "error: attempt 2: closed 1h0m0s"}[declared]; got != want {
+		if want := "error: attempt 2: closed 1h0m0s"; got != want {
 			w.Errorf("got %q, want %q", got, want)
 		}
 	}, workflows.Define("flow", 1, step.Do))
@@ -85,10 +86,10 @@ func (l silentLine) Send(r workflows.Reply) {
 
 func TestAStepStopsIfItsWorkerIsCutOff(t *testing.T) {
 	for _, c := range []struct {
-		defaults  string
+		rules     uint32
 		heartbeat time.Duration
 		stops     bool
-	}{{"0.7", 10 * time.Second, true}, {"0.7", 0, false}, {"", 10 * time.Second, false}} {
+	}{{0, 10 * time.Second, true}, {0, 0, false}, {replayrules.HashedIDs, 10 * time.Second, true}} {
 		var cut, stopped atomic.Bool
 		step := workflows.NewStep("copy", func(ctx context.Context, _ any) (_ any, err error) {
 			for err == nil {
@@ -97,7 +98,7 @@ func TestAStepStopsIfItsWorkerIsCutOff(t *testing.T) {
 			stopped.Store(true)
 			return nil, err
 		}, workflows.StepOptions{Heartbeat: c.heartbeat})
-		w := &world{flows: []workflows.Defined{workflows.Define("flow", 1, step.Do)}, cfg: workflows.Config{Defaults: c.defaults}}
+		w := &world{flows: []workflows.Defined{workflows.Define("flow", 1, step.Do)}, rules: c.rules}
 		w.wrap = func(workflows.Cluster) workflows.Cluster { return silentLine{Cluster: w.Cluster, cut: &cut} }
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			inThisWorld(t, w, func(w *world) {

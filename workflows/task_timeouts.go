@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
@@ -99,7 +98,7 @@ func (c *contact) silence() time.Duration {
 
 // cutOffLimit returns how long the attempt may run while its worker is cut off; 0: without a limit.
 func (t *task) cutOffLimit() time.Duration {
-	if t.step.options.Heartbeat <= 0 || defaults.Of(t.ctx) < defaults.V07 {
+	if t.step.options.Heartbeat <= 0 {
 		return 0
 	}
 	return max(minCutOff, t.step.options.Heartbeat)

@@ -23,15 +23,15 @@ func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) err
 }
 
 // Message returns the signal with its input, for StartOptions and for commits. If the input loses data, the call
-// that sends the signal refuses it with the defaults of 0.7.
+// that sends the signal refuses it.
 func (s SignalOf[In]) Message(in In) (Signal, error) {
 	what := "input of signal " + s.name
 	input, err := encodeOutside(what, in)
 	if err != nil {
 		return Signal{Name: s.name}, err
 	}
-	err = refuseOutside(what, lossless.AdmitEncoded(input, what, in, lossless.ReaderOf[In]()))
-	if isRefused(err) {
+	err = refuseOutside(what, lossless.Remember(input, what, in, lossless.ReaderOf[In]()))
+	if err != nil && !logLossInWorkflow(err) {
 		return Signal{Name: s.name}, err
 	}
 	return Signal{Name: s.name, Input: input}, nil
@@ -92,7 +92,7 @@ func ask[Out, In any](ctx context.Context, c Client, what string, in In, send fu
 	var none Out
 	input, err := encodeOutside("input of "+what, in)
 	if err == nil {
-		err = checkOutside(ctx, c, "input of "+what, in, lossless.SameType)
+		err = checkOutside("input of "+what, in, lossless.SameType)
 	}
 	if err != nil {
 		return none, err

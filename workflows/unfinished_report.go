@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows/internal/unfinished"
@@ -76,15 +75,8 @@ func (m *machine) noteStepFailure(o *op, err error) {
 	m.noteFailure(o, kind, err)
 }
 
-// seesReads reports whether the worker knows which results the workflow's code has awaited and read. Older
-// SDKs do not report this.
-func (m *machine) seesReads() bool { return m.code == nil || m.def.reportsUnfinished }
-
 // noteFailure counts the failure of an operation as unfinished work, until the workflow's code reads the error.
 func (m *machine) noteFailure(o *op, kind string, err error) {
-	if !m.seesReads() {
-		return
-	}
 	u, f := &m.unfinished, &callFailure{workName: workName{kind, o.name}}
 	u.setRead(f, false)
 	if m.code == nil {
@@ -178,9 +170,6 @@ func (u *unfinishedWork) boundedName(name string) string {
 
 // reportUnfinished adds to the run's next commit a list of the work that the run leaves undone if it ends now.
 func (r *live) reportUnfinished(a *Advance) {
-	if r.run.Feature < feature.KeepFailures {
-		return
-	}
 	var end *End
 	if r.m.halted() {
 		end = endOf(a)
@@ -240,7 +229,7 @@ func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
 // isForgottenChild reports whether the run's end terminates an open child that the workflow's code has
 // neither awaited nor canceled.
 func (o *op) isForgottenChild() bool {
-	return o.m.seesReads() && !o.awaited && !o.canceled && o.scope.err == nil && o.onClose() == CloseTerminate
+	return !o.awaited && !o.canceled && o.scope.err == nil && o.onClose() == CloseTerminate
 }
 
 // hasBegun reports whether an attempt of an open step is known to have begun.

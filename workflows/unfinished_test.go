@@ -143,7 +143,7 @@ func TestTheFailureOfAChildThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 		_ = workflows.Sleep(ctx, time.Hour) // until the cancel
 		return "", workflows.NewError("too late", "the order has been shipped", nil)
 	})
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		report := w.watchReports()
 		w.start("shop", "m", false)
 		<-time.After(time.Minute)
@@ -159,7 +159,7 @@ func TestTheFailureOfAChildThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 
 func TestACallThatACancelRefusesIsListedIfTheRunSucceeds(t *testing.T) {
 	var bank keyedBank
-	inDeclaredWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
 		report := w.watchReports()
 		w.start("shop", "m", false)
 		<-time.After(time.Minute)

@@ -5,20 +5,18 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
-// encodeWhole encodes v as JSON within the size limit, and checks with lossless.Admit whether the encoding loses
-// data.
+// encodeWhole encodes v as JSON within the size limit, and checks whether the encoding loses data.
 func (m *machine) encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	data, err := encode(what, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := lossless.Admit(m.defaults(), what, v, reader); err != nil {
+	if err := lossRules(m.rules()).check(what, v, reader); err != nil {
 		return nil, invalid("%s: %v", what, err)
 	}
 	return data, nil
@@ -26,8 +24,8 @@ func (m *machine) encodeWhole(what string, v any, reader lossless.Reader) (json.
 
 // checkOutside checks whether encoding v loses data, for callers outside of a run. v must already have been
 // encoded without an error.
-func checkOutside(ctx context.Context, c Client, what string, v any, reader lossless.Reader) error {
-	return refuseOutside(what, lossless.Admit(defaults.OfCall(ctx, c), what, v, reader))
+func checkOutside(what string, v any, reader lossless.Reader) error {
+	return refuseOutside(what, lossless.Check(v, reader))
 }
 
 // refuseOutside converts a loss, which may be nil, to the error for a caller outside of a run.
@@ -60,7 +58,7 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 	if t.r.run.Rules < replayrules.Lossless {
 		return nil
 	}
-	if err := lossless.Admit(defaults.Of(t.ctx), what, v, reader); err != nil {
+	if err := lossRules(t.r.run.Rules).check(what, v, reader); err != nil {
 		return invalid("%s: %v", what, err)
 	}
 	return nil
@@ -78,7 +76,7 @@ func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 	return data, err
 }
 
-// mustArrive panics if lossless.Admit refuses a value because its JSON would lose data. The panic pauses the run,
+// mustArrive panics if a value's JSON would lose data. The panic pauses the run,
 // so that a deploy can fix the workflow's code.
 //
 // mustArrive cannot return an error instead, because a replay skips the check and must take the same path.
@@ -87,7 +85,7 @@ func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 		return
 	}
 	m.co.leaveIfAbandoned()
-	err := lossless.Admit(m.defaults(), what, v, reader)
+	err := lossRules(m.rules()).check(what, v, reader)
 	m.co.leaveIfAbandoned()
 	if err != nil {
 		panic(what + ": " + err.Error())
@@ -96,7 +94,10 @@ func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 
 // signalMustArrive is mustArrive for a signal that SignalOf.Message has made.
 func (m *machine) signalMustArrive(s *Signal) {
-	if err := refusalUnder(m.defaults(), s.Input); err != nil && m.checksValues() {
+	if !m.checksValues() {
+		return
+	}
+	if err := lossRules(m.rules()).refusal(s.Input); err != nil {
 		panic(refusal(err).Message)
 	}
 }
@@ -106,17 +107,17 @@ func (m *machine) checksValues() bool {
 	return m.code == nil && m.run.Rules >= replayrules.Lossless && !m.replay.expects() && !m.hasPassed()
 }
 
-// refusedEffect returns the error for a value in the step's effects that has lost data, if the run refuses that.
+// refusedEffect returns the error for a value in the step's effects that has lost data.
 func (t *task) refusedEffect() (err error) {
-	version := defaults.Of(t.ctx)
+	rules := lossRules(t.r.run.Rules)
 	for i := range t.effects.Appends {
-		err = cmp.Or(err, refusalUnder(version, t.effects.Appends[i].Event.Data))
+		err = cmp.Or(err, rules.refusal(t.effects.Appends[i].Event.Data))
 	}
 	for _, k := range t.effects.Keys {
-		err = cmp.Or(err, refusalUnder(version, k.Value))
+		err = cmp.Or(err, rules.refusal(k.Value))
 	}
 	for _, r := range t.effects.Runs {
-		err = cmp.Or(err, refusalUnder(version, r.Input, r.SignalInput))
+		err = cmp.Or(err, rules.refusal(r.Input, r.SignalInput))
 	}
 	return err
 }
@@ -152,10 +153,3 @@ func decode(data json.RawMessage, into any) error {
 // undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because
 // the sender does not know the Go types.
 func undecodable(what string, err error) *Error { return invalid("%s", jsonvalue.Explain(what, err)) }
-
-func refusalUnder(version defaults.Version, values ...[]byte) error {
-	if version < defaults.V07 {
-		return nil
-	}
-	return lossless.Refusal(values...)
-}

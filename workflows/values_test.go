@@ -2,13 +2,15 @@ package workflows_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -18,19 +20,41 @@ type hiddenSum struct{ cents int }
 
 const lostCents = "/cents: JSON leaves this field of workflows_test.hiddenSum out: export it"
 
-// inEachMode runs a test in the strict mode, with the defaults of 0.7, and with neither.
-func inEachMode(t *testing.T, test func(t *testing.T, cfg workflowstest.Config, refuses bool)) {
-	for name, mode := range map[string]struct{ strict, defaults string }{"strict": {strict: "1"}, "0.7": {defaults: "0.7"}, "neither": {}} {
+// execute runs a workflow with some replay rules, and describes how the run has ended or why it is paused.
+type execute func(flow workflows.Defined, input any) string
+
+// withAndWithoutRefusals runs a test with new runs, which refuse a lossy value, and with older runs, which send it.
+func withAndWithoutRefusals(t *testing.T, test func(t *testing.T, run execute, refuses bool)) {
+	for name, rules := range map[string]uint32{"rules 5": replayrules.HashedIDs, "new": 0} {
 		t.Run(name, func(t *testing.T) {
-			t.Setenv("EDRI_STRICT_VALUES", mode.strict)
-			test(t, workflowstest.Config{Defaults: mode.defaults}, name != "neither")
+			test(t, func(flow workflows.Defined, input any) (outcome string) {
+				synctest.Test(t, func(t *testing.T) {
+					w := &world{T: t, Cluster: workflowstest.NewCluster(), flows: []workflows.Defined{flow}}
+					w.cfg.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
+					w.beginRunsWith(rules)
+					w.work()
+					defer w.stop()
+					w.start("it", "r", input)
+					time.Sleep(time.Minute)
+					run, err := w.Look("r")
+					w.succeeds(err)
+					if run.Blocked != nil {
+						outcome = string(run.Blocked.Details)
+					} else if run.Status != workflows.Running {
+						outcome = fmt.Sprint(w.wait("r").Err)
+					}
+				})
+				return outcome
+			}, rules == 0)
 		})
 	}
 }
 
-func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) { inEachMode(t, codeSendsLossyValues) }
+func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
+	withAndWithoutRefusals(t, codeSendsLossyValues)
+}
 
-func codeSendsLossyValues(t *testing.T, cfg workflowstest.Config, refuses bool) {
+func codeSendsLossyValues(t *testing.T, run execute, refuses bool) {
 	type flow = workflows.Context
 	quote := workflows.NewStep("quote", func(context.Context, hiddenSum) (hiddenSum, error) { return hiddenSum{70}, nil })
 	beat := workflows.NewStep("beat", func(ctx context.Context, _ int) (int, error) {
@@ -60,26 +84,19 @@ func codeSendsLossyValues(t *testing.T, cfg workflowstest.Config, refuses bool) 
 			continue // these runs would not end
 		}
 		it := workflows.Define("it", 1, func(ctx flow, _ hiddenSum) (any, error) { return code(ctx, hiddenSum{70}) })
-		_, err := workflowstest.ExecuteWith(t, cfg, it, hiddenSum{})
-		if strings.Contains(fmt.Sprint(err), what+": "+lostCents) != refuses {
-			t.Errorf("%s: got %v, want a refusal: %v", what, err, refuses)
+		if got := run(it, hiddenSum{}); strings.Contains(got, what+": "+lostCents) != refuses {
+			t.Errorf("%s: got %q, want a refusal: %v", what, got, refuses)
 		}
 	}
 }
 
 func TestACallerCannotSendAValueThatWouldNotArrive(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "1")
 	p := hiddenSum{70}
-	var emits, puts, signals managers.Effects
-	emits.Emit("s", "priced", p)
-	puts.Put("b", "k", p)
-	signals.Signal("r", "s", p)
 	it := workflows.Define("it", 1, func(workflows.Context, hiddenSum) (int, error) { return 0, nil })
 	_, started := it.Start(t.Context(), nil, p)
-	sent := workflows.NewSignal[hiddenSum]("s").Send(t.Context(), nil, "r", p)
-	_, message := workflows.NewSignal[hiddenSum]("s").Message(p)
-	details := workflows.NewError("declined", "no", p)
-	for i, err := range []error{emits.Err(), puts.Err(), signals.Err(), started, sent, message, details} {
+	sent := workflows.NewSignal[hiddenSum]("s").Send(t.Context(), workflowstest.NewCluster(), "r", p)
+	_, updated := workflows.NewUpdate[hiddenSum, int]("u").Send(t.Context(), nil, "r", p)
+	for i, err := range []error{started, sent, updated} {
 		if !strings.Contains(fmt.Sprint(err), lostCents) {
 			t.Errorf("call %d: got %v, want a refusal", i, err)
 		}
@@ -87,7 +104,6 @@ func TestACallerCannotSendAValueThatWouldNotArrive(t *testing.T) {
 }
 
 func TestARefusalInAStepIsNotRetried(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "1")
 	emit := func(stream, typ string, data any) func(context.Context) error {
 		return func(ctx context.Context) error {
 			workflows.Effects(ctx).Emit(stream, typ, data)
@@ -99,7 +115,7 @@ func TestARefusalInAStepIsNotRetried(t *testing.T) {
 		"stream":    emit("a\nb", "priced", nil),
 		"edri.mine": emit("s", "edri.mine", nil),
 		"input of signal s": func(ctx context.Context) error {
-			return workflows.NewSignal[hiddenSum]("s").Send(ctx, nil, "r", hiddenSum{70})
+			return workflows.NewSignal[hiddenSum]("s").Send(ctx, workflowstest.NewCluster(), "r", hiddenSum{70})
 		},
 	} {
 		for _, attempts := range []int{0, 3} {
@@ -118,18 +134,17 @@ func TestARefusalInAStepIsNotRetried(t *testing.T) {
 }
 
 func TestALossThatWorkflowCodeCannotBeToldOfIsLogged(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "1")
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
 	it := workflows.Define("it", 1, func(workflows.Context, int) (string, error) {
-		_, err := workflows.NewSignal[hiddenSum]("s").Message(hiddenSum{70})
+		_, err := workflows.NewSignal[[]error]("s").Message([]error{errors.New("no")})
 		return workflows.NewError("declined", "no", hiddenSum{70}).Message, err
 	})
 	if message, err := workflowstest.Execute(t, it, 0); message != "no" || err != nil {
 		t.Errorf("the workflow got %q and %v", message, err)
 	}
-	for _, want := range []string{"signal s: " + lostCents, `loss="` + lostCents} {
+	for _, want := range []string{"signal s: /0", "error declined: " + lostCents} {
 		if !strings.Contains(logged.String(), want) {
 			t.Errorf("the log lacks %q: %s", want, &logged)
 		}

@@ -56,7 +56,7 @@ func (m *machine) version(change string, lowest, highest int) int {
 // adopts reports whether the run uses the new behaviour for a change in this package. It may record that choice in the
 // history, as Version does. So call it only at a point where the old and the new behaviour differ.
 func (m *machine) adopts(change string) bool {
-	// Record no version, because an older worker may have to replay the run.
+	// A run with such rules keeps the old behavior, and records no version.
 	if m.run.Rules < replayrules.Adopts && !m.replay.expects() {
 		return m.versions[change] == 1
 	}

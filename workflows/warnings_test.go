@@ -10,11 +10,10 @@ import (
 
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
 func TestAStepCannotSendAValueThatWouldNotArrive(t *testing.T) {
-	inEachMode(t, func(t *testing.T, cfg workflowstest.Config, refuses bool) {
+	withAndWithoutRefusals(t, func(t *testing.T, run execute, refuses bool) {
 		p := hiddenSum{70}
 		for what, send := range map[string]func(*managers.Effects) error{
 			"Emit":     func(e *managers.Effects) error { e.Emit("s", "priced", p); return nil },
@@ -26,16 +25,14 @@ func TestAStepCannotSendAValueThatWouldNotArrive(t *testing.T) {
 			step := workflows.NewStep("send", func(ctx context.Context, _ int) (int, error) {
 				return 0, send(workflows.Effects(ctx))
 			}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
-			_, err := workflowstest.ExecuteWith(t, cfg, workflows.Define("it", 1, step.Do), 0)
-			if strings.Contains(fmt.Sprint(err), lostCents) != refuses {
-				t.Errorf("%s: got %v, want a refusal: %v", what, err, refuses)
+			if got := run(workflows.Define("it", 1, step.Do), 0); strings.Contains(got, lostCents) != refuses {
+				t.Errorf("%s: got %q, want a refusal: %v", what, got, refuses)
 			}
 		}
 	})
 }
 
-func TestASpawnAndAQueryFollowTheDefaultsOfTheirRun(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "")
+func TestASpawnAndAQueryFollowTheRulesOfTheirRun(t *testing.T) {
 	spawns := workflows.Define("spawns", 1, func(ctx workflows.Context, _ int) (workflows.RunID, error) {
 		signal, _ := workflows.NewSignal[hiddenSum]("s").Message(hiddenSum{70})
 		return workflows.SpawnNamed(ctx, "answers", 0, workflows.StartOptions{Signal: &signal})
@@ -45,16 +42,16 @@ func TestASpawnAndAQueryFollowTheDefaultsOfTheirRun(t *testing.T) {
 		query.Handle(ctx, func(int) (hiddenSum, error) { return hiddenSum{70}, nil })
 		return 0, nil
 	})
-	withBothDefaults(t, func(w *world, declared bool) {
+	withOldAndNewRuns(t, func(w *world, isNew bool) {
 		w.start("answers", "a", 0)
 		completed[int](w, "a")
-		if _, err := query.Send(w.Context(), w.Cluster, "a", 0); strings.Contains(fmt.Sprint(err), lostCents) != declared {
+		if _, err := query.Send(w.Context(), w.Cluster, "a", 0); strings.Contains(fmt.Sprint(err), lostCents) != isNew {
 			w.Errorf("the query has returned %v", err)
 		}
 		w.start("spawns", "r", 0)
-		if !declared {
+		if !isNew {
 			completed[workflows.RunID](w, "r")
-		} else if _, details := w.blockedBy("r"); !strings.Contains(details, "[lossy-value]") {
+		} else if _, details := w.blockedBy("r"); !strings.Contains(details, lostCents) {
 			w.Errorf("the run is paused by %s", details)
 		}
 	}, spawns, answers)

@@ -122,7 +122,7 @@ func TestAHostOutsideTheNodesPassesOnlyTheWorkersTokenOn(t *testing.T) {
 		return ""
 	}
 	say := func(text string) { _, _ = fmt.Fprintln(socket, text) }
-	say(`{"hello":{"protocol":1,"steps":1,"workflows":[{"name":"w","version":1}]}}` + "\n" + `{"ping":{"debug":true}}`)
+	say(`{"hello":{"protocol":1,"defaults":"0.7","steps":1,"workflows":[{"name":"w","version":1}]}}` + "\n" + `{"ping":{"debug":true}}`)
 	await("turn")
 	say(`{"did":{"copy":1,"do":[{"op":"return","value":"through the host"}]}}`)
 	if got := edri(exitOK, "workflow", "wait", "r"); !strings.Contains(got, "through the host") {

@@ -60,7 +60,7 @@ func (s *site) replaceWorker(p Program) {
 	resume := s.clock.Freeze()
 	defer resume()
 	giveUp := s.clock.KeepRuns()
-	s.startProgram(p, "EDRI_CONFORM_DEFAULTS=0.7", "EDRI_CONFORM_DEPLOYED=1")
+	s.startProgram(p, "EDRI_CONFORM_DEPLOYED=1")
 	giveUp(s.ctx)
 }
 

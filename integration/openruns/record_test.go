@@ -30,7 +30,8 @@ func TestRecord(t *testing.T) {
 	}
 	s := newSite(t)
 	s.startNode(new(virtual.Clock))
-	s.startProgram(Program{Command: flag.Args()}, "EDRI_CONFORM_DEFAULTS="+declaration(*recordRules))
+	s.clock.BeginRunsWith(uint32(*recordRules))
+	s.startProgram(Program{Command: flag.Args()})
 	told := storiesWith(*recordRules)
 	for _, story := range told {
 		if story.aged {

@@ -136,18 +136,10 @@ func (s *site) run(id string) client.Run {
 	return r
 }
 
-// declaration returns the defaults with which a worker begins runs with these rules.
-func declaration(rules int) string {
-	if rules == replayrules.HashedIDs {
-		return ""
-	}
-	return "0.7"
-}
-
 // checkRules fails unless the latest run with an id has the rules.
 func (s *site) checkRules(id string, rules int) {
 	s.t.Helper()
-	if r := s.run(id); !r.HashedIDs || r.Defaults != declaration(rules) {
+	if r := s.run(id); !r.HashedIDs || r.Defaults != replayrules.DefaultsOf(uint32(rules)) {
 		s.t.Errorf("%s has the defaults %q and hashed ids: %v; want rules %d", id, r.Defaults, r.HashedIDs, rules)
 	}
 }

@@ -38,9 +38,7 @@
 // cancellation (internal/apply/reset_decisions.go).
 //
 // If a person gives a step a result, that result becomes an inbox entry (internal/apply/steps.go). From then on, the
-// worker's own result is refused (internal/apply/strict.go). Both kinds of repair need version 3 of the replay rules,
-// which say how a worker matches the code with its history. So only workers that support these rules get the run
-// (rows.MarkRepaired). If an older worker already holds the run, the leader revokes it (lead_old_workers_repairs.go).
+// worker's own result is refused (internal/apply/strict.go).
 //
 // The rows say whether a failure is unresolved (internal/failures/unresolved.go). The leader groups these failures
 // in memory (lead_unresolved.go), raises one alarm for each cause (lead_alarms_failures.go), and repairs them in
@@ -54,8 +52,7 @@
 // worker, it keeps only the front of the queue in memory (lead_overflow.go).
 //
 // Only the leader sees the workers. So it also commits the workflow version with which new runs start
-// (lead_versions.go), and whether a run's effect ids are made from a hash or from a counter
-// (lead_old_workers_rules.go).
+// (lead_versions.go), and the replay rules of a run whose first worker has disappeared (lead_rules.go).
 //
 // # Crashes and races
 //

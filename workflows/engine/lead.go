@@ -13,7 +13,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -43,7 +42,7 @@ type dispatcher struct {
 	// tasks has the runs that need a worker or have one, by run number. If too many runs wait, the excess stays on disk
 	// and is not in this map (lead_overflow.go).
 	tasks    map[uint64]*task
-	queues   map[pool]*queue
+	queues   map[workflows.Workflow]*queue
 	sessions map[*Session]bool
 	// toFeed has the runs with new inputs, such as signals, that must be sent to their workers.
 	toFeed []*task
@@ -67,15 +66,14 @@ type dispatcher struct {
 type task struct {
 	number  uint64
 	of      workflows.Workflow
-	rules   uint32 // the version of the replay behavior that the run's worker must support; 0 means any
 	advance uint64
 	last    uint64 // the number of the newest input, such as a signal, that has arrived for the run
 	ready   bool   // the run needs a worker
 	paused  bool
 	unbegun bool // the run's code has recorded no progress yet
 	free    bool // the leader may move the run to another workflow version
-	// A run's first worker determines whether its effect ids are made from a counter or from a hash. These flags say
-	// that the choice is still open (undecided), and that the leader is committing it (deciding).
+	// These flags say that the run has no replay rules yet (undecided), and that the leader is committing them
+	// (deciding).
 	undecided, deciding bool
 
 	holder *Session
@@ -137,7 +135,7 @@ func (d *dispatcher) add(n note.Run) *task {
 
 func (t *task) update(n note.Run) {
 	t.advance, t.last, t.ready, t.paused = n.Advance, n.Last, n.Ready, n.Paused
-	t.unbegun, t.free, t.rules = n.Unbegun, n.Free, n.Rules
+	t.unbegun, t.free = n.Unbegun, n.Free
 	t.undecided = n.Undecided
 	t.deciding = t.deciding && n.Undecided
 }
@@ -269,8 +267,6 @@ func (d *dispatcher) changed(n note.Run) {
 		t.update(n)
 	}
 	switch {
-	case t.holder != nil && t.rules >= replayrules.Repaired && t.holder.rules < t.rules:
-		d.takeAway(t)
 	case t.holder != nil && t.last > t.sent && !t.paused:
 		d.toFeed = append(d.toFeed, t)
 	case t.holder == nil && !t.ready:
@@ -323,7 +319,6 @@ func (d *dispatcher) answer(v *core.View) error {
 func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	for more := true; more; more = all {
 		entries, err := rows.EntriesOf(v, t.number, t.sent+1)
-		entries = t.holder.known(entries)
 		if err != nil || len(entries) == 0 {
 			// If there are no inputs to send, another worker has consumed them or the run has ended.
 			return err

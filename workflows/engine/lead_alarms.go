@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -241,16 +240,8 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 		}
 		waiting, workers := len(q.tasks)+overflows[of], len(q.workers)
 		subject := fmt.Sprintf("%s%s: version %d", troubleAlarm, of.Type, of.Version)
-		if of.rules >= replayrules.AllInputs {
-			subject += fmt.Sprintf(", replay rules %d", of.rules)
-		}
-		all := d.queues[pool{Workflow: of.Workflow}]
-		hasOlder := all != nil && len(all.workers) > workers
 		add(subject, q.tasks[0].number, waiting, func(run string) core.PrivateAlarm {
 			why := "no worker has this version: start one, or see " + shell.Edri("workflow versions", of.Type).String()
-			if hasOlder {
-				why = "they need a worker built with a newer edri release: start one"
-			}
 			if workers > 0 {
 				why = "its " + event.FormatCount(workers, "worker is", "workers are") + " full: start another"
 			}

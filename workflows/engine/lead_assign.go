@@ -14,30 +14,8 @@ import (
 // maxAssigned is how many runs the leader assigns before it returns to its other work.
 const maxAssigned = 256
 
-// pool identifies the workers that can execute a run. They have the code of the run's workflow version. They also
-// support the run's replay rules, which say how the code is matched with its history.
-type pool struct {
-	workflows.Workflow
-	rules uint32 // the required version of the replay behavior; 0 means that any worker will do
-}
-
-func (t *task) pool() pool { return pool{t.of, t.rules} }
-
-// pools returns the kinds of runs that the worker can execute: each of its workflow versions, combined with each
-// version of the replay behavior that it supports.
-func (s *Session) pools() []pool {
-	var list []pool
-	for _, of := range s.workflows {
-		list = append(list, pool{Workflow: of})
-		for rules := uint32(replayrules.AllInputs); rules <= min(s.rules, replayrules.Newest); rules++ {
-			list = append(list, pool{of, rules})
-		}
-	}
-	return list
-}
-
-// queue has the runs that wait for the same kind of worker, and the connected workers of that kind. The least recently
-// used worker comes first.
+// queue has the runs that wait for a worker of one workflow version, and the connected workers of that version. The
+// least recently used worker comes first.
 type queue struct {
 	tasks   []*task
 	workers []*Session
@@ -50,7 +28,7 @@ func (d *dispatcher) enqueue(t *task) {
 	if t.paused || t.holder != nil || !t.ready || t.deciding {
 		return
 	}
-	q := d.queue(t.pool())
+	q := d.queue(t.of)
 	if t.queued == q {
 		return
 	}
@@ -63,7 +41,7 @@ func (d *dispatcher) waits(t *task) bool {
 	return d.tasks[t.number] == t && t.holder == nil && t.ready && !t.paused && !t.deciding
 }
 
-func (d *dispatcher) queue(of pool) *queue {
+func (d *dispatcher) queue(of workflows.Workflow) *queue {
 	q := d.queues[of]
 	if q == nil {
 		q = &queue{}
@@ -118,8 +96,6 @@ func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 			given++
 			if rules := d.testRules.Load(); t.undecided && rules != 0 {
 				d.decideRules(t, rules)
-			} else if t.undecided && s.rules < replayrules.HashedIDs {
-				d.decideRules(t, s.firstRules())
 			} else if err := d.assign(v, t, s); err != nil {
 				return false, err
 			}
@@ -140,7 +116,7 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	if err != nil {
 		return err
 	}
-	if !r.Is(rows.FlagReady) || r.Is(rows.FlagPaused) || r.Version != t.of.Version || !s.replays(r) {
+	if !r.Is(rows.FlagReady) || r.Is(rows.FlagPaused) || r.Version != t.of.Version {
 		return nil // the run has changed; the dispatcher has not been notified yet
 	}
 	entries, err := rows.EntriesOf(v, t.number, r.Read+1)
@@ -154,14 +130,7 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	a := &workflows.Assign{Run: stateOf(r), Entries: entries}
 	a.Run.Feature = v.Feature
 	if r.Undecided() {
-		a.Run.Rules = s.firstRules()
-	}
-	if a.Run.Rules == 0 && s.rules < replayrules.AllInputs {
-		// This worker seems to be old, so tell it to use the oldest version of the replay algorithm.
-		//
-		// It may really be a newer worker whose version header was lost in transit. If it chose a newer version for the
-		// run, the leader would consider it too old for that run, and never assign the run to it again.
-		a.Run.Rules = replayrules.EachInput
+		a.Run.Rules = replayrules.Newest
 	}
 	if r.Events == 1 {
 		first, err := history.FirstEvent(v, r)

@@ -136,7 +136,7 @@ func (e *Engine) lead(node Node) *dispatcher {
 		node: node, logger: e.logger, inbox: inbox.New(), looks: make(chan struct{}, 1),
 		troubles: newTroubles(), versions: versions{of: map[string]*served{}},
 		overflows: overflows{front: maxFront, counts: map[demandOf]int{}, moving: map[workflows.Workflow]int{}},
-		tasks:     map[uint64]*task{}, queues: map[pool]*queue{},
+		tasks:     map[uint64]*task{}, queues: map[workflows.Workflow]*queue{},
 		sessions: map[*Session]bool{}, queries: map[uint64]*query{}, testRules: &e.TestRules,
 	}
 	if e.TimeStep != nil {

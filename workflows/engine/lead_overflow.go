@@ -44,8 +44,8 @@ type demandOf struct {
 	rows.Demand
 }
 
-func (k demandOf) pool() pool {
-	return pool{workflows.Workflow{Type: k.typ, Version: k.Version}, k.Rules}
+func (k demandOf) workflow() workflows.Workflow {
+	return workflows.Workflow{Type: k.typ, Version: k.Version}
 }
 
 // overflow tracks the waiting runs of one queue that are not in memory.
@@ -104,7 +104,9 @@ func (d *dispatcher) loadReady(v *core.View) error {
 	return err
 }
 
-func (d *dispatcher) queueOf(n *note.Run) *queue { return d.queue(demandOf{n.Type, n.Demands}.pool()) }
+func (d *dispatcher) queueOf(n *note.Run) *queue {
+	return d.queue(demandOf{n.Type, n.Demands}.workflow())
+}
 
 func (d *dispatcher) spill(q *queue, number uint64) {
 	d.overflows.used = true
@@ -136,7 +138,7 @@ func (d *dispatcher) refill() (read bool, _ error) {
 			o.suspects[0] = nil
 			o.suspects = o.suspects[1:]
 		}
-		if o.isEmpty() || d.overflows.moving[of.Workflow] > 0 {
+		if o.isEmpty() || d.overflows.moving[of] > 0 {
 			continue
 		}
 		d.first(q) // drops tasks that no longer wait from the head of the queue
@@ -151,7 +153,7 @@ func (d *dispatcher) refill() (read bool, _ error) {
 	return read, nil
 }
 
-func (d *dispatcher) readOverflow(of pool, o *overflow) error {
+func (d *dispatcher) readOverflow(of workflows.Workflow, o *overflow) error {
 	if o.pass.IsEmpty() {
 		o.pass, o.next = o.next, rows.RunRange{}
 	}
@@ -160,7 +162,7 @@ func (d *dispatcher) readOverflow(of pool, o *overflow) error {
 	d.ticks.changed(tick)
 	d.versions.moves.changed(moveEvery)
 	return o.pass.TakeReady(v, d.overflows.piece(), func(r *rows.Run, stamp int64) {
-		if d.tasks[r.Number] != nil || r.Is(rows.FlagPaused) || string(r.Type) != of.Type || r.Version != of.Version || r.Needs() != of.rules {
+		if d.tasks[r.Number] != nil || r.Is(rows.FlagPaused) || string(r.Type) != of.Type || r.Version != of.Version {
 			return
 		}
 		t := d.add(note.OfRun(r))
@@ -196,7 +198,7 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 	}
 	counts := maps.Clone(d.overflows.counts)
 	for _, t := range d.tasks {
-		counts[demandOf{t.of.Type, rows.Demand{Ready: t.ready, Paused: t.paused, Unbegun: t.unbegun, Version: t.of.Version, Rules: t.rules}}]--
+		counts[demandOf{t.of.Type, rows.Demand{Ready: t.ready, Paused: t.paused, Unbegun: t.unbegun, Version: t.of.Version}}]--
 	}
 	maps.DeleteFunc(counts, func(_ demandOf, n int) bool { return n <= 0 })
 	return counts
@@ -204,11 +206,11 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 
 // waitingInOverflows counts, for each queue, the runs that wait for a worker but are only on disk. It
 // leaves out paused runs.
-func (d *dispatcher) waitingInOverflows() map[pool]int {
-	waiting := map[pool]int{}
+func (d *dispatcher) waitingInOverflows() map[workflows.Workflow]int {
+	waiting := map[workflows.Workflow]int{}
 	for of, n := range d.countOverflows() {
 		if !of.Paused {
-			waiting[of.pool()] += n
+			waiting[of.workflow()] += n
 		}
 	}
 	return waiting

@@ -146,8 +146,7 @@ func (d *dispatcher) workerForQuery(r *rows.Run) *Session {
 	if t := d.tasks[r.Number]; t != nil && t.holder != nil {
 		return t.holder
 	}
-	of := pool{workflows.Workflow{Type: string(r.Type), Version: r.Version}, r.Needs()}
-	q := d.queues[of]
+	q := d.queues[workflows.Workflow{Type: string(r.Type), Version: r.Version}]
 	if q == nil || len(q.workers) == 0 {
 		return nil
 	}
@@ -180,7 +179,7 @@ func (e *Engine) Workers(of workflows.Workflow) (n int, known bool) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if q := d.queues[pool{Workflow: of}]; q != nil {
+	if q := d.queues[of]; q != nil {
 		n = len(q.workers)
 	}
 	return n, d.loaded.Load()

@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
@@ -18,16 +17,14 @@ import (
 
 // Session is the leader's record of one connected worker.
 type Session struct {
-	dispatcher    *dispatcher
-	name          string
-	workflows     []workflows.Workflow
-	rules         uint32
-	declaredRules uint32 // see workflows.Worker.FirstRules
-	ready         chan struct{}
-	near          bool // the worker is in the leader's own process; see JoinNear
-	instance      string
-	sdk           string
-	joined        int64 // when the worker joined, in cluster time
+	dispatcher *dispatcher
+	name       string
+	workflows  []workflows.Workflow
+	ready      chan struct{}
+	near       bool // the worker is in the leader's own process; see JoinNear
+	instance   string
+	sdk        string
+	joined     int64 // when the worker joined, in cluster time
 
 	// The dispatcher's mu guards this group of fields.
 	credits int
@@ -57,6 +54,9 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	if len(w.Workflows) == 0 {
 		return nil, check.Invalid("workflows: the worker knows none")
 	}
+	if err := checkRules(&w); err != nil {
+		return nil, err
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	// Take the snapshot while holding mu, so that it includes every change that the dispatcher has already handled.
@@ -67,19 +67,15 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		return nil, event.Errorf(event.CodeNotLeader, "this node no longer leads")
 	case !d.loaded.Load():
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
-	case w.FirstRules > replayrules.HashedIDs && (w.FirstRules != replayrules.Defaults07 || w.FirstRules > w.Rules):
-		return nil, check.Invalid("first_rules: the leader or the worker does not know the rules %d", w.FirstRules)
-	case w.FirstRules == replayrules.Defaults07 && v.Feature < feature.Defaults07:
-		return nil, event.Errorf(event.CodeUnavailable, "the worker's defaults need feature level %d, and the cluster has %d; upgrade all nodes", feature.Defaults07, v.Feature)
 	}
 	s := &Session{
 		dispatcher: d, name: w.Name, sdk: fmt.Sprintf("%.64s", w.SDK), workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
-		near: near, instance: w.Instance, rules: w.Rules, declaredRules: w.FirstRules,
+		near: near, instance: w.Instance,
 		credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
 	}
 	s.joined = s.heard
 	d.sessions[s] = true
-	for _, of := range s.pools() {
+	for _, of := range s.workflows {
 		q := d.queue(of)
 		q.workers = append(q.workers, s)
 	}
@@ -118,8 +114,8 @@ func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
 	if r.Status != rows.StatusRunning || r.Is(rows.FlagPaused) || h.Advance != r.Advance && h.Advance+1 != r.Advance {
 		return false
 	}
-	if !slices.Contains(s.workflows, workflows.Workflow{Type: string(r.Type), Version: r.Version}) || !s.replays(r) {
-		return false // the run now needs another workflow version, or a newer worker
+	if !slices.Contains(s.workflows, workflows.Workflow{Type: string(r.Type), Version: r.Version}) {
+		return false // the run now needs another workflow version
 	}
 	t := d.tasks[h.Number]
 	if t == nil {
@@ -193,13 +189,8 @@ func (s *Session) Heard(credits int) {
 	}
 }
 
-// AnswerKeepAlive sends the worker an empty message, which shows that it still reaches the leader. Only workers that
-// know the defaults of 0.7 expect that message.
-func (s *Session) AnswerKeepAlive() {
-	if s.rules >= replayrules.Defaults07 {
-		s.tell(workflows.Message{})
-	}
-}
+// AnswerKeepAlive sends the worker an empty message, which shows that it still reaches the leader.
+func (s *Session) AnswerKeepAlive() { s.tell(workflows.Message{}) }
 
 // Release returns a run from the worker to the leader.
 func (s *Session) Release(number uint64) {
@@ -250,7 +241,7 @@ func (d *dispatcher) leave(s *Session, graceful bool) {
 	}
 	delete(d.sessions, s)
 	d.versions.left(s)
-	for _, of := range s.pools() {
+	for _, of := range s.workflows {
 		if q := d.queues[of]; q != nil {
 			q.workers = slices.DeleteFunc(q.workers, func(other *Session) bool { return other == s })
 		}
@@ -266,7 +257,7 @@ func (d *dispatcher) leave(s *Session, graceful bool) {
 			continue
 		}
 		if t.undecided {
-			d.decideRules(t, s.firstRules())
+			d.decideRules(t, replayrules.Newest)
 		}
 		d.markOrphan(t, until)
 		t.instance = s.instance

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -85,7 +84,7 @@ func (d *dispatcher) balance() {
 		case room == 0 || s.credits == 0:
 		case s.load.Slots > 0:
 			free[s] = room
-		case len(s.held) == 0 && s.rules >= replayrules.AllInputs: // an older worker never reports its load
+		case len(s.held) == 0: // a worker of 0.7.0 reports its load only after its first run
 			free[s] = 1 // an idle worker can execute at least one step
 		}
 	}

@@ -176,10 +176,10 @@ func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRu
 	}
 	for of, n := range d.countOverflows() {
 		if !of.Paused {
-			get(of.pool().Workflow).Waiting += n
+			get(of.workflow()).Waiting += n
 		}
 		if of.Unbegun {
-			get(of.pool().Workflow).Unbegun += n
+			get(of.workflow()).Unbegun += n
 		}
 	}
 	for _, t := range d.tasks {

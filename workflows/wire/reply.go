@@ -12,21 +12,19 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Hello returns a worker's first frame, an edri.v1.WorkRequest, and the value for wire.WorkerHeader. The header
-// has the newer fields, because nodes of the first release would refuse them in the frame.
-func Hello(w workflows.Worker) (frame, header []byte, err error) {
-	hello := &edriv1.WorkRequest{Worker: w.Name, Credits: uint32(w.Credits)}
+// Hello returns a worker's first frame, an edri.v1.WorkRequest.
+func Hello(w workflows.Worker) ([]byte, error) {
+	hello := &edriv1.WorkRequest{
+		Worker: w.Name, Credits: uint32(w.Credits), Rules: w.Rules, FirstRules: w.FirstRules,
+		Instance: w.Instance, Resumes: w.Resumes, Sdk: w.SDK,
+	}
 	for _, of := range w.Workflows {
 		hello.Workflows = append(hello.Workflows, &edriv1.WorkflowVersion{Type: of.Type, Version: of.Version})
 	}
 	for _, h := range w.Held {
 		hello.Held = append(hello.Held, &edriv1.HeldRun{Number: h.Number, Advance: h.Advance})
 	}
-	if header, err = proto.Marshal(&edriv1.WorkRequest{Rules: w.Rules, FirstRules: w.FirstRules, Instance: w.Instance, Resumes: w.Resumes, Sdk: w.SDK}); err != nil {
-		return nil, nil, err
-	}
-	frame, err = proto.Marshal(hello)
-	return frame, header, err
+	return proto.Marshal(hello)
 }
 
 // WorkerOf returns the worker that a first frame describes. It is the inverse of Hello.

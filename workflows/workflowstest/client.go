@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -19,11 +18,7 @@ var _ workflows.Client = (*Cluster)(nil)
 // StartRun starts a run, as the client of a real cluster does.
 func (c *Cluster) StartRun(ctx context.Context, s workflows.Start) (run workflows.RunID, byThis bool, err error) {
 	s = c.named(s)
-	version, err := defaults.Parse(c.defaults)
-	if err != nil {
-		return workflows.RunID{ID: s.ID}, false, err
-	}
-	if s.Conflict == workflows.ConflictUse && version >= defaults.V07 {
+	if s.Conflict == workflows.ConflictUse {
 		s.SameWorkflow = true
 	}
 	if s.Signal != nil {
@@ -60,17 +55,12 @@ func (c *Cluster) AnswerChanges(ctx context.Context, workflow string, deployWith
 	return err
 }
 
-// follows reports whether a call goes to the run's last successor.
-func (c *Cluster) follows(ctx context.Context, run workflows.RunID) bool {
-	return run.Number != 0 && defaults.OfCall(ctx, c) >= defaults.V07
-}
-
 // SignalRun sends a run a signal.
 func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflows.Signal) error {
 	if err := lossless.Refusal(s.Input); err != nil {
 		return err
 	}
-	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s), Follow: c.follows(ctx, run)})
+	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s), Follow: run.Number != 0})
 	return err
 }
 
@@ -91,8 +81,8 @@ func (c *Cluster) UpdateRun(ctx context.Context, run workflows.RunID, id, name s
 		id = newID()
 	}
 	r, err := c.execute(ctx, ops.UpdateRun, &edriv1.UpdateRun{
-		Id: run.ID, Number: run.Number, Follow: c.follows(ctx, run), UpdateId: id, Name: name, Input: string(input),
-		SameName: defaults.OfCall(ctx, c) >= defaults.V07,
+		Id: run.ID, Number: run.Number, Follow: run.Number != 0, UpdateId: id, Name: name, Input: string(input),
+		SameName: true,
 	})
 	if err != nil {
 		return nil, err

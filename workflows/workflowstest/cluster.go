@@ -26,11 +26,10 @@ var _ workflows.Cluster = (*Cluster)(nil)
 // Cluster is a cluster in memory: the replicated state of a real node, with its state machines.
 type Cluster struct {
 	hooksHolder
-	state    *core.State
-	mux      *core.Mux
-	engine   *engine.Engine
-	node     *node
-	defaults string // see Config.Defaults
+	state  *core.State
+	mux    *core.Mux
+	engine *engine.Engine
+	node   *node
 
 	// mu is held while log entries are applied and the leader's loops run. So when a call returns, the cluster has
 	// nothing left to do until its timer (Cluster.alarm) fires.

@@ -159,7 +159,7 @@ func (c *Cluster) Query(ctx context.Context, id, name string, input any) (json.R
 }
 
 func (c *Cluster) query(ctx context.Context, run workflows.RunID, name string, input []byte) ([]byte, error) {
-	if c.follows(ctx, run) {
+	if run.Number != 0 {
 		v := c.node.View()
 		last, err := engine.LastSuccessor(v, run.ID, run.Number)
 		v.Close()

@@ -1,5 +1,5 @@
 package wire
 
-// WorkerHeader has the fields of a worker's first frame that are newer than the first release,
-// whose nodes refuse them there: base64 of an edri.v1.WorkRequest.
+// WorkerHeader has the fields of a worker's first frame that the workers and hosts of 0.7.0 send
+// outside of that frame: base64 of an edri.v1.WorkRequest.
 const WorkerHeader = "Edri-Worker-Bin"

@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
@@ -65,7 +63,7 @@ func OpenWork(ctx context.Context, c *nodes.Cluster, w workflows.Worker) (workfl
 	if failed != nil {
 		return nil, failed
 	}
-	hello, newer, err := runwire.Hello(w)
+	hello, err := runwire.Hello(w)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +81,6 @@ func OpenWork(ctx context.Context, c *nodes.Cluster, w workflows.Worker) (workfl
 		return failed
 	}
 	conn := workflowsWork.Open(life, n)
-	conn.RequestHeader().Set(wire.WorkerHeader, connect.EncodeBinaryHeader(newer))
 	if err := conn.Send(&workFrame{Bytes: hello}); err != nil {
 		return nil, end(err)
 	}

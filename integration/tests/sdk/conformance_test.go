@@ -18,22 +18,18 @@ import (
 // runs at most once, an update, a cancel and compensations.
 const quickScenarios = "^(once|effects|queries-and-updates|canceled-step-succeeds)$"
 
-// deployScenarios replay a run with other code. The mode replay is stricter than a deploy, so they need the mode plain.
-const deployScenarios = ".-(work|pauses|goes-on)$"
-
-// conform holds a program to the conformance suite, with both versions of the defaults: all of it in a soak, else all
+// conform holds a program to the conformance suite, with new runs and with older runs: all of it in a soak, else all
 // scenarios without faults and a few with them.
 func conform(t *testing.T, env []string, program ...string) {
 	t.Helper()
 	shares := [][]string{
 		{"--mode", "plain,replay"},
 		{"--mode", "cut,kill", "--only", quickScenarios, "--faults", "2"},
-		{"--defaults", "0.7", "--mode", "replay"},
-		{"--defaults", "0.7", "--mode", "plain", "--only", deployScenarios},
-		{"--defaults", "0.7", "--mode", "cut,kill", "--only", quickScenarios, "--faults", "1"},
+		{"--rules", "5", "--mode", "replay"},
+		{"--rules", "5", "--mode", "cut,kill", "--only", quickScenarios, "--faults", "1"},
 	}
 	if harness.Soak() {
-		shares = [][]string{nil, {"--defaults", "0.7"}}
+		shares = [][]string{nil, {"--rules", "5"}}
 	}
 	for _, flags := range shares {
 		verdicts, stderr, err := harness.PlaySuite(t, env, flags, program...)

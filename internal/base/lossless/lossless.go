@@ -31,6 +31,15 @@ func ReaderOf[T any]() Reader {
 	return SameType
 }
 
+// Message is the message of the warnings about values.
+const Message = "a part of a value does not arrive"
+
+// Refused marks the error of a call whose value was refused. A retry would repeat the work and the refusal.
+type Refused struct{ Err error }
+
+func (r Refused) Error() string { return r.Err.Error() }
+func (r Refused) Unwrap() error { return r.Err }
+
 // loss is a part of a value that would not arrive.
 type loss struct{ path, reason string }
 

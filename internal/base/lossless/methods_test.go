@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
-
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 type (
@@ -35,7 +33,6 @@ func (a *Address) UnmarshalJSON(data []byte) error {
 }
 
 func TestALostTimeZoneIsLoggedButNotRefused(t *testing.T) {
-	t.Setenv("EDRI_STRICT_VALUES", "1")
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
@@ -43,7 +40,7 @@ func TestALostTimeZoneIsLoggedButNotRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = Admit(defaults.Undeclared, "result", time.Date(2020, 3, 1, 9, 0, 0, 0, zone), SameType)
+	err = Check(time.Date(2020, 3, 1, 9, 0, 0, 0, zone), SameType)
 	if err != nil || !strings.Contains(logged.String(), "Europe/Berlin") {
 		t.Errorf("got %v, and the log %q", err, &logged)
 	}

@@ -18,7 +18,6 @@ func TestAnIntegerThatDecodingRoundsIsWarnedOfOnce(t *testing.T) {
 	var logged strings.Builder
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
-	t.Setenv("EDRI_STRICT_VALUES", "1")
 	const large = `{"ids":[null,-1234567890123456789]}`
 	for _, c := range []struct {
 		data string

@@ -11,8 +11,3 @@ const ChangeCleanup = "edri.cleanup"
 // ChangeEndings is the change by which a canceled run lets its awaited children clean up, and a compensation waits
 // for the steps that it has not awaited. Runs with Defaults07 do both without recording it.
 const ChangeEndings = "edri.endings"
-
-// IsSDKChange reports whether the Python and TypeScript SDKs record a change by themselves.
-func IsSDKChange(name string) bool {
-	return name == ChangeCleanup || name == "edri.timeouts" || name == "edri.until" || name == "edri.generators"
-}

@@ -1,9 +1,9 @@
 // Package replayrules names the versions of the rules by which a worker calls and replays the
 // code of a workflow.
 //
-// A worker tells the leader the newest rules that it knows, and gets only runs that it can replay.
-// The worker that begins a run chooses the run's rules, and the run keeps them. In messages and
-// rows, 0 means that no rules are given. Released rules never change: add a version.
+// Every new run begins with the newest rules, and keeps them through retries and resets. The other
+// rules serve the stored runs of earlier releases. In messages and rows, 0 means that no rules are
+// given. Released rules never change: add a version.
 //
 // Code compares rules with these names only; internal/project/levels_test.go checks that.
 package replayrules
@@ -29,16 +29,12 @@ const (
 	Permits = 4
 
 	// HashedIDs calls the code as AllInputs does, and makes the ids of steps and of other calls from the
-	// run's key. Under earlier rules, ids are counted. The leader offers these rules for a run that has a key.
+	// run's key. Under earlier rules, ids are counted. A run needs a key for these rules.
 	HashedIDs = 5
 )
 
-const (
-	// Current are the rules that a worker chooses for a new run, unless the leader offers others.
-	Current = AllInputs
-	// Newest are the newest rules that this version's workers know.
-	Newest = Defaults07
-)
+// Newest are the rules with which every new run begins.
+const Newest = Defaults07
 
 // OfRuns reports whether a run can have these rules. The other versions only describe what a history contains.
 func OfRuns(rules uint32) bool {

@@ -10,7 +10,7 @@ import (
 )
 
 // Attach, as the advance of a held run, says that the worker has attempts of the run but has lost its
-// machine. The leader assigns the run again. No run has this advance, so an older leader revokes the run.
+// machine. The leader assigns the run again. No run has this advance.
 const Attach = 1 << 63
 
 // JoinHeader, on a Deliver stream, asks the leader for an empty frame once the member has joined.

@@ -44,10 +44,6 @@ type Workflow struct {
 	RecordInputs   bool              `json:"recordInputs"`
 	ExpectedErrors List[string]      `json:"expectedErrors"`
 	Inherit        List[string]      `json:"inherit"`
-	// ExactReplay says that the SDK sends Did.Undecoded, and reads after which timer a signal came.
-	ExactReplay bool `json:"exactReplay"`
-	// ReportsUnfinished says that the SDK sends Did.Unfinished.
-	ReportsUnfinished bool `json:"reportsUnfinished"`
 }
 
 // Queue is a workflows.Queue.

@@ -274,7 +274,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 	c.send("step", &stepMessage{
 		ID: id, Key: k.key, Name: a.Name, Attempt: a.Number, EffectID: a.EffectID, Run: r.id, Workflow: r.workflow.Type,
 		Input: a.Input, Ref: a.Ref, Memo: a.Memo, Heartbeat: a.Heartbeat, Attach: attach, Rules: a.Rules,
-		Defaults: replayrules.DefaultsOf(a.Rules).String(), CutOffMs: a.CutOff.Milliseconds(),
+		Defaults: replayrules.DefaultsOf(a.Rules), CutOffMs: a.CutOff.Milliseconds(),
 		MaxAttempts: a.MaxAttempts, TraceParent: a.TraceParent, TraceState: a.TraceState, Origin: a.Origin,
 	})
 	return id, k

@@ -16,12 +16,8 @@ func TestADeletedSubscriptionEndsOnlyItsMember(t *testing.T) {
 	n := newNode(t)
 	n.subscribe("mail", "chat", "bill")
 	const subscriptions = `"subscriptions":[{"name":"mail"},{"name":"chat","tunnels":1},{"name":"bill"}]`
-	undeclared := n.connect(script{hello: subscriptions})
-	undeclared.next("hello")
 	n.must(n.DeleteSubscription(n.ctx, "chat"))
-	equal(t, undeclared.next("bye").farewell(), "not_found chat false")
-
-	s := n.connect(script{hello: `"defaults":"0.7",` + subscriptions})
+	s := n.connect(script{hello: subscriptions})
 	equal(t, s.next("deleted").Subscription, "chat") // while it was not connected
 
 	n.must(n.Append(n.ctx, "in", event.ExpectAny, event.Event{Type: "mail", Source: "/test"}))
@@ -42,7 +38,7 @@ func TestADeletedSubscriptionEndsOnlyItsMember(t *testing.T) {
 func TestWorkflowsOutliveTheLastSubscriptionOfTheirWorker(t *testing.T) {
 	slow.Test(t)
 	n := newNode(t)
-	hello := workflowW + `,"defaults":"0.7","subscriptions":[{"name":"mail"}]`
+	hello := workflowW + `,"subscriptions":[{"name":"mail"}]`
 	s := n.connect(script{hello: hello, code: func(f *flow) { f.returns("7") }})
 	equal(t, s.next("deleted").Subscription, "mail")
 	equal(t, n.result("1"), "7")
@@ -54,7 +50,7 @@ func TestASubscriptionOfAnotherEpochDoesNotCountAsDeleted(t *testing.T) {
 	slow.Test(t)
 	n := newNode(t)
 	n.subscribe("bill")
-	const hello = `"defaults":"0.7","subscriptions":[{"name":"mail","epoch":%q},{"name":"bill"}]`
+	const hello = `"subscriptions":[{"name":"mail","epoch":%q},{"name":"bill"}]`
 	other := strings.Repeat("ab", len(event.Epoch{}))
 	equal(t, n.connect(script{hello: fmt.Sprintf(hello, other)}).next("bye").farewell(), "epoch_changed mail true")
 	equal(t, n.connect(script{hello: fmt.Sprintf(hello, "x")}).next("bye").Code, "invalid")

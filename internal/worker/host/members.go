@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -21,7 +20,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// joinTime is how long the hello waits for the members. An older leader does not say that they have joined.
+// joinTime is how long the hello waits for the members. A member cannot join while there is no leader.
 const joinTime = 2 * time.Second
 
 // subscriptionError is why the member of a subscription has ended.
@@ -60,10 +59,9 @@ func (c *conn) join() (err error) {
 // runMembers has the members run, and waits until they have joined: a program that is told hello may send
 // itself a request. Attempts from another host cannot wait for that.
 //
-// With the defaults of 0.7, a deleted subscription ends the connection only if the worker has no other work.
+// A deleted subscription ends the connection only if the worker has no other work.
 func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
-	declared, _ := defaults.Parse(c.hello.Defaults) // checked with the hello
-	ctx = hosted.WithInstance(defaults.With(ctx, declared), c.hello.Instance)
+	ctx = hosted.WithInstance(ctx, c.hello.Instance)
 	joins := make(chan struct{}, len(c.hello.Subscriptions))
 	var work atomic.Int64 // the workflows, and the subscriptions that still exist
 	work.Store(int64(len(c.hello.Subscriptions) + len(c.hello.Workflows)))
@@ -79,7 +77,7 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 			if err == nil {
 				return nil
 			}
-			if declared < defaults.V07 || event.CodeOf(err) != event.CodeNotFound || work.Add(-1) == 0 {
+			if event.CodeOf(err) != event.CodeNotFound || work.Add(-1) == 0 {
 				return subscriptionError{s.Name, err}
 			}
 			joined()

@@ -2,6 +2,7 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 
 const protocol = 1
 
-// features names the options that a host of the first version of the protocol would ignore.
+// features names options of the protocol. The SDKs of 0.7.0 use an option only if the host names it.
 var features = []string{"queues", "sends", "digests", "memo", "passSignal", "move", "defaults"}
 
 // Limits of a hello.
@@ -59,19 +60,8 @@ type hello struct {
 	GraceMs       foreign.Ms                         `json:"graceMs"`
 	Held          foreign.List[heldAttempt]          `json:"held"`
 	Subscriptions foreign.List[foreign.Subscription] `json:"subscriptions"`
-	// Defaults is the worker's declaration, and NewestDefaults the latest version that its SDK can replay.
-	Defaults       string `json:"defaults"`
-	NewestDefaults string `json:"newestDefaults"`
-}
-
-// replayRules returns the rules with which the worker begins runs, and the newest rules that it can replay.
-func (h *hello) replayRules() (first, newest uint32) {
-	declared, _ := defaults.Parse(h.Defaults) // checked with the hello
-	known, err := defaults.Parse(h.NewestDefaults)
-	if err != nil { // the SDK is newer than the host
-		known = defaults.Newest
-	}
-	return replayrules.For(declared), replayrules.For(max(declared, known))
+	// Defaults is the oldest release whose behavior the worker needs. An SDK of 0.7.0 sends it only if its program does.
+	Defaults string `json:"defaults"`
 }
 
 type heldAttempt struct {
@@ -181,10 +171,18 @@ func (h *hello) check() error {
 	case len(h.Instance) > maxInstance:
 		return invalid("hello: instance has %d bytes, and may have %d", len(h.Instance), maxInstance)
 	}
-	if _, err := defaults.Parse(h.Defaults); err != nil {
-		return invalid("hello: this host does not know the defaults %.20q; upgrade edri", h.Defaults)
+	return cmp.Or(h.checkDefaults(), event.CheckName("hello: name", h.Name))
+}
+
+// checkDefaults refuses a worker that needs a later release, or that would begin runs with older rules.
+func (h *hello) checkDefaults() error {
+	switch {
+	case defaults.IsAtLeast(h.Defaults, defaults.Oldest):
+		return defaults.Check(h.Defaults)
+	case len(h.Workflows) > 0:
+		return invalid("%s", replayrules.OldWorker)
 	}
-	return event.CheckName("hello: name", h.Name)
+	return nil
 }
 
 func invalid(format string, args ...any) error {

@@ -86,7 +86,7 @@ type timed struct {
 	line string
 }
 
-const workflowW = `"instance":"i1","workflows":[{"name":"w","version":1,"attributes":{"shop":"string"}}]`
+const workflowW = `"defaults":"0.7","instance":"i1","workflows":[{"name":"w","version":1,"attributes":{"shop":"string"}}]`
 
 func newSDK(t *testing.T, conn io.ReadWriteCloser, sc script) *sdk {
 	s := &sdk{t: t, conn: conn, script: sc, out: make(chan timed, 1<<14), in: make(chan body, 1<<10), flows: map[uint64]*flow{}}

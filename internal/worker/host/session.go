@@ -42,8 +42,7 @@ func (h hostedCluster) Work(ctx context.Context, w workflows.Worker) (workflows.
 	h.welcome()
 	s := &budgetedSession{c: c, owed: w.Credits}
 	w.Credits = s.grantLocked()
-	w.FirstRules, w.Rules = c.hello.replayRules()
-	w.SDK = fmt.Sprintf("%.64s", c.hello.SDK) // it may travel in a header
+	w.SDK = fmt.Sprintf("%.64s", c.hello.SDK)
 	w.Instance, w.Resumes = c.hello.Instance, time.Since(c.began) < resumeTime && len(w.Held) == 0
 	c.mu.Lock()
 	for number, claims := range c.held {

@@ -29,7 +29,7 @@ func (s Settlement) Ops() []byte { return s.ops }
 type joinedKey struct{}
 
 // WithJoined returns a context for client.Consume, which then calls joined once the leader has taken the member,
-// and maybe again later. An older leader does not say so.
+// and maybe again later.
 func WithJoined(ctx context.Context, joined func()) context.Context {
 	return context.WithValue(ctx, joinedKey{}, joined)
 }

@@ -22,9 +22,7 @@ func main() {
 func run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	cfg := client.FromEnv()
-	cfg.Defaults = os.Getenv("EDRI_CONFORM_DEFAULTS")
-	c, err := client.New(cfg)
+	c, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

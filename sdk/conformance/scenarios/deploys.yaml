@@ -13,7 +13,7 @@
 - name: version-before-a-wait-is-old
   workflow: edited
   input: {old: [{do: go}], new: [{do: version}, {do: go}]}
-  defaults: "0.7"
+  rules: 7
   modes: [replay]
   do: [{pause: true}, {query: deploy}, {signal: go}, {resume: true}]
   history: [paused, resumed, signal.received go, completed]
@@ -21,7 +21,7 @@
 - name: changed-step-is-the-same-work
   workflow: edited
   input: {old: [{do: flaky, n: 99}], new: [{do: flaky, n: 2}]}
-  defaults: "0.7"
+  rules: 7
   modes: [plain]
   do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}, {sameWork: flaky}]
   ledger: [tried]
@@ -31,7 +31,7 @@
 - name: continue-as-new-before-a-step-pauses
   workflow: edited
   input: {old: [{do: flaky, n: 99}], new: [{do: continue}]}
-  defaults: "0.7"
+  rules: 7
   modes: [plain]
   do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}]
   status: paused
@@ -41,7 +41,7 @@
 - name: dropped-step-is-other-work
   workflow: edited
   input: {old: [{do: flaky, n: 99}], new: []}
-  defaults: "0.7"
+  rules: 7
   modes: [plain]
   do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}, {otherWork: flaky}]
   anyHistory: true
@@ -49,7 +49,7 @@
 - name: removed-wait-is-other-work
   workflow: edited
   input: {old: [{do: event, n: 1}, {do: event, n: 2}], new: [{do: event, n: 2}, {do: record, n: 2}]}
-  defaults: "0.7"
+  rules: 7
   modes: [plain]
   do:
     - {pause: true}
@@ -65,7 +65,7 @@
 - name: changed-child-is-other-work
   workflow: edited
   input: {old: [{do: child, n: 100000}], new: [{do: child, n: 1}]}
-  defaults: "0.7"
+  rules: 7
   modes: [plain]
   do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}, {otherWork: sleep}]
   ledger: [true]

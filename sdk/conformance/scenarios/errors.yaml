@@ -17,34 +17,16 @@
   history: [signal.received go, completed]
 
 - name: reject-ends-attempts
-  defaults: "0.7"
   workflow: verdicts
   input: reject
   result: false
   history: [step.failed verdict, completed]
   modes: [plain, replay]
 
-- name: reject-is-retried
-  defaults: "0.6"
-  workflow: verdicts
-  input: reject
-  result: false
-  history: [step.failed verdict, timer.fired, step.failed verdict, timer.fired, step.failed verdict, completed]
-  modes: [plain, replay]
-
 - name: retry-sets-delay
-  defaults: "0.7"
   workflow: verdicts
   input: retry
   result: true
-  history: [step.failed verdict, timer.fired, step.failed verdict, timer.fired, step.failed verdict, completed]
-  modes: [plain, replay]
-
-- name: retry-keeps-backoff
-  defaults: "0.6"
-  workflow: verdicts
-  input: retry
-  result: false
   history: [step.failed verdict, timer.fired, step.failed verdict, timer.fired, step.failed verdict, completed]
   modes: [plain, replay]
 
@@ -56,7 +38,7 @@
   modes: [plain, replay]
 
 - name: another-due-time-is-another-event
-  defaults: "0.7"
+  rules: 7
   workflow: reminders
   input: [1, -2, 2, 3, -4, 4, 5, 0, -6]
   ledger: [1, 2, 3]
@@ -64,7 +46,7 @@
   modes: [plain, replay]
 
 - name: reused-id-is-dropped
-  defaults: "0.6"
+  rules: 5
   workflow: reminders
   input: [1, -2, 2, -3]
   ledger: [1]

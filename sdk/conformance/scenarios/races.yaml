@@ -1,20 +1,20 @@
 - name: lost-race-takes-no-signal
   workflow: lost-race
-  defaults: "0.7"
+  rules: 7
   do: [{pass: 90m}, {signal: go, input: ready}]
   result: ready
   history: [timer.set, timer.fired, timer.set, signal.received go, completed]
 
 - name: race-of-signals-takes-one
   workflow: signal-race
-  defaults: "0.7"
+  rules: 7
   signals: [a, b]
   result: [a, b]
   history: [signal.received item, signal.received item, completed]
 
 - name: compensation-keeps-its-arguments
   workflow: seats
-  defaults: "0.7"
+  rules: 7
   status: failed
   error: {type: rejected, message: "no"}
   ledger: [[b], [a]]

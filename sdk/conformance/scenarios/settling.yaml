@@ -2,7 +2,7 @@
 - name: settle-open-step
   workflow: forgets
   input: step
-  defaults: "0.7"
+  rules: 7
   result: done
   ledger: [paid]
   history: [timer.set, step.completed record, completed]
@@ -10,7 +10,7 @@
 - name: settle-no-step-before-0.7
   workflow: forgets
   input: step
-  defaults: "0.6"
+  rules: 5
   result: done
   history: [completed]
 
@@ -23,7 +23,7 @@
 - name: settle-branch
   workflow: forgets
   input: branch
-  defaults: "0.7"
+  rules: 7
   result: done
   ledger: [paid]
   history: [timer.set, step.completed echo, step.completed record, completed]
@@ -31,7 +31,7 @@
 - name: settle-child
   workflow: forgets
   input: child
-  defaults: "0.7"
+  rules: 7
   result: done
   ledger: [paid]
   history: [child.started, timer.set, child.completed, completed]
@@ -39,14 +39,14 @@
 - name: settle-failure-keeps-the-status
   workflow: forgets
   input: failure
-  defaults: "0.7"
+  rules: 7
   result: done
   history: [child.started, timer.set, child.failed, completed]
 
 - name: settle-within-the-grace-period
   workflow: forgets
   input: slow
-  defaults: "0.7"
+  rules: 7
   do: [{pass: 59m}, {signal: still-open}]
   result: done
   history: [child.started, timer.set, signal.received still-open, timer.fired, completed, unhandled]
@@ -60,14 +60,14 @@
 - name: settle-keeps-signals-for-the-next-run
   workflow: listens
   input: false
-  defaults: "0.7"
+  rules: 7
   do: [{signal: item, input: kept}]
   result: kept
   history: [child.started, timer.set, signal.received item, child.completed, continued]
 
 - name: settle-failure-cancels-a-step
   workflow: interrupts
-  defaults: "0.7"
+  rules: 7
   do: [{during: stubborn, signal: fail}]
   status: failed
   error: {type: rejected, message: "no"}
@@ -78,7 +78,7 @@
 - name: settle-failure-cancels-a-child
   workflow: strands
   input: ""
-  defaults: "0.7"
+  rules: 7
   do: [{signal: fail}]
   status: failed
   error: {type: rejected, message: "no"}
@@ -88,7 +88,7 @@
 - name: settle-cancel-cancels-a-child
   workflow: strands
   input: ""
-  defaults: "0.7"
+  rules: 7
   do: [{cancel: enough}]
   status: canceled
   ledger: [a, b, undo b, undo a, undo]
@@ -106,7 +106,7 @@
 - name: settle-reset-cancels-a-child
   workflow: strands
   input: ""
-  defaults: "0.7"
+  rules: 7
   do: [{reset: echo}, {cancel: enough}]
   status: canceled
   ledger: [a, b, undo b, undo a, a, b, undo b, undo a, undo]
@@ -116,7 +116,7 @@
 - name: settle-timeout-compensates
   workflow: impatient
   input: saga
-  defaults: "0.7"
+  rules: 7
   result: edri.timeout
   ledger: [a, b, undo b, undo a]
   history: [child.started, child.failed, completed]
@@ -124,7 +124,7 @@
 - name: settle-no-timeout-before-0.7
   workflow: impatient
   input: saga
-  defaults: "0.6"
+  rules: 5
   result: edri.timeout
   ledger: [a, b]
   history: [child.started, child.failed, completed]
@@ -132,7 +132,7 @@
 - name: settle-timeout-despite-a-result
   workflow: impatient
   input: shrugs
-  defaults: "0.7"
+  rules: 7
   result: edri.timeout
   ledger: [undo]
   history: [child.started, child.failed, completed]
@@ -152,7 +152,7 @@
 - name: settle-child-waits-for-its-id
   workflow: hands-over
   input: false
-  defaults: "0.7"
+  rules: 7
   result: [next]
   ledger: [a, b, undo b, undo a, next]
   history: [child.started, timer.set, timer.fired, continued]
@@ -174,7 +174,7 @@
 - name: settle-large-result-pauses
   workflow: inflated
   input: 1500000
-  defaults: "0.7"
+  rules: 7
   status: paused
   pause: edri.too_large
   history: [step.failed inflate, paused]

@@ -1,4 +1,4 @@
-# Values arrive as they were sent, or with a warning. The strict mode refuses these. ../README.md explains the fields.
+# Values arrive as they were sent, or are refused. A run with rules 5 only warns. ../README.md explains the fields.
 - name: request-of-empty-text
   workflow: request
   input: ""
@@ -13,13 +13,13 @@
   history: [step.completed relay, completed]
 
 - name: undeclared-value-arrives-as-json
-  defaults: "0.6"
+  rules: 5
   workflow: untyped
   result: "2030-01-02"
   history: [step.completed dated, completed]
 
 - name: lossy-result-arrives
-  defaults: "0.6"
+  rules: 5
   workflow: lossy-result
   modes: [plain, replay]
   status: failed
@@ -29,14 +29,14 @@
 
 - name: refused-result-pauses
   workflow: lossy-result
-  strict: true
+  rules: 7
   status: paused
   pause: "result of step lossy: /0"
   history: [step.failed lossy, paused]
 
 - name: refused-result-is-compensated
   workflow: lossy-result
-  strict: true
+  rules: 7
   modes: [plain, replay]
   do: [{complete: lossy, input: []}]
   status: failed
@@ -46,7 +46,7 @@
 
 - name: refused-input-pauses
   workflow: lossy-input
-  strict: true
+  rules: 7
   status: paused
   pause: "of step lossy: /0"
   history: [paused]

@@ -16,14 +16,14 @@
 // In a scenario with a release, one part has an edit: the released code adds, removes, moves or renames it, or gives
 // it another input. A person then answers the questions of a paused run truthfully, or rolls the release back.
 //
-// The workers of a scenario declare the defaults of 0.7, or none, or take turns.
+// The runs of a scenario begin with replay rules 7, or with rules 5 as older runs do, or with both in turn.
 //
 // # Invariants
 //
 //  1. No id comes with two labels.
 //  2. No label is booked again unless it was refunded, or refunded twice. No at-most-once step reaches the bank twice.
 //  3. A successful run has each required label booked and not refunded. Other ended runs owe no refund. With
-//     the defaults of 0.7, this covers the steps and children that the code has not awaited.
+//     rules 7, this covers the steps and children that the code has not awaited.
 //  4. No repair revives canceled or dismissed work. An update's id has one execution and one answer.
 //  5. Each failure is handled by code, expected, repaired, dismissed, listed or counted. No run is stuck unlisted.
 //  6. Every history replays with unchanged code, and with code that has changed behind workflows.Version.
@@ -43,7 +43,7 @@
 //   - After a reset, the work that the reset has discarded may be repeated.
 //   - After a restore, the calls that the backup has not recorded are excused.
 //
-// With the defaults of 0.7, only these limits excuse a deploy or an ending:
+// With rules 7, only these limits excuse a deploy or an ending:
 //
 //   - The deploy comes in a run's first second, before its ids are stored.
 //   - The new code makes another call in the place of a finished one, and differs only in its input or match.

@@ -12,13 +12,13 @@ import (
 // longRetention forgets no run of a scenario.
 const longRetention = 1000 * time.Hour
 
-// version says which defaults the workers of a scenario declare.
+// version says with which replay rules the runs of a scenario begin.
 type version string
 
 const (
-	alternating version = "alternating" // each new worker adds or removes the declaration
-	defaults06  version = "0.6"
-	defaults07  version = "0.7"
+	alternating version = "alternating" // the rules of new runs change with each new worker
+	rules5      version = "5"
+	rules7      version = "7"
 )
 
 // scenario is one case: a program, and what happens to it.
@@ -26,11 +26,11 @@ type scenario struct {
 	program   *part // its inner parts are the orders
 	acts      []act
 	retention time.Duration
-	defaults  version
+	rules     version
 }
 
-// isStrict reports whether only the limits of 0.7 excuse a deploy or an ending.
-func (s scenario) isStrict() bool { return s.defaults == defaults07 }
+// isStrict reports whether only the limits of rules 7 excuse a deploy or an ending.
+func (s scenario) isStrict() bool { return s.rules == rules7 }
 
 func (s scenario) clone() scenario {
 	s.program, s.acts = s.program.clone(nil), slices.Clone(s.acts)
@@ -40,7 +40,7 @@ func (s scenario) clone() scenario {
 // generator draws scenarios.
 type generator struct {
 	*rand.Rand
-	defaults    version
+	rules       version
 	labels      int
 	equalInputs bool
 	unit        time.Duration // parts take a few whole units, so that many end at the same moment
@@ -50,7 +50,7 @@ type generator struct {
 
 func newGenerator(seed uint64, unit time.Duration) *generator {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), unit: unit}
-	g.defaults, _ = choose(int(seed%4), []version{alternating, defaults07, defaults06, defaults07})
+	g.rules, _ = choose(int(seed%4), []version{alternating, rules7, rules5, rules7})
 	g.equalInputs = g.oneIn(2)
 	return g
 }
@@ -78,7 +78,7 @@ func (g *generator) part(k kind, inner ...*part) *part {
 		p.onCancel = oneOf(g, stops, hurries, ignores)
 	case p.is(child, detached):
 		p.onClose = oneOf(g, workflows.CloseTerminate, workflows.CloseCancel, workflows.CloseAbandon)
-		if g.defaults == defaults07 && !g.oneIn(3) {
+		if g.rules == rules7 && !g.oneIn(3) {
 			p.onClose = ""
 		}
 	case p.is(batch):
@@ -90,7 +90,7 @@ func (g *generator) part(k kind, inner ...*part) *part {
 }
 
 func (g *generator) scenario(orders ...*part) scenario {
-	return scenario{program: &part{label: "program", parts: orders}, retention: longRetention, defaults: g.defaults}.clone()
+	return scenario{program: &part{label: "program", parts: orders}, retention: longRetention, rules: g.rules}.clone()
 }
 
 // drawMixed draws any program with any acts.
@@ -98,7 +98,7 @@ func drawMixed(seed uint64) scenario {
 	g := newGenerator(seed, time.Second)
 	g.leaves = append(someOf(g, book, book, book, wire, wire, request, sleep, signal, oneOf(g, await, note), oneOf(g, unawaited, fail, decline)), charge, charge)
 	g.nodes = append(someOf(g, child, detached, spawn, lock, timeout, catch, oneOf(g, all, race), oneOf(g, joinEnd, joinWait, joinCancel)), child, child)
-	if g.defaults == defaults07 {
+	if g.rules == rules7 {
 		g.nodes = append(g.nodes, someOf(g, branch)...)
 	}
 	var orders []*part
@@ -117,7 +117,7 @@ func (g *generator) order() *part {
 	p := g.tree(order, oneOf(g, 0, 1, 1, 2, 2))
 	p.runID = oneOf(g, "a", "a", "b")
 	p.reuse = oneOf(g, "", "", workflows.ReuseIfFailed)
-	if g.defaults == defaults07 && g.oneIn(8) {
+	if g.rules == rules7 && g.oneIn(8) {
 		p.limit = time.Duration(2+g.IntN(8)) * g.unit
 	}
 	if g.oneIn(4) {

@@ -23,7 +23,7 @@ const (
 // history could tell them apart.
 func drawRelease(seed uint64) scenario {
 	g := newGenerator(seed, time.Second)
-	g.defaults, g.equalInputs = defaults07, false
+	g.rules, g.equalInputs = rules7, false
 	g.leaves = someOf(g, charge, book, wire, request, sleep, approval, signOff, batch)
 	g.leaves = append(g.leaves, slices.Repeat([]kind{oneOf(g, charge, charge, request, approval, signOff, batch)}, 4)...) // a list of items
 	g.nodes = append(someOf(g, child, child, spawn, lock, all, all), series)

@@ -14,7 +14,7 @@ const grace = time.Minute
 // drawEnding draws an order whose runs end in any way, while their children and branches are open.
 func drawEnding(seed uint64) scenario {
 	g := newGenerator(seed, time.Second)
-	g.defaults = defaults07
+	g.rules = rules7
 	g.leaves = append(someOf(g, charge, wire, request, sleep, unawaited, unawaited, approval, fail), book, book)
 	g.nodes = append(someOf(g, child, detached, branch, branch, lock, timeout, catch, all, race, joinEnd, joinCancel), child, detached)
 	root := g.tree(order, oneOf(g, 1, 2, 2))

@@ -116,7 +116,7 @@ func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
 	step := g.part(charge)
 	step.takes, step.onCancel = time.Second, stops
 	s := g.scenario(g.part(order, g.part(child, step)))
-	s.defaults = defaults07
+	s.rules = rules7
 	s.acts = []act{
 		{verb: cancel, target: 1, after: time.Second / 2},
 		{verb: deploy, after: time.Minute},
@@ -130,19 +130,19 @@ func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
 
 func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
 	t.Parallel()
-	for defaults, want := range map[version]bool{defaults06: false, defaults07: true} {
+	for rules, want := range map[version]bool{rules5: false, rules7: true} {
 		g := newGenerator(0, time.Second)
 		step := g.part(charge)
 		step.takes = time.Minute
 		flow := g.part(child, step)
 		flow.onClose = workflows.CloseTerminate
 		s := g.scenario(g.part(order, flow))
-		s.defaults = defaults
+		s.rules = rules
 		inWorld(t, s, func(w *world) {
 			w.do(act{verb: terminate, after: time.Second / 2})
 			w.pass(time.Minute)
 			if r := w.lastRun(w.program.find(child)[0]); !r.is(workflows.Terminated) || r.Advance != 0 || r.listed != want {
-				t.Errorf("defaults %s: the child is %s after %d commits, and listed is %v", defaults, r.Status, r.Advance, r.listed)
+				t.Errorf("rules %s: the child is %s after %d commits, and listed is %v", rules, r.Status, r.Advance, r.listed)
 			}
 		})
 	}
@@ -150,18 +150,18 @@ func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
 
 func TestAResetListsTheStepThatItInterrupts(t *testing.T) {
 	t.Parallel()
-	for defaults, want := range map[version]bool{defaults06: false, defaults07: true} {
+	for rules, want := range map[version]bool{rules5: false, rules7: true} {
 		g := newGenerator(0, time.Second)
 		step := g.part(book)
 		step.takes, step.onCancel = 90*time.Second, ignores
 		s := g.scenario(g.part(order, step))
-		s.defaults = defaults
+		s.rules = rules
 		inWorld(t, s, func(w *world) {
 			w.resetLater(order, workflows.KindStarted)
 			w.pass(5 * time.Minute)
 			old := w.runs[0]
 			if old.Next == 0 || old.listed != want || old.leaves(unfinished.CallInterrupted) != want {
-				t.Errorf("defaults %s: the old run is %s, and listed is %v", defaults, old.Status, old.listed)
+				t.Errorf("rules %s: the old run is %s, and listed is %v", rules, old.Status, old.listed)
 			}
 		})
 	}
@@ -175,7 +175,7 @@ func TestARestoreGivesAnOverdueRunOneMoreGracePeriod(t *testing.T) {
 	root := g.part(order, step)
 	root.limit = time.Minute
 	s := g.scenario(root)
-	s.defaults = defaults07
+	s.rules = rules7
 	inWorld(t, s, func(w *world) {
 		w.do(act{verb: restore, after: 3 * time.Minute}) // The backup is made after half of that time.
 		for _, want := range []workflows.Status{workflows.Running, workflows.TimedOut} {

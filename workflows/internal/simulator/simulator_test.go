@@ -107,5 +107,5 @@ func simulate(t *testing.T, n seeds, draw func(seed uint64) scenario, play playe
 }
 
 func describe(s scenario, r *report) string {
-	return fmt.Sprintf("%v\n%v\ndefaults: %s, retention: %v\n%s", r.breaches[0], s.program, s.defaults, s.retention, strings.Join(r.lines, "\n"))
+	return fmt.Sprintf("%v\n%v\nrules: %s, retention: %v\n%s", r.breaches[0], s.program, s.rules, s.retention, strings.Join(r.lines, "\n"))
 }

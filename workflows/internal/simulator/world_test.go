@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/internal/hooks"
 	"github.com/edri-io/edri/workflows/workflowstest"
@@ -118,11 +119,12 @@ func (w *world) startWorker() {
 	c := w.code
 	c.crashed = make(chan struct{})
 	w.workers++
-	var declared string
-	if w.defaults == defaults07 || w.defaults == alternating && (w.workers+len(c.parts))%2 == 1 {
-		declared = string(defaults07)
+	var older uint32
+	if w.rules == rules5 || w.rules == alternating && (w.workers+len(c.parts))%2 == 0 {
+		older = replayrules.HashedIDs
 	}
-	runner, err := workflows.NewRunner(workflows.Config{Name: "worker", Defaults: declared, Logger: slog.New(slog.DiscardHandler)}, c.define(w.retention))
+	w.hooks.Engine.TestRules.Store(older)
+	runner, err := workflows.NewRunner(workflows.Config{Name: "worker", Logger: slog.New(slog.DiscardHandler)}, c.define(w.retention))
 	w.must(err)
 	conn := &connection{Cluster: w.cluster}
 	stop := w.background(func(ctx context.Context) {

@@ -190,7 +190,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		Attributes: string(d.Attributes), Memo: string(d.Memo), Correlation: r.Correlation,
 		Result: string(d.Result), Error: string(d.Failure), Parent: d.Parent, Next: r.Next, Unread: r.Unread, Busy: r.Busy,
 		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs, Fault: d.Fault, Unfinished: unfinishedMessages(d),
-		Defaults: replayrules.DefaultsOf(r.Rules).String(),
+		Defaults: replayrules.DefaultsOf(r.Rules),
 	}
 	m.AwaitedSignals = r.Signals
 	if r.Ended == 0 { // afterwards the history names them

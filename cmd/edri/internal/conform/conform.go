@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // The modes.
@@ -24,13 +24,16 @@ const (
 // Modes are the names of all modes.
 var Modes = []string{plain, replay, cut, kill}
 
+// AllRules are the replay rules for which the scenarios are written.
+var AllRules = []uint32{replayrules.HashedIDs, replayrules.Newest}
+
 // Config says what to play.
 type Config struct {
 	Command []string // the program and its arguments
 	Modes   []string
 	Only    *regexp.Regexp // selects scenarios by name
-	// Defaults is the version of the defaults that the program is asked to declare.
-	Defaults defaults.Version
+	// Rules are the replay rules of the runs: one of AllRules.
+	Rules uint32
 	// Faults is the most plays with a fault, for each scenario and mode; 0: one for each message.
 	Faults int
 	// Record is a folder for the histories of the mode plain; empty: they are not saved.
@@ -63,7 +66,7 @@ func Run(ctx context.Context, cfg Config, report func(Result) error) error {
 	if err != nil {
 		return err
 	}
-	all = slices.DeleteFunc(all, func(t template) bool { return !cfg.Only.MatchString(t.name) || !t.playsWith(cfg.Defaults) })
+	all = slices.DeleteFunc(all, func(t template) bool { return !cfg.Only.MatchString(t.name) || !t.playsWith(cfg.Rules) })
 	if cfg.Only.String() == "" && len(cfg.Modes) < len(Modes) {
 		all = slices.DeleteFunc(all, template.isSlow)
 	}
@@ -85,16 +88,8 @@ func runMode(ctx context.Context, cfg Config, mode string, all []template, repor
 		if !t.playsIn(mode) {
 			continue
 		}
-		strict := t.isStrict() && cfg.Defaults < defaults.V07 // later defaults refuse these values by themselves
-		if r != nil && r.strict != strict {
-			err = r.close()
-			r = nil
-			if err != nil {
-				return err
-			}
-		}
 		if r == nil {
-			if r, err = newRig(ctx, cfg, mode, strict); err != nil {
+			if r, err = newRig(ctx, cfg, mode); err != nil {
 				return err
 			}
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -32,7 +32,7 @@ func (p *play) judge(ctx context.Context, faulty bool) error {
 		return err
 	}
 	if err = p.compareRun(got, kindsOf(history), faulty); err == nil {
-		err = cmp.Or(p.checkDefaults(ctx), p.checkAttempts(ctx))
+		err = cmp.Or(p.checkRules(ctx), p.checkAttempts(ctx))
 	}
 	if err != nil {
 		return fmt.Errorf("%w\nthe history: %s", err, strings.Join(kindsOf(history), ", "))
@@ -40,16 +40,13 @@ func (p *play) judge(ctx context.Context, faulty bool) error {
 	return nil
 }
 
-// checkDefaults finds a program that has not declared the defaults that the suite has asked for.
-func (p *play) checkDefaults(ctx context.Context) error {
-	if p.cfg.Defaults < defaults.V07 {
-		return nil
-	}
+// checkRules fails unless the run has had the rules that the suite tests.
+func (p *play) checkRules(ctx context.Context) error {
 	r, err := p.client.Run(ctx, p.first, client.Linearizable)
 	if err != nil {
 		return err
 	}
-	return compare("the run's version of the defaults", r.Defaults, p.cfg.Defaults.String())
+	return compare("the run's version of the defaults", r.Defaults, replayrules.DefaultsOf(p.cfg.Rules))
 }
 
 func (p *play) compareRun(got outcome, kinds []string, faulty bool) error {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -18,18 +17,11 @@ func (t template) playsIn(mode string) bool {
 	return s.Modes == nil || slices.Contains(s.Modes, mode)
 }
 
-// playsWith reports whether the scenario applies to a version of the defaults.
-func (t template) playsWith(v defaults.Version) bool {
-	var s struct{ Defaults string }
+// playsWith reports whether the scenario applies to runs with these rules.
+func (t template) playsWith(rules uint32) bool {
+	var s struct{ Rules uint32 }
 	_ = json.Unmarshal(t.text, &s) // fill reports an error
-	return s.Defaults == "" || s.Defaults == max(v, defaults.V06).String()
-}
-
-// isStrict reports whether the scenario needs a program that refuses lossy values.
-func (t template) isStrict() bool {
-	var s struct{ Strict bool }
-	_ = json.Unmarshal(t.text, &s) // fill reports an error
-	return s.Strict
+	return s.Rules == 0 || s.Rules == rules
 }
 
 // pause pauses the run, and waits until its worker has given it back.

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/tap"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 // bucket has the keys that the step store puts.
@@ -27,8 +28,6 @@ type rig struct {
 	mode string
 	dir  string
 	runs int // counts the plays
-	// strict: the program runs with EDRI_STRICT_VALUES=1.
-	strict bool
 
 	proxy   *tap.Proxy
 	node    *testnode.Node
@@ -38,10 +37,10 @@ type rig struct {
 	output  output
 }
 
-func newRig(ctx context.Context, cfg Config, mode string, strict bool) (*rig, error) {
+func newRig(ctx context.Context, cfg Config, mode string) (*rig, error) {
 	ctx, cancel := context.WithTimeout(ctx, cfg.Patience)
 	defer cancel()
-	r := &rig{cfg: cfg, mode: mode, strict: strict, output: output{also: cfg.Output}}
+	r := &rig{cfg: cfg, mode: mode, output: output{also: cfg.Output}}
 	if err := r.open(ctx); err != nil {
 		return nil, errors.Join(&StartError{err, strings.TrimPrefix(r.output.excerpt(), "\n")}, r.close())
 	}
@@ -65,6 +64,9 @@ func (r *rig) open(ctx context.Context) (err error) {
 	}
 	if r.node, err = testnode.Start(ctx, node); err != nil {
 		return err
+	}
+	if r.cfg.Rules != replayrules.Newest {
+		r.node.BeginRunsWith(r.cfg.Rules)
 	}
 	r.proxy.Open(r.nodeAddress())
 	r.http = r.direct()
@@ -93,11 +95,7 @@ func (r *rig) direct() *http.Client {
 
 // startProgram starts the program, and waits until it is a worker.
 func (r *rig) startProgram(ctx context.Context) (err error) {
-	env := []string{"EDRI_URL=http://" + r.proxy.Address(), "EDRI_CONFORM_TRACE=" + r.tracePath(), "EDRI_STRICT_VALUES="}
-	env = append(env, "EDRI_CONFORM_DEFAULTS="+r.cfg.Defaults.String())
-	if r.strict {
-		env = append(env, "EDRI_STRICT_VALUES=1")
-	}
+	env := []string{"EDRI_URL=http://" + r.proxy.Address(), "EDRI_CONFORM_TRACE=" + r.tracePath()}
 	if r.mode == replay {
 		env = append(env, checking.ReplayEnv+"=1")
 	}

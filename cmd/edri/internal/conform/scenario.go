@@ -25,8 +25,7 @@ type scenario struct {
 	Unordered  bool
 	Modes      []string
 	Slow       bool
-	Strict     bool
-	Defaults   string
+	Rules      uint32
 	History    []string
 	AnyHistory bool
 	Lost       []outcome

@@ -15,8 +15,7 @@ type Run struct {
 	Was, Is       rows.Standing // the status before and after the change, for the counts of runs
 	Type          string
 	Version       uint32
-	Rules         uint32 // the version of the replay algorithm that a worker must know; 0 means any
-	Undecided     bool   // it is not chosen yet how the run's effect ids are made
+	Undecided     bool // it is not chosen yet how the run's effect ids are made
 
 	Demanded, Demands rows.Demand // the worker that the run needs, before and after the change
 	Stamped           bool        // the cluster stores since when a run needs a worker (feature.ReadyStamps)
@@ -41,7 +40,7 @@ type Update struct{ Number uint64 }
 // OfRun returns the message that tells this node about the new state of a changed run.
 func OfRun(r *rows.Run) Run {
 	return Run{
-		Rules: r.Needs(), Undecided: r.Undecided(), Was: r.Counted, Is: r.Standing(),
+		Undecided: r.Undecided(), Was: r.Counted, Is: r.Standing(),
 		Number: r.Number, Advance: r.Advance, Last: r.Last,
 		Ready: r.Is(rows.FlagReady), Paused: r.Is(rows.FlagPaused), Blocked: r.Is(rows.FlagBlocked), Ended: r.Status != rows.StatusRunning,
 		Unbegun: r.Unbegun(), Free: r.Marked(rows.MarkFree), Type: string(r.Type), Version: r.Version,

@@ -83,13 +83,13 @@ const (
 	MarkMoved                // the run's version differs from the version in its first event
 	MarkRules1               // the run uses replay rules 1, even before a worker's first commit
 	MarkRules2               // the run's first worker chose replay rules 2
-	MarkRepaired             // a replay needs a worker that knows replayrules.Repaired
+	MarkRepaired             // a person has repaired the run (replayrules.Repaired)
 	MarkFailing              // the run has failing steps (rows 'F')
 	MarkQueued               // the run may wait in a queue, or hold a place there
-	MarkNewKinds             // a replay needs a worker that knows replayrules.Permits
+	MarkNewKinds             // the history has permits or sends (replayrules.Permits)
 	MarkHashed               // the run's effect ids are hashes (replayrules.HashedIDs)
 	MarkRetried              // the run may have rows from a retry or reset; see apply.clearKept
-	MarkForgets              // only workers that know replayrules.Forgets can replay its history
+	MarkForgets              // a retry has discounted a failure (replayrules.Forgets)
 
 	MarkCancelCarried // the previous run saw a cancel, and still continued as new
 	MarkResolved      // the failure was dismissed or passed to the parent, or a new run repeats the work
@@ -188,25 +188,6 @@ func (r *Run) Rules() uint32 {
 		return replayrules.AllInputs
 	case r.Marked(MarkRules1), r.Advance > 0:
 		return replayrules.EachInput
-	}
-	return 0
-}
-
-// Needs returns the version of the replay algorithm that a worker must know to execute the run, or 0 if any worker can.
-func (r *Run) Needs() uint32 {
-	switch {
-	case r.Marked(MarkRules7):
-		return replayrules.Defaults07
-	case r.Marked(MarkHashed):
-		return replayrules.HashedIDs
-	case r.Marked(MarkForgets):
-		return replayrules.Forgets
-	case r.Marked(MarkNewKinds):
-		return replayrules.Permits
-	case r.Marked(MarkRepaired):
-		return replayrules.Repaired
-	case r.Rules() >= replayrules.AllInputs:
-		return replayrules.AllInputs
 	}
 	return 0
 }

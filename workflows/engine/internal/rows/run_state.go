@@ -41,7 +41,7 @@ const StandingPaused = Standing(len(Statuses))
 // Demand says which worker a run needs. It is zero if the run needs none.
 type Demand struct {
 	Ready, Paused, Unbegun bool
-	Version, Rules         uint32
+	Version                uint32
 }
 
 // Demand returns which kind of worker the run needs now.
@@ -49,7 +49,7 @@ func (r *Run) Demand() Demand {
 	if !r.Is(FlagReady) {
 		return Demand{}
 	}
-	return Demand{Ready: true, Paused: r.Is(FlagPaused), Unbegun: r.Unbegun(), Version: r.Version, Rules: r.Needs()}
+	return Demand{Ready: true, Paused: r.Is(FlagPaused), Unbegun: r.Unbegun(), Version: r.Version}
 }
 
 // Queued reports whether a run waits in its workflow's queue.

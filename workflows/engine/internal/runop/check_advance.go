@@ -44,7 +44,7 @@ func (a AdvanceChecker) Check(o Advance) error {
 		return check.Invalid("advance: is missing")
 	case o.Unreceived > 1<<32 || o.UnreceivedBytes > 1<<48:
 		return check.Invalid("unreceived: no history has %d signals of %d bytes", o.Unreceived, o.UnreceivedBytes)
-	case o.Rules > replayrules.Current && o.Rules != replayrules.HashedIDs && o.Rules != replayrules.Defaults07 || o.Rules != 0 && o.Advance != 1:
+	case o.Rules > replayrules.AllInputs && o.Rules != replayrules.HashedIDs && o.Rules != replayrules.Defaults07 || o.Rules != 0 && o.Advance != 1:
 		return check.Invalid("rules: %d are not known, or do not come with the first advance", o.Rules)
 	case o.Version != 0 && o.Rules == 0:
 		return check.Invalid("version: comes with rules")

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -47,10 +47,7 @@ a scenario fails.`,
 	}
 	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", conform.Modes, "modes to play")
 	cmd.Flags().StringVar(&only, "only", "", "only scenarios whose names match this regular expression")
-	cmd.Flags().Func("defaults", "`version` of the defaults that the program must declare, such as 0.7", func(text string) (err error) {
-		cfg.Defaults, err = defaults.Parse(text)
-		return err
-	})
+	cmd.Flags().Uint32Var(&cfg.Rules, "rules", replayrules.Newest, "replay rules of the runs: 7, or 5 to test how older runs continue")
 	cmd.Flags().IntVar(&cfg.Faults, "faults", 0, "maximum number of cuts or kills for each scenario; 0 for all")
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which to save the histories of the mode plain")
 	cmd.RunE = a.Action(func(ctx context.Context, program []string) (err error) {
@@ -62,6 +59,9 @@ a scenario fails.`,
 		}
 		if len(cfg.Modes) == 0 || slices.ContainsFunc(cfg.Modes, func(m string) bool { return !slices.Contains(conform.Modes, m) }) {
 			return cli.Usagef("--mode %q: must be some of %s", strings.Join(cfg.Modes, ","), strings.Join(conform.Modes, ", "))
+		}
+		if !slices.Contains(conform.AllRules, cfg.Rules) {
+			return cli.Usagef("--rules %d: must be 5 or 7", cfg.Rules)
 		}
 		if cfg.Faults < 0 {
 			return cli.Usagef("--faults %d: must not be negative", cfg.Faults)

@@ -126,6 +126,7 @@ func newWorkerHost(a *app.App, exposed bool) (*workerHost, error) {
 		return nil, cli.Usagef("--server: a node's socket would give every worker all rights; give the nodes' URLs")
 	}
 	cfg.Token = nil
+	cfg.AllowOlderNodes = true
 	if cfg.TLS != nil {
 		own := cfg.TLS
 		cfg.TLS = func() (*tls.Config, error) {

@@ -2,7 +2,7 @@ package workflows
 
 import "slices"
 
-// Only runs from before the defaults of 0.7 need this file. Their code gets the error about a step's oversized result,
+// Only runs from before replayrules.Defaults07 need this file. Their code gets the error about a step's oversized result,
 // and the step blocks the run only if the code does not catch that error.
 
 // mustBlock reports whether a step with an oversized result must block the run, because the workflow's code

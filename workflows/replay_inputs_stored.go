@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// This file serves only runs without the defaults of 0.7. deploy_questions.go has the rule for the other runs.
+// This file serves only runs from before replayrules.Defaults07. deploy_questions.go has the rule for the other runs.
 //
 // A recorded call, such as a step, that has no result may already have taken effect under its effect id.
 // New code may change the call's input, or insert other work before it. The id may then "go astray": it no
@@ -165,4 +165,13 @@ func replacedCall(call askedCall, was callID, getsID bool) *Divergence {
 		Recorded: "the unfinished " + call.String(), Asked: call.String() + " with another input",
 		Risk: fmt.Sprintf(risk, call.kind, call.name),
 	}
+}
+
+// misplacedSignal returns the difference in the counts of a run with older rules, if a finished call has
+// got another input too. A signal then reaches no call, or two calls.
+func (m *machine) misplacedSignal() *Divergence {
+	if slices.ContainsFunc(m.inputs.changed, m.hasResult) {
+		return m.taken.differs
+	}
+	return nil
 }
