@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
 // elsewhere is a cluster whose clocks differ from the worker's.
 type elsewhere struct {
-	workflows.Cluster
+	*workflowstest.Cluster
 	ahead time.Duration
 }
 
@@ -52,7 +53,7 @@ func TestARunHasTheTimeOfTheCluster(t *testing.T) {
 				return times, nil
 			})
 			w := &world{flows: []workflows.Defined{flow}}
-			w.wrap = func(c workflows.Cluster) workflows.Cluster { return elsewhere{c, ahead} }
+			w.wrap = func(workflows.Cluster) workflows.Cluster { return elsewhere{w.Cluster, ahead} }
 			inThisWorld(t, w, func(w *world) {
 				began := time.Now()
 				w.start("clocks", "r", nil)

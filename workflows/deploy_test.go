@@ -65,7 +65,7 @@ func turnOf(calls *int) func() bool {
 	}
 }
 
-var oneAtOnce = workflows.NewQueue("one at once", workflows.Limits{AtOnce: 1})
+var oneAtOnce = testQueue("one at once", workflows.Limits{AtOnce: 1})
 
 func (b *keyedBank) execute(ctx workflows.Context, word, input string) (err error) {
 	kind, name, _ := strings.Cut(word, ".")

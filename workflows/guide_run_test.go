@@ -375,10 +375,8 @@ func TestGuideRuns(t *testing.T) {
 	}, Compare, Checked, Counter)
 }
 
-var declared = workflowstest.Config{Defaults: "0.7"}
-
 func TestAnOrderIsApproved(t *testing.T) {
-	workflowstest.TestWith(t, declared, func(ctx context.Context, c *workflowstest.Cluster) { // with this ctx, not t.Context
+	workflowstest.Test(t, func(ctx context.Context, c *workflowstest.Cluster) { // with this ctx, not t.Context
 		run, err := Fulfil.Start(ctx, c, Order{ID: "o1", Total: 40})
 		if err != nil {
 			t.Fatal(err)

@@ -68,7 +68,7 @@ func fanOut(step workflows.Step[int, int]) workflows.Defined {
 }
 
 func inQueue(limits workflows.Limits) workflows.StepOptions {
-	return workflows.StepOptions{Queue: workflows.NewQueue("bank", limits)}
+	return workflows.StepOptions{Queue: testQueue("bank", limits)}
 }
 
 func (w *world) bank() workflows.QueueStatus {

@@ -115,6 +115,9 @@ type queueDeclarer interface {
 // declareQueues applies the limits of the program's queues. It skips the queues that the worker may not use, because
 // a shared package may define the queues of other services too.
 func (r *Runner) declareQueues(ctx context.Context, c Cluster) error {
+	if r.defs[0].worker != nil {
+		return nil // an SDK in another language declares its queues itself
+	}
 	queues := r.limitedQueues()
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		declarer, ok := c.(queueDeclarer)

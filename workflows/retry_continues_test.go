@@ -225,7 +225,7 @@ func TestARunThatARequestHasFailedIsRetried(t *testing.T) {
 
 func TestARunThatAFullQueueHasFailedIsRetried(t *testing.T) {
 	s := newMendable()
-	queued := workflows.StepOptions{Queue: workflows.NewQueue("bank", workflows.Limits{AtOnce: 1, MaxWaiting: 1})}
+	queued := workflows.StepOptions{Queue: testQueue("bank", workflows.Limits{AtOnce: 1, MaxWaiting: 1})}
 	order := flowOf("order", func(ctx workflows.Context) (string, error) { return s.pay(ctx, "charge", time.Hour, queued).Get(ctx) })
 	inWorld(t, func(w *world) {
 		for _, id := range []string{"holds", "waits"} {
@@ -308,7 +308,7 @@ func TestAResetPutsAttributesAndTheQueueKeyBack(t *testing.T) {
 		return "", err
 	}, workflows.Options{
 		Attributes: map[string]workflows.AttributeType{"desk": "string", "state": "string"},
-		Queue:      workflows.NewQueue("desks", workflows.Limits{AtOncePerKey: 1}), KeyAttribute: "desk",
+		Queue:      testQueue("desks", workflows.Limits{AtOncePerKey: 1}), KeyAttribute: "desk",
 	})
 	inWorld(t, func(w *world) {
 		early := map[string]any{"desk": "early"}

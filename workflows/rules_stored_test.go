@@ -31,7 +31,7 @@ func (w *world) rulesOf(id string) uint32 {
 	h := hooks.Of(w.Cluster)
 	v := h.Node.View()
 	defer v.Close()
-	run, err := engine.ReadRun(v, id, 0)
+	run, err := engine.RunOf(v, id, 0)
 	w.succeeds(err)
 	return run.Rules
 }

@@ -82,6 +82,11 @@ func (w *world) work() {
 	synctest.Wait()
 }
 
+// testQueue is workflows.NewQueue for a queue that the workers of other tests do not declare.
+func testQueue(name string, limits workflows.Limits) *workflows.Queue {
+	return workflows.QueueStatus{Name: name, Limits: limits}.Queue()
+}
+
 // crash ends the worker as if its process had died, and starts another.
 func (w *world) crash() {
 	w.LoseWorkers()

@@ -115,7 +115,7 @@ func withAttempts(n int) workflows.StepOptions {
 func TestAStepThatKillsItsWorkerFailsAlone(t *testing.T) {
 	slow.Test(t)
 	queued := withAttempts(2)
-	queued.Queue = workflows.NewQueue("files", workflows.Limits{AtOnce: 10})
+	queued.Queue = testQueue("files", workflows.Limits{AtOnce: 10})
 	for name, test := range map[string]struct {
 		options workflows.StepOptions
 		runs    string

@@ -1,10 +1,8 @@
 package engine
 
 import (
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
@@ -124,51 +122,5 @@ func TestStepsThatAHistoryHasBegun(t *testing.T) {
 			}
 		}
 		equal(t, name, listSteps(open), c.want)
-	}
-}
-
-// An older worker has no entry that it does not know, nor one behind that.
-func TestEntriesThatAnOlderWorkerKnows(t *testing.T) {
-	t.Parallel()
-	entries := []workflows.Entry{{Kind: workflows.KindSignal}, {Kind: workflows.KindStepResolved}, {Kind: workflows.KindSignal}}
-	equal(t, "rules 2", len((&Session{rules: 2}).known(entries)), 1)
-	equal(t, "rules 3", len((&Session{rules: 3}).known(entries)), 3)
-}
-
-// A run that needs a newer worker leaves the queue of the others.
-func TestARunThatWaitsForAWorkerWaitsForANewerOne(t *testing.T) {
-	t.Parallel()
-	p, now := setup(t)
-	p.Apply(core.FeatureCommit(3, 0))
-	l, err := p.engine.Begin(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.End()
-	step := func() {
-		t.Helper()
-		*now += int64(3 * time.Second)
-		if _, err := l.Step(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	step()
-	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	step()
-	p.Must(given("o-1", 0))
-	step()
-	for rules, want := range []int{2: 0, 3: 1} {
-		if rules < 2 {
-			continue
-		}
-		s, err := p.engine.Join(workflows.Worker{Name: fmt.Sprint(rules), Rules: uint32(rules), Credits: 1, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		step()
-		got, err := s.Take(nil)
-		if err != nil || len(got) != want {
-			t.Errorf("a worker of rules %d got %d runs, %v", rules, len(got), err)
-		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
@@ -53,9 +52,9 @@ func (o *crowdedOffice) startNext(delay time.Duration) {
 	o.settle()
 }
 
-func (o *crowdedOffice) worker(version, rules uint32, held ...workflows.Held) *Session {
+func (o *crowdedOffice) worker(version uint32, held ...workflows.Held) *Session {
 	o.Helper()
-	s, err := o.engine.Join(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: version}}, Rules: rules, Held: held})
+	s, err := o.engine.joinCurrent(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: version}}, Held: held})
 	if err != nil {
 		o.Fatalf("join: %v", err)
 	}
@@ -102,7 +101,7 @@ func TestWaitingRunsTakeBoundedMemoryAndKeepTheirOrder(t *testing.T) {
 	if got := fmt.Sprint(o.alarms); !strings.Contains(got, "60 runs wait") {
 		t.Errorf("the alarms are %s", got)
 	}
-	s := o.worker(1, replayrules.Newest)
+	s := o.worker(1)
 	for i := range 80 {
 		o.wantWaiting(o.started-i, 1)
 		id, losses := o.serveOne(s)
@@ -121,14 +120,14 @@ func TestANewLeaderNotesALossOnlyForOverflowThatAWorkerMayHaveHad(t *testing.T) 
 	o.startNext(time.Minute)
 	o.elect()
 	o.wantWaiting(60, 1)
-	back := o.worker(1, replayrules.Newest, workflows.Held{Number: o.run("o-58").Number}, workflows.Held{Number: o.run("o-59").Number, Advance: foreign.Attach})
+	back := o.worker(1, workflows.Held{Number: o.run("o-58").Number}, workflows.Held{Number: o.run("o-59").Number, Advance: foreign.Attach})
 	equal(t, "the worker that is back", o.told(back), "assign o-59@0 []+1")
 	o.Must(terminateRun("o-58", ""))
 	o.Must(terminateRun("o-59", ""))
 	o.Must(signalRun("o-40", "s", ""))
 	o.pass(time.Minute)
 	o.ring()
-	s := o.worker(1, replayrules.Newest)
+	s := o.worker(1)
 	for left := 59; left > 0; left-- {
 		o.wantWaiting(left, 1)
 		if id, losses := o.serveOne(s); losses > 1 || (losses == 0) != (id == "o-60") {
@@ -154,7 +153,7 @@ func TestAnOverflowMovesToAnotherVersion(t *testing.T) {
 			moved, err := o.engine.MoveRuns(t.Context(), "order", 1, 2)
 			equal(t, "moved", fmt.Sprint(moved, err), "60 <nil>")
 		}
-		s := o.worker(2, replayrules.Newest)
+		s := o.worker(2)
 		for left := 60; left > 0; left-- {
 			o.pass(moveEvery)
 			o.wantWaiting(left, 2)
@@ -167,16 +166,16 @@ func TestAnOverflowMovesToAnotherVersion(t *testing.T) {
 func TestNoRunIsLeftInAnOverflow(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	for seed, rules := range []uint32{replayrules.Newest, replayrules.AllInputs} {
+	for seed := range 2 {
 		o := setupCrowdedOffice(t)
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
-		s := o.worker(1, rules)
-		for ended := map[string]bool{}; len(ended) < o.started; o.wantWaiting(o.started-len(ended), 3) {
+		s := o.worker(1)
+		for ended := map[string]bool{}; len(ended) < o.started; o.wantWaiting(o.started-len(ended), 1) {
 			id := fmt.Sprint("o-", random.IntN(o.started))
 			switch n := random.IntN(12); {
 			case n == 0:
 				o.elect()
-				s = o.worker(1, rules)
+				s = o.worker(1)
 			case n < 3:
 				o.startNext(0)
 			case n < 6 || ended[id]:
@@ -187,7 +186,7 @@ func TestNoRunIsLeftInAnOverflow(t *testing.T) {
 				ended[id] = true
 			default:
 				o.Must(pauseRun(id, true, ""))
-				o.wantWaiting(o.started-len(ended)-1, 3)
+				o.wantWaiting(o.started-len(ended)-1, 1)
 				o.Must(pauseRun(id, false, ""))
 			}
 		}

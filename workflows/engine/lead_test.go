@@ -73,7 +73,7 @@ func (o *office) pass(d time.Duration) {
 // join makes a worker of "order" one of the leader's.
 func (o *office) join(name string, credits int, held ...workflows.Held) *Session {
 	o.Helper()
-	s, err := o.engine.Join(workflows.Worker{
+	s, err := o.engine.joinCurrent(workflows.Worker{
 		Name: name, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: credits, Held: held,
 	})
 	if err != nil {
@@ -162,7 +162,7 @@ func TestWorkersGetWhatTheyKnow(t *testing.T) {
 	*o.now += int64(time.Second)
 	o.ring()
 	equal(t, "at its begin", o.told(a), "assign old@0 []+1")
-	if _, err := o.engine.Join(workflows.Worker{Name: "b"}); event.CodeOf(err) != event.CodeInvalid {
+	if _, err := o.engine.joinCurrent(workflows.Worker{Name: "b"}); event.CodeOf(err) != event.CodeInvalid {
 		t.Errorf("a worker that knows nothing: %v", err)
 	}
 }
@@ -467,7 +467,7 @@ func TestQueries(t *testing.T) {
 	if _, _, err := o.engine.Query(t.Context(), "o-1", number, "q", nil); event.CodeOf(err) != event.CodeNotLeader {
 		t.Errorf("where none leads: %v", err)
 	}
-	if _, err := o.engine.Join(workflows.Worker{}); event.CodeOf(err) != event.CodeNotLeader {
+	if _, err := o.engine.joinCurrent(workflows.Worker{}); event.CodeOf(err) != event.CodeNotLeader {
 		t.Errorf("join where none leads: %v", err)
 	}
 	equal(t, "holder where none leads", o.engine.Holder(number), "")
@@ -489,7 +489,7 @@ func TestOneLeaderAfterAnother(t *testing.T) {
 	o.d.close()
 	d := o.engine.lead(o.plant)
 	o.d = d
-	if _, err := o.engine.Join(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: 1}}}); event.CodeOf(err) != event.CodeUnavailable {
+	if _, err := o.engine.joinCurrent(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: 1}}}); event.CodeOf(err) != event.CodeUnavailable {
 		t.Errorf("join before it has loaded: %v", err)
 	}
 	o.begin(&edriv1.StartRun{Id: "early", Type: "order"}) // in its view
@@ -572,7 +572,7 @@ func TestWorkersComeAndGo(t *testing.T) {
 // hand is a worker that leaves, now and then with the runs that it holds, and comes back.
 func (p *plant) hand(ctx context.Context, name int) {
 	for n := name; ctx.Err() == nil; n++ {
-		s, err := p.engine.Join(workflows.Worker{Name: fmt.Sprint(name), Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 2})
+		s, err := p.engine.joinCurrent(workflows.Worker{Name: fmt.Sprint(name), Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 2})
 		if err != nil {
 			time.Sleep(time.Millisecond)
 			continue

@@ -374,27 +374,6 @@ func TestQueuesAndSendsNeedTheFeatureLevel(t *testing.T) {
 	}
 }
 
-func TestOlderWorkersGetNoRunWithPermitsOfSteps(t *testing.T) {
-	p, _ := queued(t, nil)
-	p.imports("a-1")
-	p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
-	p.mustStep("o", askRecord(1, &edriv1.DeclaredQueue{Name: "bank"}, "", 0))
-	l, err := p.engine.Begin(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.End()
-	for rules, want := range map[uint32]int{3: 1, 4: 2} {
-		held := []workflows.Held{{Number: p.run("a-1").Number}, {Number: p.run("o").Number, Advance: 1}}
-		s, err := p.engine.Join(workflows.Worker{Rules: rules, Held: held, Workflows: []workflows.Workflow{{Type: "import", Version: 1}, {Type: "order", Version: 1}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		equal(t, fmt.Sprint("runs that a worker keeps with rules ", rules), len(s.held), want)
-		s.Leave(true)
-	}
-}
-
 func TestALongWaitAndANearlyFullQueueAreAlarms(t *testing.T) {
 	p, now := queued(t, &queueLimits{AtOnce: n32(1), AlarmAfter: new(int64(time.Minute))})
 	p.imports("a-1 a-2")

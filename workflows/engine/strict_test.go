@@ -2,7 +2,6 @@ package engine
 
 import (
 	"fmt"
-	"math"
 	"testing"
 	"time"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // advance is an advance of a run, the next one, which a test may change.
@@ -148,35 +146,4 @@ func TestSignalsWaitWhileARunLooksAgain(t *testing.T) {
 	look()
 	*o.now += int64(holdTime)
 	equal(t, "after a while", held(ops.SignalRun, signal), false)
-}
-
-// A worker that knows no newer rules gets none of their runs, and is not kept from others by them.
-func TestOldWorkersGetNoRunsOfNewerRules(t *testing.T) {
-	t.Parallel()
-	o := setupOffice(t)
-	join := func(rules uint32) *Session {
-		t.Helper()
-		s, err := o.engine.Join(workflows.Worker{
-			Name: fmt.Sprint(rules), Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 9, Rules: rules,
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s
-	}
-	newer := join(2)
-	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	equal(t, "the first run", o.told(newer), "assign o-1@0 []+1")
-	first := o.advance("o-1", timerRecord(1, time.Hour))
-	first.Rules = 2
-	o.Must(advanceRunOp(first))
-	newer.Leave(true)
-	older := join(0)
-	o.Must(signalRun("o-1", "s", ""))
-	o.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
-	equal(t, "an older worker", o.told(older), "assign o-2@0 []+1")
-	if _, err := o.d.ask(rows.Target{ID: []byte("o-1"), Number: 0}, "q", nil, math.MaxUint64); event.CodeOf(err) != event.CodeUnavailable {
-		t.Errorf("an older worker is asked: %v", err)
-	}
-	equal(t, "a newer worker", o.told(join(2)), "assign o-1@1 [1:signal.received]+0")
 }

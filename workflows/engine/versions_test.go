@@ -30,7 +30,7 @@ func setupVersions(t *testing.T) *office {
 // serve makes a worker of some versions of "order" one of the leader's.
 func (o *office) serve(version uint32, held ...workflows.Held) *Session {
 	o.Helper()
-	s, err := o.engine.Join(workflows.Worker{
+	s, err := o.engine.joinCurrent(workflows.Worker{
 		Name: fmt.Sprint("v", version), Workflows: []workflows.Workflow{{Type: "order", Version: version}}, Credits: 9, Held: held,
 	})
 	if err != nil {
@@ -102,7 +102,7 @@ func TestTheFirstDefinitionIsNotWaitedForLongerThanOthers(t *testing.T) {
 	o.define("parcel", 2)
 	o.begin(&edriv1.StartRun{Id: "p", Type: "parcel"})
 	o.pass(time.Minute)
-	one, err := o.engine.Join(workflows.Worker{Name: "v1", Workflows: []workflows.Workflow{{Type: "parcel", Version: 1}}, Credits: 9})
+	one, err := o.engine.joinCurrent(workflows.Worker{Name: "v1", Workflows: []workflows.Workflow{{Type: "parcel", Version: 1}}, Credits: 9})
 	if err != nil {
 		t.Fatal(err)
 	}

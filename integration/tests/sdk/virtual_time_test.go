@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,12 +27,12 @@ import (
 
 // startTestServer runs `edri workflow test-server`, and returns its URL. When the test ends, the
 // server must end with its input, and leave no files.
-func startTestServer(t *testing.T) string {
+func startTestServer(t *testing.T, env ...string) string {
 	t.Helper()
 	dir := t.TempDir()
 	ctx, cancel := context.WithCancel(context.Background())
 	cmd := exec.CommandContext(ctx, filepath.Join(harness.Binaries, "edri"), "workflow", "test-server")
-	cmd.Env, cmd.Stderr = append(os.Environ(), "TMPDIR="+dir), t.Output()
+	cmd.Env, cmd.Stderr = slices.Concat(os.Environ(), env, []string{"TMPDIR=" + dir}), t.Output()
 	stdin, err := cmd.StdinPipe()
 	harness.Must(t, err)
 	stdout, err := cmd.StdoutPipe()
@@ -61,7 +62,13 @@ type virtualNode struct {
 // newVirtualNode starts a test server, and a worker if there are workflows.
 func newVirtualNode(t *testing.T, flows ...workflows.Defined) *virtualNode {
 	t.Helper()
-	n := &virtualNode{t: t, url: startTestServer(t), ctx: harness.Within(t, 2*time.Minute)}
+	return connectVirtualNode(t, startTestServer(t), flows...)
+}
+
+// connectVirtualNode is newVirtualNode for a test server that runs.
+func connectVirtualNode(t *testing.T, url string, flows ...workflows.Defined) *virtualNode {
+	t.Helper()
+	n := &virtualNode{t: t, url: url, ctx: harness.Within(t, 2*time.Minute)}
 	var err error
 	n.Client, err = client.New(client.Config{Servers: []string{n.url}})
 	harness.Must(t, err)

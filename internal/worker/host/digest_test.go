@@ -77,7 +77,7 @@ func TestWrongDigestsStopOnlyTheirRuns(t *testing.T) {
 
 func TestASpawnInheritsTheMemoAndPassesItsSignal(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
-		s := h.connect(script{hello: `"workflows":[{"name":"w","version":1,"inherit":["tenant"]}]`, code: func(f *flow) {
+		s := h.connect(script{hello: `"defaults":"0.7","workflows":[{"name":"w","version":1,"inherit":["tenant"]}]`, code: func(f *flow) {
 			if item := f.receive("item"); item != "0" {
 				f.returns("%s", f.get(f.begin(`"op":"step","name":"work","value":%s`, item)))
 				return

@@ -205,7 +205,7 @@ func TestAWorkerOverItsBudgetLosesOnlyItsOwnConnection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
 				h.host.SetLimits(limits[0], limits[1])
-				h.connect(script{hello: `"workflows":[{"name":"other","version":1}]`, code: returnsAtOnce})
+				h.connect(script{hello: `"defaults":"0.7","workflows":[{"name":"other","version":1}]`, code: returnsAtOnce})
 				s := h.connect(script{code: func(f *flow) {
 					for range 100 {
 						f.begin(`"op":"step","name":"s"`)

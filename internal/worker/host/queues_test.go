@@ -57,7 +57,7 @@ func TestAnAttachedAttemptKeepsItsPermit(t *testing.T) {
 func TestRunsWaitInTheQueueOfTheirWorkflow(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		h.connect(script{
-			hello: `"workflows":[{"name":"w","version":1,"queue":{"name":"q","atOncePerKey":1},"keyAttribute":"shop"}]`,
+			hello: `"defaults":"0.7","workflows":[{"name":"w","version":1,"queue":{"name":"q","atOncePerKey":1},"keyAttribute":"shop"}]`,
 			code:  func(f *flow) { f.returns("%s", f.receive("end")) },
 		})
 		for i, shop := range []string{"north", "north", "south"} {
