@@ -33,7 +33,7 @@ func TestADeployThatARunIgnoresIsLogged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var logged strings.Builder
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				time.Sleep(time.Minute)
 				w.cfg.Logger = slog.New(slog.NewTextHandler(&logged, nil))

@@ -198,7 +198,7 @@ func TestAStepUnderWayKeepsItsEffectIDInADeploy(t *testing.T) {
 					return bank.chargeAll(ctx, "new", "new") // the second is other work
 				})}
 			}
-			inThisWorld(t, &world{flows: code(false), cfg: workflows.Config{Grace: 100 * time.Millisecond}}, func(w *world) {
+			inThisWorld(t, &world{flows: code(false), rules: replayrules.HashedIDs, cfg: workflows.Config{Grace: 100 * time.Millisecond}}, func(w *world) {
 				w.start("shop", "r", nil)
 				time.Sleep(c.after)
 				w.flows = code(true)
@@ -214,7 +214,7 @@ func TestAStepUnderWayKeepsItsEffectIDInADeploy(t *testing.T) {
 
 func TestAnotherStepInThePlaceOfARecordedOneGetsAnotherEffectID(t *testing.T) {
 	var bank keyedBank
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		time.Sleep(90 * time.Second)
 		w.flows = []workflows.Defined{shop(func(ctx workflows.Context) error {
@@ -241,7 +241,7 @@ func TestTheEffectIDsOfManyStepsSurviveADeploy(t *testing.T) {
 			return workflows.Sleep(ctx, time.Hour)
 		})}
 	}
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		synctest.Wait()
 		w.flows = code("new")
@@ -254,7 +254,7 @@ func TestTheEffectIDsOfManyStepsSurviveADeploy(t *testing.T) {
 }
 
 func TestARetryKeepsEffectIDsAndAResetMakesOthers(t *testing.T) {
-	for name, rules := range map[string]uint32{"hashed": 0, "counted": replayrules.AllInputs} {
+	for name, rules := range map[string]uint32{"hashed": replayrules.HashedIDs, "counted": replayrules.AllInputs} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
 			inThisWorld(t, &world{flows: []workflows.Defined{bank.shop("old")}, rules: rules}, func(w *world) {

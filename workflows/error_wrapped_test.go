@@ -57,9 +57,9 @@ func TestErrorsIsFindsAWrappedError(t *testing.T) {
 	}, flow, wrappingChild)
 }
 
-// An older worker records no wrapped errors, and ignores those that a child's newer worker has recorded.
+// An earlier release recorded no wrapped errors, and ignored those that a child had recorded.
 func TestOlderFailuresMatchAsBefore(t *testing.T) {
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		for _, of := range []string{"step", "child"} {
 			w.start("flow", of, of)
 			w.wait(of)

@@ -430,7 +430,7 @@ func TestChildren(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		time.Sleep(time.Minute)
-		for id, want := range map[string]workflows.Status{"left": workflows.Running, "asked": workflows.Canceled, "ended": workflows.Terminated} {
+		for id, want := range map[string]workflows.Status{"left": workflows.Running, "asked": workflows.Canceled, "ended": workflows.Canceled} {
 			if got, err := w.Look(id); err != nil || got.Status != want {
 				t.Errorf("child %s is %s (%v), want %s", id, got.Status, err, want)
 			}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 var afterHeartbeats = []string{
@@ -47,7 +49,7 @@ func atWork(t *testing.T, history []string) *live {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newLive(newHost(runner, nil), waits.def, &Assign{Run: Run{ID: "r", Number: 1, Type: "waits", Version: 1}})
+	r := newLive(newHost(runner, nil), waits.def, &Assign{Run: Run{ID: "r", Number: 1, Type: "waits", Version: 1, Rules: replayrules.EachInput}})
 	r.events = told(history...)
 	if !r.load() {
 		t.Fatal("the history is not replayed")

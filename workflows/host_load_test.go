@@ -136,6 +136,9 @@ func TestWorkerTellsAndGivesBackWhatWaitsForASlot(t *testing.T) {
 				t.Errorf("by run %q it tells %s, want %s", id, loads, want)
 			}
 		}
+		if loads, _ := c.since(); loads != "[{1 0 0}]" {
+			t.Errorf("when it connects, it tells %s", loads)
+		}
 		start("listens", "[{1 0 1}]") // needs no step
 		start("long", "[]")           // has the slot
 		start("short", "[]")          // waits for it

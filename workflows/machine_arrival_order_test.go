@@ -99,7 +99,7 @@ func TestAQueryAnswersOnlyWithATimeThatTheRunHas(t *testing.T) {
 		_, err = workflows.Signals[any](ctx, "go").Receive(ctx)
 		return workflows.Now(ctx), err
 	})
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("stamped", "r", nil)
 		time.Sleep(time.Hour) // the step pauses the run, so the signal waits
 		w.succeeds(w.Signal("r", "go", nil))

@@ -44,7 +44,7 @@ func TestAStepThatReturnsTooMuchPausesItsRun(t *testing.T) {
 		"result": {}, "one event": {events: 1, eventBytes: 2 << 20}, "all events": {events: 5, eventBytes: 1 << 20}, "many events": {events: 1001},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				if reason, details := w.blockedBy("r"); reason != "step failed" || !strings.Contains(details, "too_large") || s.bought.Load() != 1 {
 					w.Fatalf("after %d attempts: %s: %s", s.bought.Load(), reason, details)
@@ -66,7 +66,7 @@ func TestAStepThatReturnsTooMuchPausesItsRun(t *testing.T) {
 
 func TestCodeThatCatchesATooLargeResultMayFailAndCompensate(t *testing.T) {
 	var s reportShop
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		if r := w.wait("r"); r.Err == nil || r.Err.Type != "no report" || strings.Contains(r.Err.Message, "compensation") || s.bought.Load() != 1 {
 			w.Errorf("after %d attempts: %v", s.bought.Load(), r.Err)
@@ -77,7 +77,7 @@ func TestCodeThatCatchesATooLargeResultMayFailAndCompensate(t *testing.T) {
 
 func TestATooLargeResultPausesItsRunAfterAWaitToo(t *testing.T) {
 	var s reportShop
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		for range 2 {
 			if reason, details := w.blockedBy("r"); reason != "too_large" || !strings.Contains(details, "result of step buy") || !strings.Contains(details, "docs/recipes/large-results.md") {
@@ -144,7 +144,7 @@ func TestCodeThatRefundsATooLargeResultMayReturnItsError(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			var s reportShop
 			refund := func(ctx workflows.Context) error { return s.chargeAll(ctx, "refund") }
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				<-time.After(time.Second)
 				w.crash() // a replay must judge alike
@@ -165,7 +165,7 @@ func TestCodeThatRefundsATooLargeResultMayReturnItsError(t *testing.T) {
 
 func TestATooLargeResultPausesARunWhoseCompensationWaits(t *testing.T) {
 	var s reportShop
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		w.blockedBy("r")
 		s.has(w.T, "pay")
@@ -186,7 +186,7 @@ func TestATooLargeResultPausesARunThatIsEnding(t *testing.T) {
 	for name, want := range map[string]string{"canceled": "refund", "failed": "refund", "resumed": ""} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				<-time.After(time.Second)
 				if name != "failed" {

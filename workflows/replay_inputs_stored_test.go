@@ -55,7 +55,7 @@ func TestARunIsPausedIfTheIDOfAnUnfinishedStepGoesAstray(t *testing.T) {
 	for name, code := range map[string]string{"renamed": "pay:a wire:b wire:c", "skipped": "pay:a pay:c", "inserted item": "pay:a pay:z pay:b"} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				time.Sleep(90 * time.Second)
 				if err := workflows.Check(bank.program(code), w.eventsOfRun("r")); inputDifference(err) != workflows.InputAstray {
@@ -83,7 +83,7 @@ func TestOtherDeploysKeepTheIDOfAnUnfinishedStep(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var bank keyedBank
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				time.Sleep(90 * time.Second)
 				w.deploy(bank.program(c.code))
@@ -99,7 +99,7 @@ func TestOtherDeploysKeepTheIDOfAnUnfinishedStep(t *testing.T) {
 func TestARetryGivesTheIDOfASkippedItemToNoOther(t *testing.T) {
 	var bank keyedBank
 	skips := bank.program("pay:a pay:c")
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		w.wait("r")
 		for _, code := range []workflows.Defined{skips, bank.program("pay:a pay:c& pay:d")} { // the second does not fail
@@ -117,7 +117,7 @@ func TestAnUnfinishedChildIsNotTakenForTheNextItem(t *testing.T) {
 	var bank keyedBank
 	pay := workflows.Define("pay", 1, bank.step("charge").Do)
 	call := func(ctx workflows.Context, who string) { _, _ = pay.RunChild(ctx, who) }
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		time.Sleep(90 * time.Second)
 		w.deploy(payroll("a c", call), pay)

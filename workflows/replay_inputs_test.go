@@ -116,7 +116,7 @@ func TestTheInputsOfAllKindsOfCallsAreCompared(t *testing.T) {
 		"event":   func(ctx workflows.Context, in string) { _ = workflows.EmitAt(ctx, workflows.Now(ctx), "s", "pay", in) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				w.start("shop", "r", nil)
 				time.Sleep(time.Second)
 				w.succeeds(workflows.Check(payroll("a b |", call), w.eventsOfRun("r")))

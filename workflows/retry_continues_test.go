@@ -134,7 +134,7 @@ func TestARetryAsksAboutAnAtMostOnceStepOfAChild(t *testing.T) {
 func TestARetryKeepsTheDelayOfAChild(t *testing.T) {
 	s := newMendable()
 	clock := flowOf("clock", func(ctx workflows.Context) (string, error) { return workflows.Now(ctx).UTC().Format("15:04"), nil })
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		s.fail(w)
 		time.Sleep(2 * time.Hour)
 		if got := s.ends(w, w.Retry("o"), map[string]int{"mail": 1}); got != "05:00" {

@@ -24,7 +24,7 @@ func TestByRules1AnEndWithUnreadEntriesLooksAgain(t *testing.T) {
 			flow := workflows.Define("end", 1, func(ctx workflows.Context, _ struct{}) (string, error) {
 				_, err := workflows.NewStep("s", func(context.Context, struct{}) (int, error) {
 					calls++
-					time.Sleep(time.Second)
+					time.Sleep(time.Second / 2)
 					return 1, nil
 				}).Do(ctx, struct{}{})
 				if !c.take {

@@ -40,6 +40,12 @@ func inOldWorld(t *testing.T, f func(w *world), flows ...workflows.Defined) {
 	inThisWorld(t, &world{flows: flows, rules: replayrules.EachInput}, f)
 }
 
+// inWorldOfRules5 is inWorld where runs begin with rules 5, as those of release 0.6 did.
+func inWorldOfRules5(t *testing.T, f func(w *world), flows ...workflows.Defined) {
+	t.Helper()
+	inThisWorld(t, &world{flows: flows, rules: replayrules.HashedIDs}, f)
+}
+
 func inThisWorld(t *testing.T, w *world, f func(w *world)) {
 	t.Helper()
 	t.Parallel()

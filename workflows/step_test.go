@@ -392,7 +392,7 @@ func TestAResultOfTwoMebibytesFailsTheStep(t *testing.T) {
 		long := strings.Repeat("x", 2<<20)
 		return "", workflows.Final(workflows.NewError("huge", long, long))
 	})
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		w.start("big", "r", nil)
 		if got := completed[string](w, "r"); !strings.HasPrefix(got, "edri.too_large") || calls != 1 {
 			t.Errorf("got %s after %d calls", got, calls)

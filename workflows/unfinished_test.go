@@ -3,6 +3,7 @@ package workflows_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -126,7 +127,10 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			code := func(ctx flow, _ int) (int, error) { return 0, test.code(ctx) }
-			inWorld(t, func(w *world) {
+			withOldAndNewRuns(t, func(w *world, isNew bool) {
+				if isNew && slices.Contains([]string{"last step", "loser of a race", "many names"}, name) {
+					return // a new run waits for these steps; see settle_test.go
+				}
 				report := w.watchReports()
 				w.start("main", "m", 0)
 				if got := report(); got != test.want {
@@ -189,7 +193,7 @@ func TestARecordedCallThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 	}
 	for steps, want := range map[string]string{"a charge": "", "a check charge": "", "a ship": "call_dropped::1", "a": "call_dropped::1"} {
 		t.Run(steps, func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			inWorldOfRules5(t, func(w *world) {
 				report := w.watchReports()
 				w.start("main", "m", 0)
 				<-time.After(2 * time.Minute)

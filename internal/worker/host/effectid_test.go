@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 func TestAStepUnderWayKeepsItsBranchAndEffectID(t *testing.T) {
@@ -20,6 +22,7 @@ func TestAStepUnderWayKeepsItsBranchAndEffectID(t *testing.T) {
 		}
 	}
 	inMemory(t, func(t *testing.T, h *harness) {
+		h.rules = replayrules.HashedIDs // a new run is paused at the changed input
 		old := h.connect(script{code: code(false)})
 		h.start("r", "")
 		old.say(`{"result":{"id":%d}}`, old.next("step").ID)

@@ -237,7 +237,7 @@ func TestHeldAttemptsThatNobodyNeedsAreForgotten(t *testing.T) {
 
 func TestAttemptsOfAnOlderVersionOutliveTheirHost(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
-		both := `"instance":"i1","workflows":[{"name":"w","version":1},{"name":"w","version":2}]`
+		both := `"defaults":"0.7","instance":"i1","workflows":[{"name":"w","version":1},{"name":"w","version":2}]`
 		old := h.connect(script{code: onceThenAgain})
 		h.start("r", "")
 		once, other := twoSteps(old)

@@ -21,6 +21,7 @@ type harness struct {
 	t     *testing.T
 	host  *host.Host
 	conns sync.WaitGroup
+	rules uint32 // the replay rules of the runs that later connections get; 0: the newest
 
 	mu     sync.Mutex
 	blocks []string // reasons and details
@@ -45,7 +46,11 @@ func inMemory(t *testing.T, test func(t *testing.T, h *harness)) {
 // dial connects an SDK that has not said hello. Its host stops when ctx ends.
 func (h *harness) dial(ctx context.Context, sc script) *sdk {
 	near, far := net.Pipe()
-	h.conns.Go(func() { _ = h.host.Serve(ctx, far, h.Cluster) })
+	cluster := workflows.Cluster(h.Cluster)
+	if h.rules != 0 {
+		cluster = withRules{Cluster: h.Cluster, rules: h.rules}
+	}
+	h.conns.Go(func() { _ = h.host.Serve(ctx, far, cluster) })
 	return newSDK(h.t, near, sc)
 }
 

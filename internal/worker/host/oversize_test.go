@@ -3,6 +3,8 @@ package host_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
 func TestAnUncaughtTooLargeResultPausesBeforeTheCompensations(t *testing.T) {
@@ -14,6 +16,7 @@ func TestAnUncaughtTooLargeResultPausesBeforeTheCompensations(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
+				h.rules = replayrules.HashedIDs // a new run is paused even if its code catches the error
 				results := map[string]string{"buy": tooLarge, "release": `"value":1`}
 				h.connect(script{step: func(b body) string { return results[b.Name] }, code: func(f *flow) {
 					f.get(f.begin(`"op":"step","name":"buy"`))

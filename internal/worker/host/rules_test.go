@@ -3,7 +3,6 @@ package host_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"testing"
 
 	"github.com/edri-io/edri/workflows"
@@ -53,15 +52,14 @@ func TestAHostTellsTheSDKTheRulesOfARun(t *testing.T) {
 	for rules, want := range map[uint32]string{5: `["",""]`, 7: `["0.7","0.7"]`} {
 		t.Run(fmt.Sprint(rules), func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
-				near, far := net.Pipe()
-				h.conns.Go(func() { _ = h.host.Serve(t.Context(), far, withRules{Cluster: h.Cluster, rules: rules}) })
-				newSDK(t, near, script{
+				h.rules = rules
+				h.connect(script{
 					step: func(b body) string { return `"value":"` + b.Defaults + `"` },
 					code: func(f *flow) {
 						began := f.Start.Defaults
 						f.returns(`[%q,%s]`, began, f.get(f.begin(`"op":"step","name":"tell"`)))
 					},
-				}).greet().next("hello")
+				})
 				h.start("r", "")
 				h.returns("r", want)
 			})
