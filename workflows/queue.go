@@ -18,9 +18,8 @@ type Queue struct {
 	limits Limits
 }
 
-// NewQueue declares a queue. With the defaults of 0.7, Runner.Run applies the limits of all queues that the program
-// has declared by then, except for limits that an operator has set. Otherwise the limits apply only if the queue's
-// first use creates the queue.
+// NewQueue declares a queue. Runner.Run applies the limits of all queues that the program has declared by then, except
+// for limits that an operator has set.
 func NewQueue(name string, limits Limits) *Queue {
 	q := &Queue{name, limits}
 	if limits != (Limits{}) {
@@ -116,6 +115,9 @@ type queueDeclarer interface {
 // declareQueues applies the limits of the program's queues. It skips the queues that the worker may not use, because
 // a shared package may define the queues of other services too.
 func (r *Runner) declareQueues(ctx context.Context, c Cluster) error {
+	if r.defs[0].worker != nil {
+		return nil // an SDK in another language declares its queues itself
+	}
 	queues := r.limitedQueues()
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		declarer, ok := c.(queueDeclarer)

@@ -36,8 +36,8 @@ func TestGarbageEndsItsConnectionWithTheReason(t *testing.T) {
 		"speaks protocol 1 and not 2":      `{"hello":{"protocol":2}}`,
 		"no workflow and no subscription":  `{"hello":{"protocol":1}}`,
 		"steps 10001":                      `{"hello":{"protocol":1,"steps":10001,` + workflowW + `}}`,
-		"versions count from 1":            `{"hello":{"protocol":1,"workflows":[{"name":"w"}]}}`,
-		"is given twice":                   `{"hello":{"protocol":1,"workflows":[{"name":"w","version":1},{"name":"w","version":1}]}}`,
+		"versions count from 1":            `{"hello":{"protocol":1,"defaults":"0.7","workflows":[{"name":"w"}]}}`,
+		"is given twice":                   `{"hello":{"protocol":1,"defaults":"0.7","workflows":[{"name":"w","version":1},{"name":"w","version":1}]}}`,
 		"concurrency -1":                   `{"hello":{"protocol":1,"subscriptions":[{"name":"s","concurrency":-1}]}}`,
 		"a second hello":                   hello + hello,
 		"no known message":                 hello + `{"fly":{}}`,
@@ -205,7 +205,7 @@ func TestAWorkerOverItsBudgetLosesOnlyItsOwnConnection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
 				h.host.SetLimits(limits[0], limits[1])
-				h.connect(script{hello: `"workflows":[{"name":"other","version":1}]`, code: returnsAtOnce})
+				h.connect(script{hello: `"defaults":"0.7","workflows":[{"name":"other","version":1}]`, code: returnsAtOnce})
 				s := h.connect(script{code: func(f *flow) {
 					for range 100 {
 						f.begin(`"op":"step","name":"s"`)
