@@ -15,7 +15,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/reasons"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/gateway/internal/static"
 	"github.com/edri-io/edri/internal/base/remote"
 )
 
@@ -64,7 +63,7 @@ func (x *exchange) identify() error {
 // passAccount does the guard's work for a site with accounts. Open routes learn the user too, so that their
 // pages can show who is logged in. False: the client has an answer already.
 func (x *exchange) passAccount(open bool) (passed bool, err error) {
-	if open && slices.ContainsFunc(x.site.Assets, func(a *static.Folder) bool { return a.Pattern() == x.r.Pattern }) {
+	if open && x.isStatic() {
 		return true, nil
 	}
 	if err := x.identify(); err != nil || open || x.user != nil {

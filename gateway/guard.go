@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/edri-io/edri/gateway/internal/eventdata"
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/problems"
+	"github.com/edri-io/edri/gateway/internal/static"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 )
@@ -125,8 +127,16 @@ func (x *exchange) pass(open bool, allow *eventdata.Type) (passed bool, err erro
 	return true, nil
 }
 
+// isStatic reports whether the request is for a static file.
+func (x *exchange) isStatic() bool {
+	return slices.ContainsFunc(x.site.Assets, func(a *static.Folder) bool { return a.Pattern() == x.r.Pattern })
+}
+
 func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *User, passed bool, err error) {
 	q := newQuestion(x.r)
+	if x.isStatic() { // a guard that refuses a file must refuse it under both of its URLs
+		q.Path = static.FilePath(x.r)
+	}
 	if user != nil {
 		q.User = eventdata.JSON(user.fields)
 	}

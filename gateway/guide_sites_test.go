@@ -82,4 +82,4 @@ func guideLogin(t *testing.T, f fragments) {
 }
 
 // siteHead is the text before the routes, in a fragment that has only routes.
-const siteHead = "# site.yaml\ndefaults: \"0.7\"\nroutes:\n"
+const siteHead = "# site.yaml\nroutes:\n"

@@ -139,7 +139,7 @@ func (h *Handler) serve(loaded *Site) {
 	site := &loaded.def
 	s := &served{Handler: h, loaded: loaded, site: site, mux: http.NewServeMux(), guards: newAnswers()}
 	// Each version has its own logger, so that it repeats the warnings that are logged only once.
-	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.Silence, Defaults: site.Defaults}
+	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.Silence}
 	var retire func()
 	s.rules, retire = h.rulesFor(site, h.serving.Load())
 	defer retire()
@@ -153,7 +153,7 @@ func (h *Handler) serve(loaded *Site) {
 	}
 	s.handle("GET "+laterPath+"{position}/{ticket}", true, nil, never, (*exchange).later)
 	s.mux.HandleFunc("GET "+scriptPath, live.ServeScript)
-	s.mux.HandleFunc("GET "+tunnelScriptPath, s.serveTunnelScript)
+	s.mux.HandleFunc("GET "+tunnelScriptPath, serveTunnelScript)
 	s.mux.HandleFunc(anyPattern, s.refuse)
 	if site.Docs {
 		s.handleDocs()

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"cmp"
 	_ "embed"
 	"html/template"
@@ -13,7 +12,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/openapi"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // docsPage is a page to try each route. It needs nothing from other servers.
@@ -46,14 +44,10 @@ const tunnelScriptPath = sitedef.OwnPath + "tunnel.js"
 //go:embed tunnel.js
 var tunnelScript []byte
 
-func (s *served) serveTunnelScript(w http.ResponseWriter, _ *http.Request) {
-	script := tunnelScript
-	if s.site.Defaults >= defaults.V07 {
-		script = bytes.Replace(script, []byte("LETS_FINISH = false"), []byte("LETS_FINISH = true"), 1)
-	}
+func serveTunnelScript(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/javascript; charset=utf-8")
 	w.Header()["Cache-Control"] = headers.NoCache
-	_, _ = w.Write(script) // fails only if the client has left
+	_, _ = w.Write(tunnelScript) // fails only if the client has left
 }
 
 // tunnelScriptTag returns the element of the script, if the site has tunnels. It is not deferred, so that

@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
@@ -29,10 +28,9 @@ func (x *exchange) readAll(of *sitedef.Route, given eventdata.Fields) (data map[
 		default:
 			data[r.Name], err = x.read(of, r, at, given)
 		}
-		maySkip := r.Kind != "request" || x.site.Defaults >= defaults.V07 // a handler that is not asked cannot refuse
 		switch {
 		case err == nil:
-		case r.Optional && (isNotFound(err) || maySkip && of.LacksCookies(r, err, given)):
+		case r.Optional && (isNotFound(err) || of.LacksCookies(r, err, given)):
 			data[r.Name] = emptyValue(of, r)
 		case event.CodeOf(err) == event.CodeNotFound || nobucket.Is(err):
 			return nil, nil, event.Errorf(event.CodeNotFound, "there is no such %s", r.Name) // clients do not know the bucket
@@ -76,22 +74,17 @@ func (x *exchange) read(of *sitedef.Route, r sitedef.Read, at string, given even
 		var answer event.Recorded
 		answer, err = x.ask(r.Request, given, of.OwnNames())
 		if err == nil {
-			err = x.failureOf(r, answer)
+			err = failureOf(answer)
 		}
 		v = decode(answer.DataContentType, answer.Data)
 	}
 	return v, err
 }
 
-// failureOf returns a response under with as a problem, if its status is an error. Before the defaults of 0.7, a page
-// ignores the status, except for the 404 of an optional request.
-func (x *exchange) failureOf(r sitedef.Read, answer event.Recorded) error {
+// failureOf returns a response under with as a problem, if its status is an error.
+func failureOf(answer event.Recorded) error {
 	reply, err := replyOf(&answer)
-	switch {
-	case r.Optional && reply.status == http.StatusNotFound:
-	case x.site.Defaults < defaults.V07:
-		return nil
-	case reply.status < http.StatusBadRequest:
+	if reply.status < http.StatusBadRequest {
 		return err
 	}
 	return problemWith(reply.status, answer)

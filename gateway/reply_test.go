@@ -22,9 +22,6 @@ types:
   cart.get: {kind: request, recorded: false, data: {required: [cart], properties: {cart: {type: string}}}}
   noted:`
 
-// versions are the first lines of a site with the earlier defaults, and with those of 0.7.
-var versions = [2]string{"", "defaults: '0.7'\n"}
-
 // replies is a cluster whose handlers respond as the client tells them.
 type replies struct {
 	*talk
@@ -184,36 +181,34 @@ func TestAStringIsSentAsItsContentTypeSays(t *testing.T) {
 	}
 }
 
-func TestDefaultsOfAStatusUnderWith(t *testing.T) {
+func TestAnErrorStatusUnderWithIsThePagesStatus(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	s := openReplies(t)
-	for i, version := range versions {
-		g := s.site(t, version+`routes:
+	g := s.site(t, `routes:
   GET /page: {page: a.html, with: {a: request echo}}
   GET /json: {with: {a: request echo}}
   GET /optional: {page: a.html, with: {a: optional request echo}}`, "[{{if .a}}{{.a}}{{end}}]")
-		for _, status := range []int{201, 403, 404, 503} {
-			o := order{Reply: managers.Reply{Status: status, Headers: map[string]string{"Retry-After": "9"}}, Data: "secret"}
-			for _, path := range []string{"/page", "/json", "/optional"} {
-				switch a := g.do(t, "GET", path+o.query(), ""); {
-				case path == "/optional" && status == 404:
-					a.want(t, 200, "[]")
-				case i == 0 || status == 201:
-					a.want(t, 200, "secret")
-				default:
-					a.want(t, status)
-					a.wantHeader(t, "Retry-After", "9")
-					if strings.Contains(a.text, "secret") {
-						t.Errorf("%s shows the data of an error: %s", path, a.text)
-					}
+	for _, status := range []int{201, 403, 404, 503} {
+		o := order{Reply: managers.Reply{Status: status, Headers: map[string]string{"Retry-After": "9"}}, Data: "secret"}
+		for _, path := range []string{"/page", "/json", "/optional"} {
+			switch a := g.do(t, "GET", path+o.query(), ""); {
+			case path == "/optional" && status == 404:
+				a.want(t, 200, "[]")
+			case status == 201:
+				a.want(t, 200, "secret")
+			default:
+				a.want(t, status)
+				a.wantHeader(t, "Retry-After", "9")
+				if strings.Contains(a.text, "secret") {
+					t.Errorf("%s shows the data of an error: %s", path, a.text)
 				}
 			}
 		}
-		g.do(t, "GET", "/optional"+order{Problem: 404}.query(), "").want(t, 200, "[]")
-		g.do(t, "GET", "/optional"+order{Problem: 403}.query(), "").want(t, 403)
-		g.do(t, "GET", "/page"+order{Problem: 404}.query(), "").want(t, 404)
 	}
+	g.do(t, "GET", "/optional"+order{Problem: 404}.query(), "").want(t, 200, "[]")
+	g.do(t, "GET", "/optional"+order{Problem: 403}.query(), "").want(t, 403)
+	g.do(t, "GET", "/page"+order{Problem: 404}.query(), "").want(t, 404)
 }
 
 func TestOptionalCoversAMissingCookie(t *testing.T) {
@@ -221,7 +216,7 @@ func TestOptionalCoversAMissingCookie(t *testing.T) {
 	t.Parallel()
 	s := openReplies(t)
 	const with = `with: {a: "optional key shop/{cart}", b: "optional keys shop/{cart}/", c: "optional events {cart}", d: "optional run {cart}", e: optional request cart.get}`
-	g := s.site(t, versions[1]+`buckets: [shop]
+	g := s.site(t, `buckets: [shop]
 routes:
   GET /: {page: a.html, from: {cart: cookie cart}, `+with+`}
   GET /json: {from: {cart: cookie cart}, `+with+`}
@@ -251,18 +246,16 @@ routes:
 	await("event: reset") // the browser reloads the page, and sees the status
 }
 
-func TestDefaultsOfAnOptionalRequestWithoutItsCookie(t *testing.T) {
+func TestAnOptionalRequestWithoutItsCookieIsSkipped(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	s := openReplies(t)
-	for i, version := range versions {
-		g := s.site(t, version+`buckets: [shop]
+	g := s.site(t, `buckets: [shop]
 routes:
   GET /key: {page: a.html, from: {cart: cookie cart}, with: {a: "optional key shop/{cart}"}}
   GET /request: {page: a.html, from: {cart: cookie cart}, with: {a: optional request cart.get}}`, "hello")
-		g.do(t, "GET", "/key", "").want(t, 200)
-		g.do(t, "GET", "/request", "").want(t, [2]int{422, 200}[i])
-	}
+	g.do(t, "GET", "/key", "").want(t, 200)
+	g.do(t, "GET", "/request", "").want(t, 200)
 }
 
 func TestACookieMayHoldJSON(t *testing.T) {
@@ -298,27 +291,53 @@ func TestAUserEqualsItsName(t *testing.T) {
 	g.do(t, "GET", "/open", "").want(t, 200, "false false true false true")
 }
 
-func TestDefaultsOfStaticFiles(t *testing.T) {
+func TestAStaticFolderServesIndexesAndWellKnownFiles(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	for i, version := range versions {
-		files := map[string]string{"site.yaml": "static: {/: public}\n" + version}
-		for _, name := range []string{"index.html", "a b/index.html", "bare/a.txt", ".well-known/security.txt", ".well-known/.secret", ".git/index.html"} {
-			files["public/"+name] = "in " + name
-		}
-		s := openSite(t, gateway.Options{}, files)
-		for path, name := range map[string]string{"/": "index.html", "/a%20b/": "a b/index.html", "/.well-known/security.txt": ".well-known/security.txt"} {
-			if a := s.do(t, "GET", path, ""); i == 0 {
-				a.want(t, 404)
+	files := map[string]string{"site.yaml": "static: {/: public}\n"}
+	for _, name := range []string{"index.html", "a b/index.html", "bare/a.txt", ".well-known/security.txt", ".well-known/.secret", ".git/index.html"} {
+		files["public/"+name] = "in " + name
+	}
+	s := openSite(t, gateway.Options{}, files)
+	for path, name := range map[string]string{"/": "index.html", "/a%20b/": "a b/index.html", "/.well-known/security.txt": ".well-known/security.txt"} {
+		s.do(t, "GET", path, "").want(t, 200, "in "+name)
+	}
+	a := s.do(t, "GET", "/a%20b?x=1", "")
+	a.want(t, 307)
+	a.wantHeader(t, "Location", "./a%20b/?x=1")
+	for _, path := range []string{"/bare", "/bare/", "/.git", "/.git/", "/.well-known/", "/.well-known/.secret"} {
+		s.do(t, "GET", path, "").want(t, 404)
+	}
+}
+
+func TestAGuardThatRefusesAnIndexFileRefusesItsFolder(t *testing.T) {
+	t.Parallel()
+	s := newTalk(t)
+	if _, err := s.cluster.ApplyTypes(t.Context(), []byte(replyTypes), client.ApplyTypesOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.run(t, "paths", func(m *managers.Manager) {
+		managers.Handle(m, "gate", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
+			var q struct{ Path string }
+			err := json.Unmarshal(d.Data, &q)
+			if q.Path == "/admin/index.html" || q.Path == "/route/" {
+				e.RespondProblem(http.StatusForbidden, "Refused", "")
 			} else {
-				a.want(t, 200, "in "+name)
+				e.Respond(struct{}{})
 			}
-		}
-		a := s.do(t, "GET", "/a%20b?x=1", "")
-		a.want(t, [2]int{404, 307}[i])
-		a.wantHeader(t, "Location", [2]string{"", "./a%20b/?x=1"}[i])
-		for _, path := range []string{"/bare", "/bare/", "/.git", "/.git/", "/.well-known/", "/.well-known/.secret"} {
-			s.do(t, "GET", path, "").want(t, 404)
-		}
+			return e, err
+		})
+	})
+	g := s.another(t, siteOf(t, map[string]string{
+		"site.yaml":               "guard: gate\nstatic: {/: public}\nroutes: {GET /route/: {page: a.html}}",
+		"types.yaml":              replyTypes,
+		"pages/a.html":            "page",
+		"public/index.html":       "welcome",
+		"public/admin/index.html": "secret",
+	}), gateway.Options{})
+	g.do(t, "GET", "/", "").want(t, 200, "welcome")
+	for _, path := range []string{"/admin/index.html", "/admin/", "/admin/?x=1", "/admin%2F", "/route/"} {
+		g.do(t, "GET", path, "").want(t, 403)
+		g.do(t, "HEAD", path, "").want(t, 403)
 	}
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/tunnelwire"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -116,8 +115,7 @@ func (x *exchange) tunnelKey(rt *sitedef.Route) (string, error) {
 // after which the tunnel waits for another attachment unless it was closed.
 func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, detach func(), err error) {
 	x.createBuckets(ctx)
-	// The site decides whether a handler finishes (see letsFinish). So Close must abort, whatever the client declares.
-	life, cancel := context.WithCancel(defaults.Without(context.WithoutCancel(ctx), x.client))
+	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
 	defer time.AfterFunc(limits.AnswerTime, cancel).Stop()
 	if call.resumes {
@@ -160,8 +158,14 @@ func outputOf(t *tunnel, call tunnelCall, tell func(uint64, tunnelwire.Restart))
 	}
 }
 
-// letsFinish reports whether the handler finishes the stored messages of a client that has left.
-func (x *exchange) letsFinish(t *tunnel) bool { return t.Kept() && x.site.Defaults >= defaults.V07 }
+// breakOff ends a tunnel whose client has not said goodbye. It aborts a kept tunnel, because Close would present the
+// input to the handler as complete. If that fails, the handler's own timeout ends the tunnel.
+func breakOff(t *tunnel) {
+	if t.Kept() {
+		_ = t.Abort()
+	}
+	_ = t.Close()
+}
 
 // mayResume reports whether a client should connect again after an error.
 func mayResume(err error) bool {

@@ -20,15 +20,13 @@
  * @typedef {object} Tunnel
  * @property {(message: unknown) => void} send Sends a JSON value, a string, an ArrayBuffer or a view of one.
  * @property {() => void} end Tells the handler that no more messages come.
- * @property {() => void} close Leaves the tunnel, without a call of onclose. The site's defaults decide whether the handler finishes.
+ * @property {() => void} close Leaves the tunnel, without a call of onclose. The handler of a kept tunnel finishes the messages.
  * @property {() => void} abort Ends the tunnel at once, without a call of onclose.
  */
 
 (() => {
   const MAX_UNCONFIRMED = 16;
   const MAX_BYTES = 1 << 20;
-  // The gateway sets this for a site with the defaults of 0.7.
-  const LETS_FINISH = false;
 
   /** @type {() => string} */
   const newKey = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36).padStart(7, "0")).join("");
@@ -185,7 +183,7 @@
       },
       close: () => {
         leaving = true;
-        if (LETS_FINISH && !done && queue.length > 0) flush();
+        if (!done && queue.length > 0) flush();
         else sayGoodbye();
       },
       abort: () => {

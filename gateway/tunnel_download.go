@@ -26,9 +26,9 @@ func (x *exchange) download(call tunnelCall) error {
 		return err
 	}
 	defer detach()
-	defer t.Close()
-	defer context.AfterFunc(x.r.Context(), func() { _ = t.Close() })() // else the handler's own timeout ends it
-	_ = t.CloseSend()                                                  // if the tunnel has ended, its output tells
+	defer breakOff(t)
+	defer context.AfterFunc(x.r.Context(), func() { breakOff(t) })()
+	_ = t.CloseSend() // if the tunnel has ended, its output tells
 	file, err := t.File()
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err

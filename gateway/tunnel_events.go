@@ -15,7 +15,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/receive"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/tunnelwire"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -89,11 +88,8 @@ func (x *exchange) tunnelEvents(ctx context.Context, t *tunnel, call tunnelCall,
 		case <-ctx.Done():
 		}
 	}
-	var tell func(uint64, tunnelwire.Restart)
-	if x.site.Defaults >= defaults.V07 { // an EventSource ignores events that its page does not know
-		tell = func(number uint64, r tunnelwire.Restart) {
-			send(tunnelwire.AppendEvent(nil, "restart", strconv.FormatUint(number, 10), string(eventdata.JSON(r))))
-		}
+	tell := func(number uint64, r tunnelwire.Restart) {
+		send(tunnelwire.AppendEvent(nil, "restart", strconv.FormatUint(number, 10), string(eventdata.JSON(r))))
 	}
 	for next := outputOf(t, call, tell); ctx.Err() == nil; {
 		m, err := next()

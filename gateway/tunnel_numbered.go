@@ -35,7 +35,7 @@ func (s *tunnelSocket) serveNumbered() {
 	}
 	<-s.ctx.Done()
 	switch cause := context.Cause(s.ctx); {
-	case cause == error(errGoodbye) && s.x.letsFinish(s.tunnel):
+	case cause == error(errGoodbye) && s.tunnel.Kept():
 		s.x.closeSocket(s.conn, cause)
 		defer time.AfterFunc(limits.AnswerTime, s.tunnel.Detach).Stop() // ends a wait for the cluster
 		sent := <-forwarded

@@ -75,14 +75,14 @@ func (x *exchange) tunnelBySocket(rt *sitedef.Route, call tunnelCall) error {
 // servePlain passes on each message as it is. The tunnel ends with the connection.
 func (s *tunnelSocket) servePlain() {
 	if s.tunnel != nil {
-		defer s.tunnel.Close() // does nothing after leave
+		defer breakOff(s.tunnel) // does nothing after leave
 		s.workers.Go(func() { s.end(s.readPlain()) })
 		s.workers.Go(func() { s.end(s.writePlain()) })
 	}
 	<-s.ctx.Done()
 	cause := context.Cause(s.ctx)
 	s.x.closeSocket(s.conn, cause)
-	if (cause == error(errGoodbye) || cause == error(errClientLeft)) && s.x.letsFinish(s.tunnel) {
+	if (cause == error(errGoodbye) || cause == error(errClientLeft)) && s.tunnel.Kept() {
 		s.leave(cause == error(errGoodbye))
 	}
 }
@@ -99,11 +99,11 @@ func (s *tunnelSocket) leave(complete bool) {
 }
 
 // readPlain sends the client's messages to the handler. After a goodbye, the handler has drainTime to read the rest,
-// unless it may finish.
+// unless the tunnel is kept.
 func (s *tunnelSocket) readPlain() error {
 	for {
 		data, binary, err := s.conn.Read()
-		if ws.IsGoodbye(err) && s.x.letsFinish(s.tunnel) {
+		if ws.IsGoodbye(err) && s.tunnel.Kept() {
 			return errGoodbye
 		}
 		if ws.IsGoodbye(err) && s.tunnel.CloseSend() == nil {

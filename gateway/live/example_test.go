@@ -22,7 +22,7 @@ func readOrder(ctx context.Context, c *client.Client, id string, at event.Positi
 
 // A page shows the status of an order, and goes on to do so.
 func Example() {
-	c, err := client.New(client.Config{Defaults: "0.7"})
+	c, err := client.New(client.Config{})
 	if err != nil {
 		panic(err)
 	}

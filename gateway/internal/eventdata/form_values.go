@@ -100,7 +100,7 @@ func readCheckbox(texts []string) readings {
 }
 
 // readItems reads texts as an array. An empty text is an empty string if the items may be strings. Otherwise it is
-// null if it must keep its index, and is left out if not.
+// null, so that the later items keep their indexes.
 func (s Shape) readItems(texts []string) readings {
 	var literal, converted []json.RawMessage
 	filled := 0 // the length of converted, without the nulls at its end
@@ -112,7 +112,7 @@ func (s Shape) readItems(texts []string) readings {
 			}
 			converted = append(converted, item[len(item)-1])
 			filled = len(converted)
-		} else if s.keepsIndexes {
+		} else {
 			item = append(item, Null)
 			converted = append(converted, Null)
 		}

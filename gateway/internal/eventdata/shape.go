@@ -42,8 +42,6 @@ type Shape struct {
 	Kinds, Items Kinds
 	// formatted: a string has a format, such as email. The check ignores formats, but handlers do not.
 	formatted bool
-	// keepsIndexes: an empty input keeps its place in an array.
-	keepsIndexes bool
 }
 
 // findProperties sets properties, open and others from the schema of the data.

@@ -22,8 +22,6 @@ type Type struct {
 	Properties map[string]Shape
 	Open       bool
 	others     Shape
-	// KeepsIndexes is set by the site's defaults, for all shapes.
-	KeepsIndexes bool
 }
 
 // NewType finds the fields in the schema of a type.
@@ -55,12 +53,10 @@ func (t *Type) Takes(field string) bool { return t.Open || t.Declares(field) }
 
 // ShapeOf returns the shape of a field, even if the type does not declare the field.
 func (t *Type) ShapeOf(field string) Shape {
-	s, ok := t.Properties[field]
-	if !ok {
-		s = t.others
+	if s, ok := t.Properties[field]; ok {
+		return s
 	}
-	s.keepsIndexes = t.KeepsIndexes
-	return s
+	return t.others
 }
 
 // IsUnrecorded reports whether the type is a request that never enters the history.

@@ -190,29 +190,27 @@ func TestAFieldInAnotherCaseCannotOverrideAFieldOfTheRoute(t *testing.T) {
 	}
 }
 
-func TestDefaultsOfEmptyInputsInAnArray(t *testing.T) {
+func TestAnEmptyInputKeepsItsIndexInAnArray(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ items, form, before, after string }{
-		{"{type: integer}", "a=1&a=&a=3", `{"a":[1,3]}`, "/a/1 must be an integer"},
-		{"{type: [integer, 'null']}", "a=1&a=&a=3&a=", `{"a":[1,3]}`, `{"a":[1,null,3,null]}`},
-		{"{type: boolean}", "a=&a=on", `{"a":[true]}`, "/a/0 must be"},
-		{"{type: string}", "a=x&a=&a=y", `{"a":["x","","y"]}`, `{"a":["x","","y"]}`},
-		{"{type: string, minLength: 1}", "a=x&a=&a=y", `{"a":["x","y"]}`, "/a/1 must have at least 1 character"},
-		{"{enum: [x, y, null]}", "a=x&a=&a=y", `{"a":["x","y"]}`, `{"a":["x",null,"y"]}`},
-		{"{type: integer}", "a=1&a=&a=", `{"a":[1]}`, `{"a":[1]}`},
-		{"{type: integer}", "a=&a=", `{"a":[]}`, `{"a":[]}`},
+	for _, c := range []struct{ items, form, want string }{
+		{"{type: integer}", "a=1&a=&a=3", "/a/1 must be an integer"},
+		{"{type: [integer, 'null']}", "a=1&a=&a=3&a=", `{"a":[1,null,3,null]}`},
+		{"{type: boolean}", "a=&a=on", "/a/0 must be"},
+		{"{type: string}", "a=x&a=&a=y", `{"a":["x","","y"]}`},
+		{"{type: string, minLength: 1}", "a=x&a=&a=y", "/a/1 must have at least 1 character"},
+		{"{enum: [x, y, null]}", "a=x&a=&a=y", `{"a":["x",null,"y"]}`},
+		{"{type: integer}", "a=1&a=&a=", `{"a":[1]}`},
+		{"{type: integer}", "a=&a=", `{"a":[]}`},
 	} {
-		for declaration, want := range map[string]string{"{}": c.before, "defaults: '0.7'": c.after} {
-			site, faults := sitedef.Load(fstest.MapFS{
-				sitedef.SiteFile:  {Data: []byte(declaration)},
-				sitedef.TypesFile: {Data: []byte("set: s\ntypes: {sent: {data: {properties: {a: {type: array, items: " + c.items + "}}}}}")},
-			})
-			if faults != nil {
-				t.Fatal(faults)
-			}
-			if got := dataOfForm(site.TypeOf("sent"), c.form); !strings.HasPrefix(got, want) {
-				t.Errorf("%s for %s with %s: got %s, want %s", c.form, c.items, declaration, got, want)
-			}
+		site, faults := sitedef.Load(fstest.MapFS{
+			sitedef.SiteFile:  {Data: []byte("{}")},
+			sitedef.TypesFile: {Data: []byte("set: s\ntypes: {sent: {data: {properties: {a: {type: array, items: " + c.items + "}}}}}")},
+		})
+		if faults != nil {
+			t.Fatal(faults)
+		}
+		if got := dataOfForm(site.TypeOf("sent"), c.form); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s for %s: got %s, want %s", c.form, c.items, got, c.want)
 		}
 	}
 }

@@ -45,10 +45,9 @@ const maxFileBytes = 4 << 20
 
 // Site is the checked content of a site's folder. Nobody may change it after it is loaded.
 type Site struct {
-	Name     string
-	Version  string
-	Defaults defaults.Version // for the gateway's own behaviour; its client and the workers have their own
-	Silence  string           // the codes of warnings, separated by commas
+	Name    string
+	Version string
+	Silence string // the codes of warnings, separated by commas
 
 	types      map[string]*eventdata.Type
 	pages      map[string]*templates.Page
@@ -146,13 +145,8 @@ func (l *loader) loadSite() {
 				r.fault(m.line, "%s", event.AsError(err).Message)
 			}
 		case "defaults":
-			version, err := defaults.Parse(r.text(m))
-			if err != nil {
+			if err := defaults.Check(r.text(m)); err != nil {
 				r.fault(m.line, "%s", event.AsError(err).Message)
-			}
-			l.site.Defaults = version
-			for _, t := range l.site.types {
-				t.KeepsIndexes = version >= defaults.V07
 			}
 		case "silence":
 			l.site.Silence = strings.Join(r.texts(m), ",")

@@ -8,12 +8,11 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/gateway/internal/static"
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // parseAssets reads a member of static: the name of a folder, or {folder: NAME, open: true}.
 func (l *loader) parseAssets(r reader, m member) *static.Folder {
-	made := &static.Folder{Path: m.name, Kept: map[string]*static.KeptFile{}, IsWebRoot: l.site.Defaults >= defaults.V07}
+	made := &static.Folder{Path: m.name, Kept: map[string]*static.KeptFile{}}
 	options := []member{m}
 	if options[0].value.Content != nil {
 		options = r.members(m.value, "folder", "open")

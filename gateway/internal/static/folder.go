@@ -21,43 +21,41 @@ const (
 	wellKnown = ".well-known" // RFC 8615
 )
 
-// Folder is a folder whose files are served as they are.
+// Folder is a folder whose files are served as they are. A folder's URL gives its index.html.
 type Folder struct {
 	Path  string               // of URLs, with a slash at its end
 	Files fs.FS                // which does not lead out of the site's folder, by symbolic links either
 	Kept  map[string]*KeptFile // small ones by their names
 	Open  bool                 // exempt from the guard
-	// IsWebRoot: as in a web server's root, a folder's URL gives its index.html, and .well-known is not hidden.
-	IsWebRoot bool
 }
 
 // Pattern returns the folder's pattern for http.ServeMux.
 func (f *Folder) Pattern() string { return "GET " + f.Path }
 
-// nameOf returns the name of the file that a request asks for.
-func (f *Folder) nameOf(r *http.Request) string {
-	name := strings.TrimPrefix(r.URL.Path, f.Path)
-	if f.IsWebRoot && strings.HasSuffix(r.URL.Path, "/") {
-		return name + indexFile
+// FilePath returns the URL path of the file that a request asks for, such as /admin/index.html for /admin/.
+func FilePath(r *http.Request) string {
+	if strings.HasSuffix(r.URL.Path, "/") {
+		return r.URL.Path + indexFile
 	}
-	return name
+	return r.URL.Path
 }
+
+// nameOf returns the name of the file that a request asks for.
+func (f *Folder) nameOf(r *http.Request) string { return strings.TrimPrefix(FilePath(r), f.Path) }
 
 // IsKept reports whether the requested file is in memory.
 func (f *Folder) IsKept(r *http.Request) bool { return f.Kept[f.nameOf(r)] != nil }
 
-// hides reports whether a file or one of its folders has a name that begins with a dot, as .git has.
-func (f *Folder) hides(name string) bool {
+// isHidden reports whether a file or one of its folders has a name that begins with a dot, as .git has.
+// The folder .well-known is not hidden.
+func isHidden(name string) bool {
 	return slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool {
-		return strings.HasPrefix(part, ".") && (part != wellKnown || !f.IsWebRoot)
+		return strings.HasPrefix(part, ".") && part != wellKnown
 	})
 }
 
 // redirectsToIndex adds the slash to the URL of a folder that has an index.html, so that the page's relative links work.
 func (f *Folder) redirectsToIndex(w http.ResponseWriter, r *http.Request, folder string) bool {
-	if !f.IsWebRoot {
-		return false
-	}
 	if info, err := fs.Stat(f.Files, path.Join(folder, indexFile)); err != nil || !info.Mode().IsRegular() {
 		return false
 	}
@@ -76,7 +74,7 @@ func (f *Folder) Serve(w http.ResponseWriter, r *http.Request) error {
 		kept.serve(w, r)
 		return nil
 	}
-	if !fs.ValidPath(name) || f.hides(name) {
+	if !fs.ValidPath(name) || isHidden(name) {
 		return errNoFile
 	}
 	if f.redirectsToIndex(w, r, name) {

@@ -1,6 +1,5 @@
 # A guestbook with a login: everybody can read it, and users can sign it.
 # 'edri gateway check' finds mistakes in this folder.
-defaults: "0.7"
 accounts: {bucket: accounts, session: 14d} # each route needs a login, unless it is open
 routes:
   GET /: {page: book.html, with: {entries: {events: guestbook, limit: 10, order: desc}}, open: true}

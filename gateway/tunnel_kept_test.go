@@ -27,28 +27,18 @@ import (
 
 const adviceTypes = "set: advice\ntypes:\n  advice: {kind: tunnel, kept: true}\n  notes: {kind: tunnel, kept: true}\n"
 
-// advice is a site whose handlers have the defaults of 0.7.
+// advice is a site with kept tunnels.
 type advice struct {
 	*shop
-	declared bool
-	notes    chan string // what each handler of notes has read, and how its input has ended
+	notes chan string // what each handler of notes has read, and how its input has ended
 }
 
-func openAdvice(t *testing.T, declared bool) *advice {
+func openAdvice(t *testing.T) *advice {
 	s, dir := newTalk(t), t.TempDir()
-	c, err := client.New(client.Config{Servers: []string{s.node}, Defaults: "0.7"}) // the gateway must follow its site instead
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	s.cluster = c
 	site := "routes:\n  GET /advice: {tunnel: advice}\n  GET /notes: {tunnel: notes}\n"
-	if declared {
-		site += "defaults: \"0.7\"\n"
-	}
-	a := &advice{declared: declared, notes: make(chan string, 10)}
+	a := &advice{notes: make(chan string, 10)}
 	m, err := managers.New("advice", managers.Config{
-		Defaults: "0.7", Logger: slog.New(slog.DiscardHandler), Subscription: event.Subscription{Backoff: []time.Duration{time.Millisecond}},
+		Logger: slog.New(slog.DiscardHandler), Subscription: event.Subscription{Backoff: []time.Duration{time.Millisecond}},
 	})
 	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "site.yaml"), []byte(site), 0o600),
 		os.WriteFile(filepath.Join(dir, "types.yaml"), []byte(adviceTypes), 0o600)); err != nil {
@@ -85,9 +75,8 @@ func (a *advice) takeNotes(_ context.Context, t *managers.Tunnel[string, string]
 }
 
 // wantNotes checks what a handler has read after its client has left.
-func (a *advice) wantNotes(t *testing.T, declared, undeclared string) {
+func (a *advice) wantNotes(t *testing.T, want string) {
 	t.Helper()
-	want := map[bool]string{true: declared, false: undeclared}[a.declared]
 	select {
 	case got := <-a.notes:
 		if got != want {
@@ -98,18 +87,13 @@ func (a *advice) wantNotes(t *testing.T, declared, undeclared string) {
 	}
 }
 
-func TestDefaultsOfTunnels(t *testing.T) {
+func TestKeptTunnelsRestartAndFinish(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	for _, declared := range []bool{false, true} {
-		t.Run(fmt.Sprint("declared ", declared), func(t *testing.T) {
-			t.Parallel()
-			a := openAdvice(t, declared)
-			t.Run("restarts", a.restarts)
-			t.Run("leaving", a.leaving)
-			t.Run("the script", a.script)
-		})
-	}
+	a := openAdvice(t)
+	t.Run("restarts", a.restarts)
+	t.Run("leaving", a.leaving)
+	t.Run("the script", a.script)
 }
 
 func (a *advice) numbered(t *testing.T, path, protocol, key string) *peer {
@@ -138,11 +122,7 @@ func (a *advice) restarts(t *testing.T) {
 	}
 
 	events := a.do(t, "GET", "/advice", "", "Accept", "text/event-stream", "Idempotency-Key", strings.Repeat("c", 16))
-	if a.declared {
-		events.want(t, 200, "data: yes\n\nevent: restart\nid: 2\ndata: {\"count\":1}\n\nid: 3\ndata: no\n\nevent: end")
-	} else {
-		events.want(t, 200, "data: yes\n\nevent: problem")
-	}
+	events.want(t, 200, "data: yes\n\nevent: restart\nid: 2\ndata: {\"count\":1}\n\nid: 3\ndata: no\n\nevent: end")
 }
 
 func (a *advice) leaving(t *testing.T) {
@@ -152,18 +132,18 @@ func (a *advice) leaving(t *testing.T) {
 		p.say(fmt.Sprintf(`{"n":%d,"text":%q}`, i+1, note))
 	}
 	_ = p.Close(websocket.StatusNormalClosure, "")
-	a.wantNotes(t, "abc", "aborted")
+	a.wantNotes(t, "abc")
 
 	p = a.numbered(t, "/notes", "edri.tunnel.1", "e")
 	p.await("ready")
 	p.say(`{"abort":true}`)
-	a.wantNotes(t, "aborted", "aborted")
+	a.wantNotes(t, "aborted")
 
 	p = a.dial(t, "/notes")
 	p.next("ready")
 	p.say("a")
 	_ = p.Close(websocket.StatusNormalClosure, "")
-	a.wantNotes(t, "a", "a")
+	a.wantNotes(t, "a")
 }
 
 // The script leaves with more messages than it may send at once.
@@ -185,7 +165,7 @@ func (a *advice) script(t *testing.T) {
 		t.Errorf("the page got %q", got)
 	}
 	run(`const t = edri.tunnel(site + "/notes", {onmessage() { for (let i = 0; i < 40; i++) t.send("x"); t.close(); }})`)
-	a.wantNotes(t, strings.Repeat("x", 40), "aborted")
+	a.wantNotes(t, strings.Repeat("x", 40))
 	run(`const t = edri.tunnel(site + "/notes", {onmessage() { t.send("x"); t.abort(); }})`)
-	a.wantNotes(t, "aborted", "aborted")
+	a.wantNotes(t, "aborted")
 }
