@@ -71,7 +71,7 @@ func (t *liveTimes) latencies() []time.Duration {
 // live appends at a rate and measures how fast the events are with their handler.
 func (d *deliverRun) live(ctx context.Context) (Live, error) {
 	eventType := d.newType()
-	remove, err := d.subscribe(ctx, eventType, managers.Start{})
+	remove, err := d.subscribe(ctx, eventType, managers.Start{Now: true})
 	if err != nil {
 		return Live{}, err
 	}
@@ -145,7 +145,7 @@ func (d *deliverRun) appendAtRate(ctx context.Context, n int, times *liveTimes) 
 func (d *deliverRun) request(ctx context.Context) (RequestLevel, error) {
 	commits := closedLoop(ctx, 1, d.cfg.Warmup, d.cfg.AppendDuration, d.load.operation(1))
 	eventType := d.newType()
-	remove, err := d.subscribe(ctx, eventType, managers.Start{})
+	remove, err := d.subscribe(ctx, eventType, managers.Start{Now: true})
 	if err != nil {
 		return RequestLevel{}, err
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
-	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 )
 
 // Consistency says how fresh the result of a read must be.
@@ -75,7 +75,7 @@ func (c *Client) catchUp(ctx context.Context, n *nodes.Server, source nodes.Read
 // several times, and the last call counts. That call's context lasts until ctx ends, which the caller must ensure.
 func (c *Client) readAt(ctx context.Context, n *nodes.Server, source nodes.ReadSource, o ReadOptions, read nodes.ReadCall) error {
 	required := nodes.Freshness{
-		Linearizable: o.Consistency == Linearizable || o.Consistency == Stale && c.cluster.Defaults(ctx) >= defaults.V07,
+		Linearizable: o.Consistency == Linearizable || o.Consistency == Stale && !priorwrites.Assumed(ctx),
 		Min:          o.MinPosition,
 	}
 	if required.Linearizable || o.Consistency == AllowStale && o.MinPosition > 0 {

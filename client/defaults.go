@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/base/nostart"
 	"github.com/edri-io/edri/internal/base/warnings"
 	fields "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/managers"
@@ -166,6 +167,9 @@ func (c *Client) completeSubscription(ctx context.Context, s event.Subscription)
 
 // subscriptionStart returns where a new subscription begins. The cluster ignores it for an existing subscription.
 func (c *Client) subscriptionStart(ctx context.Context, start managers.Start) *edriv1.Start {
+	if start.IsZero() && nostart.Asked(ctx) {
+		return nil
+	}
 	start.First = start.First || start.IsZero() && c.cluster.Defaults(ctx) >= defaults.V07
 	return startMessage(start)
 }

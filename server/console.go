@@ -33,6 +33,7 @@ func (s *Server) withConsole(api http.Handler) http.Handler {
 	web := &http.Client{Transport: &consoleTransport{s, newMemberTransport(s.dialForConsole)}}
 	cfg := console.Config{Logger: s.logger, Connect: func(token string) (*client.Client, error) {
 		cfg := client.Config{Servers: []string{"https://" + s.cfg.NodeID + memberHost}, HTTPClient: web, GiveUpAfter: consoleGiveUp, Logger: slog.New(slog.DiscardHandler)}
+		cfg.AllowOlderNodes = true
 		if token != "" {
 			cfg.Token = func(context.Context) (string, error) { return token, nil }
 		}

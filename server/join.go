@@ -68,7 +68,7 @@ func (m *memberSearch) note(found bool, err error) {
 func raftAddresses(ctx context.Context, urls []string, certs *certificates) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, askMembersFor)
 	defer cancel()
-	c, err := client.New(client.Config{Servers: urls, TLS: certs.forClients()})
+	c, err := client.New(client.Config{Servers: urls, TLS: certs.forClients(), AllowOlderNodes: true})
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,9 @@ func (s *Server) clientAs(maker string) (*client.Client, error) {
 // clientOver is clientAs with another function in the place of dialMember.
 func (s *Server) clientOver(maker string, dial func(context.Context, string, string) (net.Conn, error)) (*client.Client, error) {
 	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: newMemberTransport(dial)}
-	return client.New(client.Config{Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger})
+	return client.New(client.Config{
+		Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger, AllowOlderNodes: true,
+	})
 }
 
 func newMemberTransport(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Transport {

@@ -37,7 +37,7 @@ func (s *Server) Client() (*client.Client, error) {
 	case s.certs == nil && s.socket != nil && !anyone.Everything():
 		url = "unix:" + s.socket.Addr().String() // it has no other credential
 	}
-	return client.New(client.Config{Servers: []string{url}, TLS: s.certs.forClients(), Logger: s.logger})
+	return client.New(client.Config{Servers: []string{url}, TLS: s.certs.forClients(), Logger: s.logger, AllowOlderNodes: true})
 }
 
 // killedWithin is how long the end of processes that were killed is waited for.
@@ -78,8 +78,12 @@ func (s *Server) startManagers() (*runningManagers, error) {
 		cancel()
 		return nil, err
 	}
-	for _, m := range list {
+	for _, m := range s.managers {
 		r.running.Go(func() { s.runAgain(ctx, "manager "+m.Name(), func() error { return m.Run(ctx, r.client) }) })
+	}
+	for i, m := range list[len(s.managers):] {
+		c := &workerCluster{Client: r.client, start: s.cfg.Workers[i].Start}
+		r.running.Go(func() { s.runAgain(ctx, "manager "+m.Name(), func() error { return c.run(ctx, m) }) })
 	}
 	for _, service := range s.services {
 		ctx := s.clients.serviceContext(ctx)

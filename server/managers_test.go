@@ -239,10 +239,10 @@ func TestAManagerThatIsWrongDoesNotEndTheNode(t *testing.T) {
 	}
 }
 
-func TestTheNodeDoesNotRecreateTheDeletedSubscriptionOfADeclaredManager(t *testing.T) {
+func TestTheNodeDoesNotRecreateTheDeletedSubscriptionOfAManager(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	m, err := managers.New("mail", managers.Config{Defaults: "0.7"})
+	m, err := managers.New("mail", managers.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
 )
 
 // workerFields are the keys of a worker in the file, besides the fields of its subscription,
@@ -23,6 +24,14 @@ var workerFields = map[string]func(*Worker, *yaml.Node) error{
 	"filter": func(w *Worker, n *yaml.Node) (err error) {
 		w.Subscription.Filter, err = parseFilterNode(n)
 		w.Existing = false
+		return err
+	},
+	"from": func(w *Worker, n *yaml.Node) error {
+		text, err := plainText(n)
+		if err == nil && text != "first" && text != "now" {
+			return fmt.Errorf("%q: must be first or now", text)
+		}
+		w.Start = managers.Start{First: text == "first", Now: text == "now"}
 		return err
 	},
 	"command": func(w *Worker, n *yaml.Node) (err error) {
@@ -96,6 +105,8 @@ func parseWorker(path string, n *yaml.Node) (Worker, error) {
 	switch {
 	case w.Name == "":
 		return w, fmt.Errorf("%s:%d: a worker has no name", path, n.Line)
+	case w.Existing && seen["from"]:
+		return w, fmt.Errorf("%s:%d: worker %s: without a filter its subscription is not created; add a filter or remove from", path, n.Line, w.Name)
 	}
 	for _, f := range w.Subscription.Fields() {
 		if key := f.Flag(); w.Existing && seen[key] {

@@ -15,6 +15,7 @@ type selectionYAML struct {
 	Name         string `yaml:"name"`
 	Subscription string `yaml:"subscription"`
 	Filter       string `yaml:"filter,omitempty"` // JSON
+	From         string `yaml:"from,omitempty"`
 }
 
 // processYAML ends it. The fields of the subscription stand between the two.
@@ -56,6 +57,12 @@ func workerNode(w *Worker) (*yaml.Node, error) {
 			return nil, err
 		}
 		selection.Filter = string(filter)
+	}
+	switch {
+	case w.Start.First:
+		selection.From = "first"
+	case w.Start.Now:
+		selection.From = "now"
 	}
 	process := processYAML{Command: p.Command, Env: p.Env, Dir: p.Dir, Instances: p.Instances, Concurrency: p.Concurrency}
 	if w.Timeout > 0 {

@@ -22,6 +22,7 @@ flush-interval: 1ms
 workers:
   - name: billing
     filter: {all: [{exact: {type: order.placed}}, {not: {prefix: {subject: "1"}}}]}
+    from: first
     ordering-key: stream
     max-deliver: 5
     backoff: [1s, 1m]
@@ -40,7 +41,7 @@ workers:
   - name: audit
     filter: '{"prefix":{"type":"order."}}'
     command: [audit]
-  - {name: all, filter: {}, command: [all]}
+  - {name: all, filter: {}, from: now, command: [all]}
 `
 
 func TestWorkersAreReadFromTheFile(t *testing.T) {
@@ -51,7 +52,7 @@ func TestWorkersAreReadFromTheFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []Worker{
-		{Name: "billing", Timeout: time.Minute, Subscription: event.Subscription{
+		{Name: "billing", Start: managers.Start{First: true}, Timeout: time.Minute, Subscription: event.Subscription{
 			Name: "billing", OrderingKey: "stream", MaxDeliver: 5, Version: 2, Backoff: []time.Duration{time.Second, time.Minute},
 			MaxHoldAge: 36 * time.Hour, MaxHoldBytes: 2 << 30,
 			Filter: event.Filter{All: []event.Filter{
@@ -65,7 +66,7 @@ func TestWorkersAreReadFromTheFile(t *testing.T) {
 		{Name: "mail", Subscription: event.Subscription{Name: "outbox"}, Existing: true, Process: managers.Process{Command: []string{"./mail"}}},
 		{Name: "audit", Subscription: event.Subscription{Name: "audit", Filter: event.Filter{Prefix: map[string]string{"type": "order."}}},
 			Process: managers.Process{Command: []string{"audit"}}},
-		{Name: "all", Subscription: event.Subscription{Name: "all"}, Process: managers.Process{Command: []string{"all"}}},
+		{Name: "all", Start: managers.Start{Now: true}, Subscription: event.Subscription{Name: "all"}, Process: managers.Process{Command: []string{"all"}}},
 	}
 	if !reflect.DeepEqual(e.Workers, want) {
 		t.Errorf("got  %+v\nwant %+v", e.Workers, want)
@@ -98,6 +99,8 @@ func TestWorkersThatAreWrongAreRefusedWithTheirLine(t *testing.T) {
 		`:4: instances 300 must be from 1 to 256`:                       "workers:\n- name: a\n  instances: 300",
 		`:4: timeout "soon" is not a duration`:                          "workers:\n- name: a\n  timeout: soon",
 		`:4: filter invalid: filter: the dialect`:                       "workers:\n- name: a\n  filter: {exactly: {type: b}}",
+		`:4: from "last": must be first or now`:                         "workers:\n- name: a\n  from: last",
+		`add a filter or remove from`:                                   "workers:\n- name: a\n  from: now",
 		`:4: filter has no value`:                                       "workers:\n- name: a\n  filter:",
 		`:5: worker a appears twice, first at line 3`:                   "workers:\n- name: a\n  command: [x]\n- name: a\n  command: [x]",
 		`:3: worker a: without a filter`:                                "workers:\n- name: a\n  version: 2",

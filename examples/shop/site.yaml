@@ -1,5 +1,4 @@
 # A shop: a form places an order, and pages show its status as it changes. Each order has a photo and a chat.
-defaults: "0.7"
 docs: true # http://127.0.0.1:8080/_edri/ lets you try each route
 buckets: [shop]
 routes:

@@ -1,5 +1,4 @@
 # A help desk with a login. main.go opens, closes and deletes the tickets.
-defaults: "0.7"
 accounts: {bucket: accounts}
 buckets: [desk]
 routes:

@@ -132,7 +132,7 @@ func (n *line) transportOf(r *http.Request) transport {
 
 // client returns a client of the other cluster, which uses n's connections. Close the client before you close n.
 func (n *line) client() (*client.Client, error) {
-	return client.New(client.Config{Servers: []string{anyServer}, HTTPClient: n.http, Logger: n.cfg.Logger})
+	return client.New(client.Config{Servers: []string{anyServer}, HTTPClient: n.http, Logger: n.cfg.Logger, AllowOlderNodes: true})
 }
 
 // close closes all connections, even if they are still sending the batches of a canceled call.

@@ -12,10 +12,8 @@ import (
 )
 
 // A workflow's test has a cluster in memory with a virtual clock, on which days pass at once.
-var declared = workflowstest.Config{Defaults: defaults}
-
 func TestAnApprovedOrderIsShipped(t *testing.T) {
-	workflowstest.TestWith(t, declared, func(ctx context.Context, cluster *workflowstest.Cluster) {
+	workflowstest.Test(t, func(ctx context.Context, cluster *workflowstest.Cluster) {
 		run, err := fulfil.Start(ctx, cluster, Order{ID: "1", Total: 70})
 		if err != nil {
 			t.Fatal(err)
@@ -32,7 +30,7 @@ func TestAnApprovedOrderIsShipped(t *testing.T) {
 }
 
 func TestAnOrderThatNobodyApprovesIsRefunded(t *testing.T) {
-	workflowstest.TestWith(t, declared, func(ctx context.Context, cluster *workflowstest.Cluster) {
+	workflowstest.Test(t, func(ctx context.Context, cluster *workflowstest.Cluster) {
 		run, err := fulfil.Start(ctx, cluster, Order{ID: "1", Total: 70})
 		if err != nil {
 			t.Fatal(err)

@@ -14,9 +14,6 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// defaults is the version of edri's defaults, for the worker and its tests.
-const defaults = "0.7"
-
 func main() {
 	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -26,9 +23,7 @@ func main() {
 
 // run executes the workflow and the handler until SIGTERM or Ctrl-C, or until one of them fails.
 func run() error {
-	cfg := client.FromEnv()
-	cfg.Defaults = defaults
-	cluster, err := client.New(cfg)
+	cluster, err := client.New(client.FromEnv())
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 import edri
 from edri import flow
 
-app = edri.App(defaults="0.7")
+app = edri.App()
 
 
 @dataclass

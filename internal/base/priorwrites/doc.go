@@ -8,8 +8,8 @@ import "context"
 
 type contextKey struct{}
 
-// Assume returns a context whose reads wait for all earlier writes as they do for their client's own: for a limited
-// time, so that they also work without a quorum.
+// Assume returns a context in which a read without a consistency waits for all earlier writes as a stale read does for
+// its client's own: for a limited time, so that it also works without a quorum.
 func Assume(ctx context.Context) context.Context { return context.WithValue(ctx, contextKey{}, true) }
 
 // Assumed reports whether a context comes from Assume.

@@ -16,11 +16,6 @@ import (
 // maxFormBytes leaves room for the largest event, with every byte escaped.
 const maxFormBytes = 4 * event.MaxDataBytes
 
-// refusedByOlderConsoles follows the arguments of a dialog that keeps its runs or dead letters in the argument "shown".
-// Behind a load balancer, a console of release 0.6 may get the confirmation. It would ignore "shown" and change all
-// objects, but it refuses these arguments.
-const refusedByOlderConsoles = "&run=shown&position=shown"
-
 // action is a change that a button offers. Its functions get the button's arguments, and later also the
 // dialog's fields.
 type action struct {
@@ -151,10 +146,6 @@ func (v *visit) action(w http.ResponseWriter) (action, url.Values, error) {
 	if err := r.ParseForm(); err != nil {
 		return act, nil, event.Errorf(event.CodeInvalid, "read the form: %v", err)
 	}
-	if r.Form.Has("shown") { // see refusedByOlderConsoles
-		r.Form.Del("run")
-		r.Form.Del("position")
-	}
 	return act, r.Form, nil
 }
 
@@ -188,9 +179,6 @@ func (h *Handler) renderDialog(act action, d dialog, a url.Values) string {
 		}
 	}
 	arguments := a.Encode()
-	if a.Has("shown") {
-		arguments += refusedByOlderConsoles
-	}
 	for _, f := range d.Fields {
 		if f.Value == "" && len(f.Options) > 0 {
 			f.Value = f.Options[0]

@@ -245,11 +245,8 @@ func (c *concern) Button(v *visit) template.HTML {
 	}
 	f := v.health().Failures
 	if g, found := onlyGroup(f, c.Name); found {
-		row := newFailureRow(g, f.RepairsInBulk)
+		row := newFailureRow(g)
 		return v.ButtonWith("Retry all", row.Retry, row.Args)
-	}
-	if slices.ContainsFunc(c.Alarms, func(a explain.Alarm) bool { return a.Retry }) { // an older leader has no groups
-		return v.ButtonAs("Retry all", "run.retry", "type", c.Name, "filter", "failing = true and paused = true and type = "+explain.FilterText(c.Name))
 	}
 	return ""
 }

@@ -48,7 +48,7 @@ func (v *visit) event() (event.Recorded, error) {
 	if err != nil {
 		return event.Recorded{}, err
 	}
-	e, err := v.client.Get(v.ctx, position, client.ReadOptions{})
+	e, err := v.client.Get(v.ctx, position, client.ReadOptions{Consistency: client.AllowStale})
 	if event.CodeOf(err) == event.CodeNotFound { // this node may lag
 		return v.client.Get(v.ctx, position, client.ReadOptions{Consistency: client.Linearizable})
 	}

@@ -149,12 +149,6 @@ func loadEvents(v *visit) (any, error) {
 	}
 	p.describe(v.query, s)
 	p.Err = p.search(v, s)
-	if event.CodeOf(p.Err) == event.CodeInvalid && s.Has(hideOwn) { // a node of an earlier release cannot hide them
-		setPairs(s, []any{hideOwn, "", "where", v.query.Get("where")})
-		p = eventsPage{Cursor: p.Cursor}
-		p.describe(v.query, s)
-		p.Err = p.search(v, s)
-	}
 	switch event.CodeOf(p.Err) {
 	case event.CodeUnavailable, event.CodeNotLeader:
 		return nil, p.Err
@@ -267,7 +261,7 @@ func downloadEvents(v *visit, w http.ResponseWriter) error {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Content-Disposition", `attachment; filename="events.ndjson"`)
 	out := bufio.NewWriterSize(w, 64<<10)
-	for e, err := range v.client.Read(v.ctx, q) {
+	for e, err := range v.readEvents(q) {
 		if err == nil {
 			_, err = out.Write(append(e.AppendJSON(out.AvailableBuffer()), '\n'))
 		}

@@ -37,7 +37,7 @@ type foundEvents struct {
 // readRows returns the first n events of a query, and the position of the next one; 0: none follows.
 func (v *visit) readRows(q client.Query, n int) (rows []eventRow, next event.Position, err error) {
 	q.Limit = uint64(n) + 1
-	for e, err := range v.client.Read(v.ctx, q) {
+	for e, err := range v.readEvents(q) {
 		if err != nil {
 			return nil, 0, err
 		}
@@ -97,11 +97,10 @@ func (v *visit) limitToSpan(q *client.Query, span event.Position) (beyond, last 
 	return beyond, q.To, nil
 }
 
-// latestEvents returns the user's newest events. It returns edri's own if they fill the searched span,
-// or if a node of an earlier release cannot hide them.
+// latestEvents returns the user's newest events. It returns edri's own if they fill the searched span.
 func (v *visit) latestEvents(n int) ([]eventRow, error) {
 	found, err := v.searchEvents(client.Query{Reverse: true, HideOwn: true, Where: v.withoutOutput("")}, n, firstSpan)
-	if event.CodeOf(err) == event.CodeInvalid || len(found.Rows) == 0 && found.StoppedAt != 0 {
+	if len(found.Rows) == 0 && found.StoppedAt != 0 {
 		found, err = v.searchEvents(client.Query{Reverse: true}, n, firstSpan)
 	}
 	return found.Rows, err

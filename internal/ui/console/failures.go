@@ -94,7 +94,7 @@ func loadFailures(v *visit) (_ any, err error) {
 			p.Kinds = append(p.Kinds, kind)
 		}
 	}
-	if f.RepairsInBulk && !p.List.Ranged() { // the totals' buttons would also reach runs outside the range
+	if !p.List.Ranged() { // the totals' buttons would also reach runs outside the range
 		p.Totals = failureTotals(f)
 	}
 	return p, nil
@@ -108,7 +108,7 @@ func newFailureKind(f client.Failures, state workflows.FailureState) failureKind
 	var listed, all uint64
 	for _, g := range f.Groups {
 		if g.State == state {
-			row := newFailureRow(g, f.RepairsInBulk)
+			row := newFailureRow(g)
 			row.Others, row.Steps = f.OtherErrors[g.ID], explain.FailedSteps(g, f.Steps[g.ID])
 			kind.Groups = append(kind.Groups, row)
 			listed += g.Runs
@@ -136,7 +136,8 @@ func (k *failureKind) arrange(within timeRange, order string) {
 	listing[failureRow]{columns: []column[failureRow]{byTime("last", last)}}.sort(k.Groups, order)
 }
 
-func newFailureRow(g client.FailureGroup, inBulk bool) failureRow {
+func newFailureRow(g client.FailureGroup) failureRow {
+	inBulk := g.ID != "" // groups have no ids until the leader has counted them
 	row := failureRow{FailureGroup: g, Filter: explain.GroupFilter(g), Dismiss: inBulk && g.State.Ended(), Args: []any{"type", g.Workflow, "group", g.ID}}
 	if !inBulk {
 		row.Args = []any{"type", g.Workflow, "filter", row.Filter}

@@ -9,9 +9,6 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// withoutCutoff stands in the dialog of a bulk repair if the cluster cannot limit it to the counted runs.
-const withoutCutoff = " Until all nodes are upgraded, this also takes the runs that fail before you confirm."
-
 // repairPreview is the data of the template "repair-preview".
 type repairPreview struct {
 	Facts      []explain.BulkFact
@@ -27,36 +24,20 @@ func (ch runChange) askBulk(v *visit, a url.Values) (d dialog, _ error) {
 	}
 	d = dialog{Text: "The cluster does the work, so you may close this tab."}
 	p, err := v.client.PreviewBulkRepair(v.ctx, b)
-	if err == nil && p.Cutoff.Stamp == 0 && b.Cutoff.Stamp != 0 {
-		b.Cutoff = workflows.BulkCutoff{} // The feature level allows none, so the dialog must count the later runs too.
-		p, err = v.client.PreviewBulkRepair(v.ctx, b)
-	}
-	previewed := !errors.Is(err, errors.ErrUnsupported)
-	if !previewed {
-		p.Runs, err = countFailures(v, b)
-	}
 	if err != nil {
 		return d, err
 	}
 	d.Title = ch.label() + ": " + plural(p.Runs, "run") + " of " + b.Workflow
-	if b.Dismiss || !previewed {
-		d.Text = ch.text + " " + d.Text
-	}
-	switch {
-	case p.Cutoff.Stamp == 0:
-		d.Text += withoutCutoff
-	case b.Cutoff.Stamp != 0:
+	if b.Cutoff.Stamp != 0 {
 		d.Text += " Runs that failed too late for the earlier repair are left as they are."
-	default:
+	} else {
 		d.Text += " Runs that fail from now on are left as they are."
 	}
-	switch {
-	case b.Dismiss:
+	if b.Dismiss {
+		d.Text = ch.text + " " + d.Text
 		err = d.warnOfUnfinished(v, p.Unfinished)
-	case previewed:
+	} else {
 		err = d.showRetries(v, b, p)
-	default:
-		d.offerSkipped(v, b, 0)
 	}
 	d.Fields = append(d.Fields, noteField, field{Name: "cutoff", Value: p.Cutoff.String(), Hidden: true})
 	return d, err
@@ -99,22 +80,6 @@ func previewDismissal(v *visit, ids []client.RunID, d *dialog) error {
 		}
 	}
 	return errors.Join(v.ctx.Err(), d.warnOfUnfinished(v, explain.CountUnfinished(runs)))
-}
-
-// countFailures counts the runs of a bulk repair for a leader that is too old to preview it.
-func countFailures(v *visit, b workflows.BulkRepair) (runs uint64, _ error) {
-	f, err := v.client.Failures(v.ctx, b.Workflow)
-	for _, n := range f.Counts {
-		if b.Group == "" && b.Covers(n.State) {
-			runs += n.Runs
-		}
-	}
-	for _, g := range f.Groups {
-		if g.ID == b.Group {
-			runs = g.Runs
-		}
-	}
-	return runs, err
 }
 
 // offerSkipped asks about the risks that the last retry of the same group has accepted, or has skipped runs for. It

@@ -3,11 +3,9 @@ package console_test
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"html"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"strings"
@@ -15,13 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
@@ -108,34 +102,6 @@ func TestAPreviewNamesTheRefundOfARunThatFailedOutsideItsSteps(t *testing.T) {
 	h.openDialog("runs.retry?type=order&group=all", "1 run was compensated by refund")
 }
 
-// withoutPreviews is the transport to a node that refuses the preview of a bulk repair, as release 0.6 does.
-type withoutPreviews struct{ *http.Transport }
-
-func (t withoutPreviews) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.URL.Path != rpcnames.RepairsPreviewProcedure {
-		return t.Transport.RoundTrip(r)
-	}
-	w := httptest.NewRecorder()
-	refusal := connect.NewError(connect.CodeInvalidArgument, errors.New("decode PreviewRepairRequest: 9 bytes of unknown fields"))
-	err := connect.NewErrorWriter().Write(w, r, refusal)
-	return w.Result(), err
-}
-
-func TestTheDialogSaysSoIfAnOlderLeaderHasNoCutoff(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	h := open(t)
-	transport := &http.Transport{Protocols: new(http.Protocols)}
-	transport.Protocols.SetUnencryptedHTTP2(true)
-	defer transport.CloseIdleConnections()
-	h.toNode = &http.Client{Transport: withoutPreviews{transport}}
-	h.handler = console.New(console.Config{Client: h.connect("")})
-	consoletest.OpenShop(t, h.client).Order("charge", 2)
-	confirm := h.openDialog("runs.retry?type=order&group=all", "Retry: 2 runs of order", "also takes the runs that fail before you confirm")
-	h.expect(confirm(), http.StatusOK)
-	h.await("failures", "Retried 2 runs")
-}
-
 func TestOnlyAnEndedRunOwesARefundAndItsDismissalSaysSo(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -175,21 +141,6 @@ func TestADialogForAFilterChangesOnlyTheRunsThatItCounted(t *testing.T) {
 	h.expect(confirm("retype", "terminate"), http.StatusOK, "Terminated 2 runs. Left out 2 runs")
 	if h.run(late.ID).Status != workflows.Running || h.run(runs[0].ID).Status != workflows.Running {
 		t.Error("a run that failed after the dialog had opened is terminated")
-	}
-}
-
-// A console of an earlier release does not know the argument "shown". It reads all other arguments as this one does.
-func TestAnOlderConsoleRefusesADialogThatHasCountedItsObjects(t *testing.T) {
-	t.Parallel()
-	h := open(t)
-	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "mail", Stream: "s"}, managers.Start{First: true})
-	h.must(err)
-	for _, path := range []string{"runs.pause?filter=paused+%3D+false", "dead.redrive-all?name=mail&all=1"} {
-		m := dialogPattern.FindStringSubmatch(h.get("do/" + path).Body)
-		form, err := url.ParseQuery(html.UnescapeString(m[2]) + "&once=1")
-		h.must(err)
-		form.Del("shown")
-		h.expect(h.send(http.MethodPost, "do/"+m[1], form), http.StatusBadRequest)
 	}
 }
 

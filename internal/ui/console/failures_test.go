@@ -14,9 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -139,37 +137,4 @@ func TestAStepShowsTheStackThatItsErrorCarries(t *testing.T) {
 		return 0, workflows.Final(fmt.Errorf("charge: %w", tracedError{io.EOF}))
 	})
 	h.await("run?id=order-0", "Stack main.callBank /srv/bank.go:12")
-}
-
-// withoutRepairs is the transport to a node that lacks the service Repairs.
-type withoutRepairs struct{ *http.Transport }
-
-func (t withoutRepairs) RoundTrip(r *http.Request) (*http.Response, error) {
-	if strings.Contains(r.URL.Path, ".Repairs/") {
-		return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody, Request: r}, nil
-	}
-	return t.Transport.RoundTrip(r)
-}
-
-func TestFailuresOfAnOlderNodeAreListedAndRetried(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	h := open(t)
-	transport := &http.Transport{Protocols: new(http.Protocols)}
-	transport.Protocols.SetUnencryptedHTTP2(true)
-	defer transport.CloseIdleConnections()
-	c, err := client.New(client.Config{Servers: []string{h.node}, HTTPClient: &http.Client{Transport: withoutRepairs{transport}}})
-	h.must(err)
-	defer c.Close()
-	h.handler = console.New(console.Config{Client: c})
-	var attempts atomic.Int32
-	h.payWith(2, func(context.Context, int) (int, error) {
-		if attempts.Add(1) > 2 {
-			return 0, nil
-		}
-		return 0, workflows.Final(workflows.NewError("bank", "down", nil))
-	})
-	h.await("failures", "2 bank: down")
-	h.pressOn("failures", "runs.retry", "2 matching runs")
-	h.await("failures", "Nothing fails")
 }

@@ -70,15 +70,15 @@ func (v *visit) find(text string) (found []match, failure error) {
 		})
 	}
 	if position, err := parsePosition(text); err == nil {
-		try("event", number(position), link("event", "position", position), func() error { return errorOf(c.Get(ctx, position, client.ReadOptions{})) })
+		try("event", number(position), link("event", "position", position), func() error { return errorOf(c.Get(ctx, position, client.ReadOptions{Consistency: client.AllowStale})) })
 	}
-	try("run", text, link("run", "id", text), func() error { return errorOf(c.Run(ctx, client.RunID{ID: text}, client.Stale)) })
+	try("run", text, link("run", "id", text), func() error { return errorOf(c.Run(ctx, client.RunID{ID: text}, client.AllowStale)) })
 	if run, err := parseRunRef(text); err == nil {
-		try("run", text, runLink(run), func() error { return errorOf(c.Run(ctx, run, client.Stale)) })
+		try("run", text, runLink(run), func() error { return errorOf(c.Run(ctx, run, client.AllowStale)) })
 	}
-	try("stream", text, link("events", "stream", text), func() error { return errorOf(c.Stream(ctx, text, client.ReadOptions{})) })
-	try("subscription", text, link("subscription", "name", text), func() error { return errorOf(c.Subscription(ctx, text, client.Stale)) })
-	try("schedule", text, link("schedule", "name", text), func() error { return errorOf(c.Schedule(ctx, text, client.Stale)) })
+	try("stream", text, link("events", "stream", text), func() error { return errorOf(c.Stream(ctx, text, client.ReadOptions{Consistency: client.AllowStale})) })
+	try("subscription", text, link("subscription", "name", text), func() error { return errorOf(c.Subscription(ctx, text, client.AllowStale)) })
+	try("schedule", text, link("schedule", "name", text), func() error { return errorOf(c.Schedule(ctx, text, client.AllowStale)) })
 	if bucket, name, both := strings.Cut(text, "/"); both {
 		key(bucket, name)
 	}

@@ -155,7 +155,7 @@ func (s *partSearch) workflows() error {
 }
 
 func (s *partSearch) subscriptions() error {
-	list, err := firstNames(s, s.client.Subscriptions(s.ctx, "", client.Stale), namesSearched)
+	list, err := firstNames(s, s.client.Subscriptions(s.ctx, "", client.AllowStale), namesSearched)
 	for i := range list {
 		s.offerNamed("subscription", list[i].Name)
 	}
@@ -163,7 +163,7 @@ func (s *partSearch) subscriptions() error {
 }
 
 func (s *partSearch) schedules() error {
-	list, err := firstNames(s, s.client.SchedulesAfter(s.ctx, "", "", client.Stale), namesSearched)
+	list, err := firstNames(s, s.client.SchedulesAfter(s.ctx, "", "", client.AllowStale), namesSearched)
 	for i := range list {
 		s.offerNamed("schedule", list[i].Name)
 	}

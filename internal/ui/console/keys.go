@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 const (
@@ -122,11 +123,11 @@ func loadKey(v *visit) (any, error) {
 	now, missing := b.Get(v.ctx, p.Key, client.KeyReadOptions{})
 	if missing == nil {
 		p.Now = &now
-	} else if event.CodeOf(missing) != event.CodeNotFound {
+	} else if !explain.IsMissing(missing) {
 		return nil, missing
 	}
 	list, cut, err := keyHistory(v, b, now, p.Key)
-	if err != nil && event.CodeOf(err) != event.CodeNotFound { // a deleted bucket still has its events
+	if err != nil && !explain.IsMissing(err) { // a deleted bucket still has its events
 		return nil, err
 	}
 	if v.query.Get("at") != "" {
@@ -158,7 +159,7 @@ func keyHistory(v *visit, b *client.Bucket, now client.KeyEntry, key string) (li
 			return list, true, nil
 		}
 		before, err := b.Get(v.ctx, key, client.KeyReadOptions{At: list[0].Revision - 1})
-		if code := event.CodeOf(err); code == event.CodeCompacted || code == event.CodeNotFound {
+		if event.CodeOf(err) == event.CodeCompacted || explain.IsMissing(err) {
 			return list, true, nil
 		} else if err != nil {
 			return nil, false, err

@@ -14,9 +14,9 @@ type lossCard struct {
 	Text, Dismiss string
 }
 
-// losses returns the losses of a subscription or link. It ignores errors, because older nodes have no such list.
+// losses returns the losses of a subscription or link. It ignores errors, because the page is of use without the list.
 func (v *visit) losses(kind, name string) (cards []lossCard) {
-	for l, err := range v.client.Losses(v.ctx, client.LossQuery{Kind: kind, Name: name}) {
+	for l, err := range v.client.Losses(v.ctx, client.LossQuery{Kind: kind, Name: name, Consistency: client.AllowStale}) {
 		if err == nil {
 			dismiss := shell.Edri("losses dismiss", kind, name, strconv.FormatUint(l.Number, 10))
 			cards = append(cards, lossCard{l, explain.RecordedLoss(l), dismiss.String()})

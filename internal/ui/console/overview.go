@@ -88,7 +88,7 @@ func (v *visit) readHealth() (h health) {
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, healthWithin)
 	defer cancel()
-	h.Subscriptions, _, h.Err = take(v.client.Subscriptions(ctx, "", client.Stale), maxReadSubscriptions)
+	h.Subscriptions, _, h.Err = take(v.client.Subscriptions(ctx, "", client.AllowStale), maxReadSubscriptions)
 	slices.SortStableFunc(h.Subscriptions, func(a, b client.SubscriptionInfo) int {
 		return cmp.Or(cmp.Compare(b.Behind, a.Behind), cmp.Compare(b.Pending, a.Pending))
 	})
@@ -99,7 +99,7 @@ func (v *visit) readHealth() (h health) {
 func (v *visit) addFailures(h *health) {
 	ctx, cancel := context.WithTimeout(v.ctx, healthWithin)
 	defer cancel()
-	h.Failures, _ = v.client.Failures(ctx, "") // an older or a slow leader still tells its alarms
+	h.Failures, _ = v.client.Failures(ctx, "") // a slow leader still tells its alarms
 	if !slices.ContainsFunc(h.Alarms, isFailure) {
 		for i := range h.Failures.Counts {
 			h.Failures.Counts[i].Alarmed = 0

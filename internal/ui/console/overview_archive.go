@@ -14,7 +14,7 @@ type archiveCard struct {
 	Command                  string
 }
 
-// archive returns nil unless the leader answers in time. An older leader does not know the call.
+// archive returns nil unless the leader answers in time.
 func (v *visit) archive() *archiveCard {
 	ctx, cancel := context.WithTimeout(v.ctx, healthWithin)
 	defer cancel()
@@ -47,7 +47,7 @@ func newArchiveCard(s client.ArchiveStatus) *archiveCard {
 		}
 		c.Command = "edri archive status"
 	case s.State != "writing" || s.ArchivedUntil.IsZero():
-		c.Text = "A restore is not possible yet. The archive waits for its first base, or for the upgrade of all nodes."
+		c.Text = "A restore is not possible yet. The archive waits for its first base."
 	default:
 		c.Tone = "good"
 		c.Text = "A restore is possible up to the last write before" // an idle archive ends earlier than this time

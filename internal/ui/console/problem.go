@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // statusTimeout bounds a question to one node about itself.
@@ -62,6 +63,9 @@ var problems = map[event.Code]problem{
 
 func newProblem(err error) problem {
 	e := event.AsError(err)
+	if nobucket.Is(err) {
+		e = nobucket.Error(strings.TrimPrefix(e.Stream, event.KeyStreamPrefix))
+	}
 	p, known := problems[e.Code]
 	if !known {
 		p = conflict

@@ -36,7 +36,7 @@ func init() {
 		Ask:     askMessage("Query the run", "The workflow's code answers. A query changes nothing."),
 		Command: messageCommand("query"),
 		Do: sendMessage(func(v *visit, run client.RunID, name string, input []byte) (outcome, error) {
-			return answerOf(v.client.QueryRun(v.ctx, run, name, input))
+			return answerOf(v.client.QueryExactRun(v.ctx, run, name, input))
 		}),
 	})
 	addAction(action{
@@ -152,7 +152,7 @@ func askReset(v *visit, a url.Values) (dialog, error) {
 	if err != nil {
 		return dialog{}, err
 	}
-	preview, err := explain.OrAllWork(v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: true}))
+	preview, err := v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: true})
 	d := dialog{
 		Title: "Reset " + run.ID + " to event " + a.Get("revision"), Harmful: true,
 		Text: "A new run keeps the history up to this event, and does everything after it again, even steps that run at most once. " +

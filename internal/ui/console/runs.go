@@ -161,7 +161,7 @@ func loadWorkflows(v *visit) (_ any, err error) {
 	if p.runsHead, err = loadRunsHead(v, "workflows"); err != nil {
 		return nil, err
 	}
-	p.Counts, _ = countSearch(v) // a node of an earlier release has no counts
+	p.Counts, _ = countSearch(v) // the page is of use without the counts
 	v.Still = p.Counted
 	if p.Counted { // the node reads up to 100,000 runs for it
 		p.Rows, err = v.client.WorkflowVersions(v.ctx, "")

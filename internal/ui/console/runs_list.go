@@ -51,7 +51,7 @@ func loadRuns(v *visit) (_ any, err error) {
 	}
 	list.Next = page.Cursor
 	list.ByAttribute = !v.OldestFirst() && !slices.IsSortedFunc(page.Runs, func(a, b client.Run) int { return cmp.Compare(b.Number, a.Number) })
-	if counts, err := countSearch(v); err == nil { // a node of an earlier release cannot count, and the list is of use without it
+	if counts, err := countSearch(v); err == nil { // the list is of use without the counts
 		list.Counts = &counts
 	}
 	if counts, err := countUnresolved(v); err == nil {

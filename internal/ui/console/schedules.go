@@ -178,7 +178,7 @@ func (p *schedulePage) loadFires(v *visit) error {
 		return err
 	}
 	q := client.Query{Stream: do.Stream, Type: do.Event.Type, Source: cmp.Or(do.Event.Source, scheduleSource), Since: p.Created, Reverse: true, Limit: firesSearched}
-	for e, err := range v.client.Read(v.ctx, q) {
+	for e, err := range v.readEvents(q) {
 		if err != nil || len(p.Fires) == want {
 			return unlessHidden(err)
 		}
@@ -202,7 +202,7 @@ func unlessHidden(err error) error {
 // loadReports reads the newest reports of fires that were skipped or missed, or that failed.
 func (p *schedulePage) loadReports(v *visit) error {
 	q := client.Query{Stream: "schedule/" + p.Name, Since: p.Created, Reverse: true, Limit: timesShown}
-	for e, err := range v.client.Read(v.ctx, q) {
+	for e, err := range v.readEvents(q) {
 		if err != nil {
 			return unlessHidden(err)
 		}

@@ -73,7 +73,7 @@ func (s *search) findFirst(v *visit) error {
 	q := indexedPart(s.query)
 	q.Reverse = false
 	q.Limit = 1
-	r := v.client.OpenRead(v.ctx, q)
+	r := v.openRead(q)
 	defer r.Close()
 	r.OnWarning(func(warning string) { s.missing = warning })
 	if r.Next() {
@@ -148,7 +148,7 @@ func (s *search) read(v *visit, older bool, span event.Position, enough func() b
 		reached, cursor, end = &s.lo, &s.olderCursor, q.From
 	}
 	q.Cursor = *cursor
-	r := v.client.OpenRead(v.ctx, q)
+	r := v.openRead(q)
 	defer r.Close()
 	defer func() { s.follows = s.follows || s.hi >= s.last }()
 	stopped := false

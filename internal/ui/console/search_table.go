@@ -154,7 +154,9 @@ func (v *visit) checkEventsExist(positions []event.Position) error {
 		errs := make([]error, len(some))
 		var calls sync.WaitGroup
 		for i, p := range some {
-			calls.Go(func() { _, errs[i] = v.client.Get(v.ctx, p, client.ReadOptions{MinPosition: p}) })
+			calls.Go(func() {
+				_, errs[i] = v.client.Get(v.ctx, p, client.ReadOptions{Consistency: client.AllowStale, MinPosition: p})
+			})
 		}
 		calls.Wait()
 		if err := cmp.Or(errs...); event.CodeOf(err) == event.CodeNotFound {

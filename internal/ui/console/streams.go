@@ -107,7 +107,7 @@ func (v *visit) lastEventInRange() (func(client.Stream) bool, error) {
 
 func (v *visit) oneEvent(q client.Query) (e event.Recorded, found bool, err error) {
 	q.Limit = 1
-	r := v.client.OpenRead(v.ctx, q)
+	r := v.openRead(q)
 	defer r.Close()
 	r.OnWarning(func(string) {}) // callers ask for an event that is left
 	found = r.Next()
@@ -128,7 +128,7 @@ func (v *visit) usage() (explain.Usage, error) {
 }
 
 func askPurge(v *visit, a url.Values) (dialog, error) {
-	s, err := v.client.Stream(v.ctx, a.Get("stream"), client.ReadOptions{})
+	s, err := v.client.Stream(v.ctx, a.Get("stream"), client.ReadOptions{Consistency: client.AllowStale})
 	text := "This deletes the stream's events for good, also those that a subscription has not handled yet."
 	if said := purgeConsequences(v, s.Name, s.Revision+1); said != "" {
 		text += " If all events go: " + said

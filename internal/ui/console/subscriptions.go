@@ -120,7 +120,7 @@ func loadSubscription(v *visit) (any, error) {
 	}
 	if len(p.Waiting) > 0 && (s.Blocked || p.Waiting[0].Attempts > 0) {
 		p.Blocker = &p.Waiting[0]
-		if e, err := v.client.Get(v.ctx, p.Blocker.Position, client.ReadOptions{}); err == nil { // else it is hidden or deleted
+		if e, err := v.client.Get(v.ctx, p.Blocker.Position, client.ReadOptions{Consistency: client.AllowStale}); err == nil { // else it is hidden or deleted
 			p.BlockerType = e.Type
 		}
 	}

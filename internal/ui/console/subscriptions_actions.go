@@ -89,7 +89,7 @@ func addDeadLetterActions() {
 		Command: func(a url.Values) string { return onSubscription("redrive", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			return changeDeadLetters(v, a, "Redrove", func(positions []event.Position) (int, error) {
-				return v.client.Redrive(v.ctx, a.Get("name"), positions...)
+				return explain.Redrive(v.ctx, v.client, a.Get("name"), positions)
 			})
 		},
 	}
@@ -123,7 +123,7 @@ func addDeadLetterActions() {
 				return outcome{}, err
 			}
 			return changeDeadLetters(v, a, "Dismissed", func(positions []event.Position) (int, error) {
-				return v.client.Dismiss(v.ctx, a.Get("name"), reason, positions...)
+				return explain.Dismiss(v.ctx, v.client, a.Get("name"), reason, positions)
 			})
 		},
 	})

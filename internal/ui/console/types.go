@@ -159,7 +159,7 @@ func loadType(v *visit) (any, error) {
 // loadVersions finds the type's versions among the newest changes of all types.
 func (p *typePage) loadVersions(v *visit) error {
 	size := 0
-	for e, err := range v.client.Read(v.ctx, client.Query{Stream: event.TypesStream, Reverse: true, Limit: typeChangesSearched}) {
+	for e, err := range v.readEvents(client.Query{Stream: event.TypesStream, Reverse: true, Limit: typeChangesSearched}) {
 		size += len(e.Data)
 		if err != nil || size > maxTypeChangesBytes || len(p.Versions) == versionsShown {
 			return unlessHidden(err)

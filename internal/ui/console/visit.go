@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"html/template"
+	"iter"
 	"maps"
 	"net/http"
 	"net/url"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -45,7 +48,8 @@ type visit struct {
 
 // newVisit returns a visit whose calls end after timeout; 0: never. Call identify next, and end at last.
 func (h *Handler) newVisit(r *http.Request, token string, timeout time.Duration) (v *visit, end func()) {
-	v = &visit{ctx: r.Context(), handler: h, request: r, query: r.URL.Query(), token: token}
+	// Lists of streams and counts of runs take no consistency, but must work without a quorum.
+	v = &visit{ctx: priorwrites.Assume(r.Context()), handler: h, request: r, query: r.URL.Query(), token: token}
 	cancel := func() {}
 	if timeout > 0 {
 		v.ctx, cancel = context.WithTimeout(v.ctx, timeout)
@@ -75,6 +79,18 @@ func (v *visit) identify() (err error) {
 	defer cancel()
 	v.user, err = explain.WhoAmI(ctx, v.client)
 	return err
+}
+
+// readEvents reads the events that the node has, so that a page also works without a quorum.
+func (v *visit) readEvents(q client.Query) iter.Seq2[event.Recorded, error] {
+	q.Consistency = client.AllowStale
+	return v.client.Read(v.ctx, q)
+}
+
+// openRead is like readEvents, but returns a reader.
+func (v *visit) openRead(q client.Query) *client.Reader {
+	q.Consistency = client.AllowStale
+	return v.client.OpenRead(v.ctx, q)
 }
 
 // May reports whether the user has a right.

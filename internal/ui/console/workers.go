@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -37,9 +36,6 @@ func loadWorkers(v *visit) (_ any, err error) {
 		return nil, err
 	}
 	workers, err := v.client.Workers(v.ctx)
-	if event.CodeOf(err) == event.CodeInvalid {
-		return nil, redirect(link("workflows")) // a leader of an earlier release only counts its workers
-	}
 	if workflow := v.query.Get("type"); workflow != "" {
 		workers = slices.DeleteFunc(workers, func(w client.ConnectedWorker) bool {
 			return !slices.ContainsFunc(w.Workflows, func(served workflows.Workflow) bool { return served.Type == workflow })

@@ -23,8 +23,6 @@ type Alarm struct {
 	Advice, Command string
 	// Warning is true if no node has raised it, as for dead letters.
 	Warning bool
-	// Retry is true if a retry of the workflow's paused runs ends the alarm, once its cause is fixed.
-	Retry bool
 }
 
 const (
@@ -102,7 +100,7 @@ func alarmOf(text string) Alarm {
 		if found == nil {
 			continue
 		}
-		a := Alarm{Text: text, Kind: k.kind, Advice: k.advice, Command: k.command, Retry: k.advice == adviceToRetry}
+		a := Alarm{Text: text, Kind: k.kind, Advice: k.advice, Command: k.command}
 		if len(found) == 1 {
 			return a
 		}

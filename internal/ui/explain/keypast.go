@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
 // The events of a bucket's stream. docs/guides/keys-watch.md describes them.
@@ -41,11 +42,14 @@ type PastKey struct {
 	position    event.Position // replaces Time, unless it is 0
 }
 
+// IsMissing reports whether a read has failed because the key or its bucket does not exist.
+func IsMissing(err error) bool { return event.CodeOf(err) == event.CodeNotFound || nobucket.Is(err) }
+
 // Get returns the key's value at the time. The error is not_found if the key had none, and compacted if that is
 // no longer known. An entry that comes from an event lacks Created.
 func (k PastKey) Get(ctx context.Context, c *client.Client, o client.KeyReadOptions) (client.KeyEntry, error) {
 	history, _, err := c.Bucket(k.Bucket).History(ctx, k.Key, o)
-	if err != nil && event.CodeOf(err) != event.CodeNotFound { // a deleted bucket still has its events
+	if err != nil && !IsMissing(err) { // a deleted bucket still has its events
 		return client.KeyEntry{}, err
 	}
 	return k.GetWith(ctx, c, history, o)
@@ -55,13 +59,12 @@ func (k PastKey) Get(ctx context.Context, c *client.Client, o client.KeyReadOpti
 func (k PastKey) GetAt(ctx context.Context, c *client.Client, at event.Position, o client.KeyReadOptions) (client.KeyEntry, error) {
 	o.At = at
 	e, err := c.Bucket(k.Bucket).Get(ctx, k.Key, o)
-	code := event.CodeOf(err)
-	if at == 0 || code != event.CodeCompacted && code != event.CodeNotFound { // a deleted bucket still has its events
+	if at == 0 || event.CodeOf(err) != event.CodeCompacted && !IsMissing(err) { // a deleted bucket still has its events
 		return e, err
 	}
 	k.position = at
 	e, errStream := k.GetWith(ctx, c, nil, o)
-	if errStream != nil && code == event.CodeNotFound {
+	if errStream != nil && IsMissing(err) {
 		return e, err
 	}
 	return e, errStream
@@ -120,6 +123,7 @@ func (k PastKey) RestoreWarnings(ctx context.Context, c *client.Client) []string
 // firstPosition returns the position of a query's first event, or 0 if no event can be read.
 func firstPosition(ctx context.Context, c *client.Client, q client.Query) event.Position {
 	q.Limit = 1
+	q.Consistency = client.AllowStale
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
 	r.OnWarning(func(string) {})

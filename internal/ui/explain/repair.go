@@ -2,7 +2,6 @@ package explain
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -20,14 +19,6 @@ const (
 // leavesDoubt has the errors after which a retry must name an at-most-once step.
 var leavesDoubt = map[string]bool{
 	workflows.ErrorTimeout: true, workflows.ErrorUnknown: true, workflows.ErrorCanceled: true, workflows.ErrorWorkerLost: true,
-}
-
-// OrAllWork returns a preview, or the worst case if the node is too old to make one.
-func OrAllWork(p client.RepairPreview, err error) (client.RepairPreview, error) {
-	if errors.Is(err, errors.ErrUnsupported) {
-		return client.RepairPreview{Repeats: []string{"all work that is open at that point, with new effect ids, even steps that run at most once"}}, nil
-	}
-	return p, err
 }
 
 // RetryAdvice says whether the reader can retry a run. The zero value advises nothing.
@@ -65,7 +56,7 @@ func StartsOver(risks []workflows.Risk) bool {
 // PreviewPaused is PreviewRetry for a run that has not failed. It is empty if no failure has paused the run.
 func PreviewPaused(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) (client.RepairPreview, error) {
 	p, err := c.PreviewRetry(ctx, r.RunID, with)
-	if event.CodeOf(err) == event.CodeCheckFailed || errors.Is(err, errors.ErrUnsupported) {
+	if event.CodeOf(err) == event.CodeCheckFailed {
 		return client.RepairPreview{}, nil
 	}
 	return p, err

@@ -20,7 +20,7 @@ func RetryPreviewer(ctx context.Context, c *client.Client, r client.Run, with cl
 		if r.Status != workflows.Failed {
 			return PreviewPaused(ctx, c, r, with)
 		}
-		return OrAllWork(c.PreviewRetry(ctx, r.RunID, with))
+		return c.PreviewRetry(ctx, r.RunID, with)
 	}
 }
 
@@ -99,8 +99,6 @@ func WhyLeft(ctx context.Context, c *client.Client, p workflows.BulkProgress) (l
 		why = event.AsError(err).Message
 	case len(preview.Undecided) > 0:
 		why = preview.Undecided[0].Why
-	case p.Skipped.Risks() == 0 && len(preview.Risks) > 0: // the cluster's feature level allows no counts
-		why = preview.Risks[0].Why
 	default:
 		return list
 	}

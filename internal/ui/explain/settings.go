@@ -121,7 +121,7 @@ func ParseStart(s string) (managers.Start, error) {
 	case "first":
 		return managers.Start{First: true}, nil
 	case "now":
-		return managers.Start{}, nil
+		return managers.Start{Now: true}, nil
 	}
 	if p, err := strconv.ParseUint(s, 10, 64); err == nil && p > 0 {
 		return managers.Start{Position: event.Position(p)}, nil

@@ -3,7 +3,6 @@ package explain
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 
@@ -20,7 +19,7 @@ const (
 	maxSampled = 1000
 )
 
-// stateFilters find the runs in each state, on nodes of every release.
+// stateFilters find the runs in each state.
 var stateFilters = map[workflows.FailureState]string{
 	workflows.FailurePaused: "failing = true and paused = true", workflows.FailureRetrying: "failing = true and paused = false",
 	workflows.FailureFailed: `status = "failed"`, workflows.FailureTimedOut: `status = "timed_out"`,
@@ -34,11 +33,11 @@ func GroupFilter(g client.FailureGroup) string {
 	return stateFilters[g.State] + " and type = " + FilterText(g.Workflow)
 }
 
-// ReadFailures is Client.Failures. If the leader is older, or has not counted yet, it groups the newest runs
-// instead. These groups have no ids.
+// ReadFailures is Client.Failures. If the leader has not counted yet, it groups the newest runs instead.
+// These groups have no ids.
 func ReadFailures(ctx context.Context, c *client.Client, workflow string) (client.Failures, error) {
 	f, err := c.Failures(ctx, workflow)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) || f.Complete || len(f.Groups) > 0 {
+	if err != nil || f.Complete || len(f.Groups) > 0 {
 		return f, err
 	}
 	f = client.Failures{Complete: true, Repairs: f.Repairs, Forgotten: f.Forgotten}

@@ -49,7 +49,7 @@ func MeasureUsage(ctx context.Context, c *client.Client, first, last event.Posit
 	var encoded []byte
 	for _, from := range sampleOf(first, last) {
 		looked += min(last, from+sampledRange-1) - from + 1
-		for e, err := range c.Read(ctx, client.Query{From: from, To: min(last, from+sampledRange-1)}) {
+		for e, err := range c.Read(ctx, client.Query{From: from, To: min(last, from+sampledRange-1), Consistency: client.AllowStale}) {
 			if event.CodeOf(err) == event.CodeCompacted {
 				break // retention has passed it
 			}

@@ -179,7 +179,7 @@ func (r refusal) backlog(ctx context.Context, leader Leader) (backlog, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	if r.object == core.Subscriptions {
-		s, err := leader.SubscriptionBacklog(ctx, r.name, 0, client.Stale)
+		s, err := leader.SubscriptionBacklog(ctx, r.name, 0, client.AllowStale)
 		if r.ofEffects {
 			unsettled := s.OldestPosition != 0 && s.OldestPosition <= r.fetched
 			return backlog{waits: unsettled || strings.Contains(s.LastFailure.Reason, " lacks the right ")}, err

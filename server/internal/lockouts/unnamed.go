@@ -51,7 +51,7 @@ func waiting(ctx context.Context, leader Leader, object core.Object) (names []st
 		}
 		return names
 	}
-	for s, err := range leader.Subscriptions(ctx, "", client.Stale) {
+	for s, err := range leader.Subscriptions(ctx, "", client.AllowStale) {
 		if err != nil || s.Members > 0 {
 			continue
 		}

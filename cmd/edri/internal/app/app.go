@@ -93,8 +93,14 @@ func (a *App) Action(f func(ctx context.Context, args []string) error) func(*cob
 		if a.Timeout <= 0 {
 			return cli.Usagef("--timeout %s: must be more than 0", event.FormatDays(a.Timeout))
 		}
-		return a.failAtWarning(priorwrites.Assume(cmd.Context()), func(ctx context.Context) error {
-			flagvalue.CheckSelection(cmd.Flags(), a.Warn)
+		ctx := cmd.Context()
+		if flagvalue.HasAutoConsistency(cmd.Flags()) {
+			ctx = priorwrites.Assume(ctx)
+		}
+		return a.failAtWarning(ctx, func(ctx context.Context) error {
+			if err := flagvalue.CheckSelection(cmd.Flags(), a.Warn); err != nil {
+				return err
+			}
 			if err := Warned(ctx); err != nil {
 				return err
 			}

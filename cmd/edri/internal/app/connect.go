@@ -94,6 +94,7 @@ func (a *App) ClientConfig(giveUpAfter time.Duration, logger *slog.Logger) (clie
 }
 
 func (s access) clientConfig() (cfg client.Config, err error) {
+	cfg.AllowOlderNodes = true // operators use the command line during a rolling upgrade
 	server, given := s[serverSetting]
 	if !given {
 		server = "127.0.0.1" // by https or http, as the other settings say

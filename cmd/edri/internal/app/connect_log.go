@@ -13,7 +13,6 @@ import (
 // $name stands for an attribute of the log record.
 var withFlags = map[string]string{
 	warnings.CatchUpSkipped.Code:        "--catch-up all fires the missed times at once, so the overlap policy skips most of them; add --overlap buffer-all",
-	warnings.CronStepTooLarge.Code:      "cron: $item repeats after $values, not $step, because its field has only $values values; use --every",
 	warnings.JitterSkipsFires.Code:      "--jitter is longer than --every, so fires overlap and some are skipped; add --overlap buffer-all",
 	warnings.ScheduleLimitRestarts.Code: "a new --limit counts from now: the schedule may fire $limit more, in addition to the $fired so far",
 }

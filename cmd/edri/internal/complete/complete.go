@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -132,15 +133,15 @@ func queueNames(ctx context.Context, c *client.Client, prefix string) (names []s
 }
 
 func scheduleNames(ctx context.Context, c *client.Client, prefix string) []string {
-	return firstNames(c.Schedules(ctx, prefix, client.Stale), func(s client.Schedule) string { return s.Name })
+	return firstNames(c.Schedules(ctx, prefix, client.AllowStale), func(s client.Schedule) string { return s.Name })
 }
 
 func streamNames(ctx context.Context, c *client.Client, prefix string) []string {
-	return firstNames(c.Streams(ctx, prefix), func(s client.Stream) string { return s.Name })
+	return firstNames(c.Streams(priorwrites.Assume(ctx), prefix), func(s client.Stream) string { return s.Name })
 }
 
 func subscriptionNames(ctx context.Context, c *client.Client, prefix string) []string {
-	return firstNames(c.Subscriptions(ctx, prefix, client.Stale), func(s client.SubscriptionInfo) string { return s.Name })
+	return firstNames(c.Subscriptions(ctx, prefix, client.AllowStale), func(s client.SubscriptionInfo) string { return s.Name })
 }
 
 func runNames(ctx context.Context, c *client.Client, prefix string) []string {
@@ -148,7 +149,7 @@ func runNames(ctx context.Context, c *client.Client, prefix string) []string {
 	if prefix != "" {
 		filter = "id prefix " + explain.FilterText(prefix)
 	}
-	return firstNames(c.ListRuns(ctx, filter, client.ListOptions{}), func(r client.Run) string { return r.ID })
+	return firstNames(c.ListRuns(ctx, filter, client.ListOptions{Consistency: client.AllowStale}), func(r client.Run) string { return r.ID })
 }
 
 func workflowNames(ctx context.Context, c *client.Client, prefix string) []string {

@@ -164,10 +164,6 @@ func (r *run) follow(ctx context.Context) error {
 			return err
 		}
 		_ = timing.Sleep(ctx, min(r.Every, pollInterval)) // the next call reports an ended context
-		// An older node does not check the permissions that a read requires.
-		if err := r.checkRights(ctx); err != nil {
-			return err
-		}
 	}
 }
 

@@ -57,7 +57,7 @@ func (r *run) load(ctx context.Context) ([]objects.Object, error) {
 	}
 	if r.state.Version == 0 {
 		r.state = checkpoint{Filter: r.Filter, Since: r.Query.Since, Lineage: lineage.Append(nil), Through: max(r.Query.From, 1) - 1}
-		r.state.Version, err = r.newVersion(ctx)
+		r.state.Version = r.newVersion()
 		if err != nil {
 			return nil, err
 		}
@@ -80,11 +80,8 @@ func (r *run) load(ctx context.Context) ([]objects.Object, error) {
 func (r *run) lineage(ctx context.Context) (origin.Lineage, error) {
 	for {
 		status, err := r.client.Status(ctx)
-		switch {
-		case err != nil || len(status.Lineage) > 0:
+		if err != nil || len(status.Lineage) > 0 {
 			return status.Lineage, err
-		case !status.Epoch.IsZero(): // an older node
-			return origin.Lineage{{Epoch: status.Epoch}}, nil
 		}
 		_ = timing.Sleep(ctx, pollInterval) // the node has no state yet
 	}
@@ -98,7 +95,7 @@ func (c *checkpoint) moveTo(now origin.Lineage) error {
 	}
 	for i, branch := range now {
 		if branch.Epoch == was.Current() {
-			was = now[:i+1] // an older node has named only its last epoch
+			was = now[:i+1] // the checkpoint of an earlier release may name only its last epoch
 		}
 	}
 	if was.Cluster() != now.Cluster() {

@@ -1,12 +1,10 @@
 package export
 
 import (
-	"context"
 	"time"
 
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // search is the where of a run.
@@ -27,16 +25,12 @@ func (r *run) parseWhere() (err error) {
 	return err
 }
 
-// newVersion chooses the meaning of a new export's where. It converts only if all nodes can.
-func (r *run) newVersion(ctx context.Context) (int, error) {
-	if !r.search.where.Converts() {
-		return checkpointVersion, nil
+// newVersion returns the version of a new export's checkpoint.
+func (r *run) newVersion() int {
+	if r.search.where.Converts() {
+		return convertingVersion
 	}
-	status, err := r.client.Status(ctx)
-	if status.FeatureLevel < feature.WhereConverts {
-		return checkpointVersion, err
-	}
-	return convertingVersion, err
+	return checkpointVersion
 }
 
 // noteWhereWarnings shows the first warnings at once. Later counts wait, since a follower reads several times a second.

@@ -25,7 +25,7 @@ type selectFlag struct {
 
 var _ pflag.Value = (*selectFlag)(nil)
 
-// SelectVar adds a string flag that filters a command's results. CheckSelection reports it if it is empty or repeated.
+// SelectVar adds a string flag that filters a command's results. CheckSelection refuses it if it is empty.
 func SelectVar(flags *pflag.FlagSet, s *string, name, usage string) {
 	flags.Var(&selectFlag{last: s}, name, usage)
 }
@@ -53,49 +53,59 @@ var typeListFlags = []string{"type", "send", "receive", "ask", "answer", "share"
 // spacedTypes finds two dotted names with a space between them. That is one valid name, but seldom meant so.
 var spacedTypes = regexp.MustCompile(`\.[^\s,]+ +[^\s,]+\.`)
 
-// CheckSelection warns of flags that may select something else than their author means: an empty one,
-// such as of a variable that is not set, restricts nothing, of several the last counts, and a
-// * stands for itself.
-func CheckSelection(flags *pflag.FlagSet, warn func(warnings.Warning, ...string)) {
-	subscribes := flags.Lookup("filter") != nil // then the cluster tells of the *
+// CheckSelection refuses a selecting flag with an empty value, because a shell variable that is not set would then
+// select everything. It also warns of flags that may select something else than their author means.
+func CheckSelection(flags *pflag.FlagSet, warn func(warnings.Warning, ...string)) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
-		if slices.Contains(typeListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
-			warn(warnings.SpaceInType, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
-		}
-		var values []string
-		switch v := f.Value.(type) {
-		case *selectFlag:
-			if values = v.given; len(values) > 1 {
-				warn(warnings.IgnoredFlag, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), *v.last))
-			}
-		case pflag.SliceValue:
-			if f.Name != "type" {
-				return
-			}
-			values = v.GetSlice()
-		default:
-			return
-		}
-		if strings.Join(values, "") == "" {
-			warn(warnings.EmptyValue, fmt.Sprintf("--%s is empty and restricts nothing", f.Name))
-		}
-		for _, value := range values {
-			if f.Name == "type" && value != strings.TrimSpace(value) {
-				warn(warnings.SpaceInType, fmt.Sprintf("the space in --type %q is part of the type's name; separate types by commas without spaces", value))
-			}
-			begin, ok := strings.CutSuffix(value, "*")
-			if !ok || subscribes && !strings.HasPrefix(f.Name, "stream") {
-				continue
-			}
-			advice := ""
-			if strings.HasSuffix(f.Name, "prefix") {
-				advice = fmt.Sprintf("; write --%s %q", f.Name, begin)
-			} else if flags.Lookup(f.Name+"-prefix") != nil {
-				advice = fmt.Sprintf("; write --%s-prefix %q", f.Name, begin)
-			}
-			warn(warnings.LiteralStar, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
+		if values, selects := selectingValues(f); selects && (len(values) == 0 || slices.Contains(values, "")) {
+			err = cli.Usagef("--%s is empty; give it a value, or leave it out", f.Name)
 		}
 	})
+	if err == nil {
+		flags.Visit(func(f *pflag.Flag) { warnOfFlag(flags, f, warn) })
+	}
+	return err
+}
+
+// selectingValues returns the given values of a flag, if the flag restricts a selection.
+func selectingValues(f *pflag.Flag) (values []string, selects bool) {
+	switch v := f.Value.(type) {
+	case *selectFlag:
+		return v.given, true
+	case pflag.SliceValue:
+		if f.Name == "type" {
+			return v.GetSlice(), true
+		}
+	}
+	return nil, false
+}
+
+// warnOfFlag warns of a space in a type, of a repeated flag whose last value counts, and of a * that stands for itself.
+func warnOfFlag(flags *pflag.FlagSet, f *pflag.Flag, warn func(warnings.Warning, ...string)) {
+	if slices.Contains(typeListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
+		warn(warnings.SpaceInType, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
+	}
+	values, _ := selectingValues(f)
+	if _, single := f.Value.(*selectFlag); single && len(values) > 1 {
+		warn(warnings.IgnoredFlag, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), f.Value))
+	}
+	subscribes := flags.Lookup("filter") != nil // then the cluster tells of the *
+	for _, value := range values {
+		if f.Name == "type" && value != strings.TrimSpace(value) {
+			warn(warnings.SpaceInType, fmt.Sprintf("the space in --type %q is part of the type's name; separate types by commas without spaces", value))
+		}
+		begin, ok := strings.CutSuffix(value, "*")
+		if !ok || subscribes && !strings.HasPrefix(f.Name, "stream") {
+			continue
+		}
+		advice := ""
+		if strings.HasSuffix(f.Name, "prefix") {
+			advice = fmt.Sprintf("; write --%s %q", f.Name, begin)
+		} else if flags.Lookup(f.Name+"-prefix") != nil {
+			advice = fmt.Sprintf("; write --%s-prefix %q", f.Name, begin)
+		}
+		warn(warnings.LiteralStar, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
+	}
 }
 
 // Refused is the usage error of a flag that pflag refused, in words for people.

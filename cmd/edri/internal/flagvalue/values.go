@@ -29,10 +29,16 @@ func ParseConsistency(s string) (client.Consistency, error) {
 // EventConsistencyUsage describes --consistency for reads of events.
 const EventConsistencyUsage = "auto (sees every acknowledged write, but waits at most 1s for that), linearizable (needs a quorum) or stale (may lag behind)"
 
-// ParseEventConsistency is like ParseConsistency, but also accepts "auto".
+// HasAutoConsistency reports whether --consistency is "auto". Such a command reads with priorwrites.Assume.
+func HasAutoConsistency(flags *pflag.FlagSet) bool {
+	f := flags.Lookup("consistency")
+	return f != nil && f.Value.String() == "auto"
+}
+
+// ParseEventConsistency is like ParseConsistency, but also accepts "auto", which gives no consistency.
 func ParseEventConsistency(s string) (client.Consistency, error) {
 	if s == "auto" {
-		return client.Stale, nil // see package priorwrites
+		return 0, nil
 	}
 	c, err := ParseConsistency(s)
 	if err != nil {

@@ -31,7 +31,7 @@ func (sd *sender) acceptSpellings(ctx context.Context, lines []line, results []c
 		for n < len(left) && left[n]-left[n-1] <= maxConflictDistance {
 			n++
 		}
-		r := sd.openRead(ctx, client.Query{From: left[0], To: left[n-1], MinPosition: left[n-1]})
+		r := sd.openRead(ctx, client.Query{From: left[0], To: left[n-1], Consistency: client.AllowStale, MinPosition: left[n-1]})
 		r.OnWarning(func(string) {}) // A conflict with a deleted or hidden event remains a conflict.
 		for r.Next() {
 			stored := r.Event()

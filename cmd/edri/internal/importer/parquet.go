@@ -106,7 +106,7 @@ func (h *history) acceptTwins(ctx context.Context, lines []line, results []clien
 	}
 	for left := slices.Sorted(maps.Keys(conflicts)); len(left) > 0; {
 		n, _ := slices.BinarySearch(left, left[0]+maxTwinSpan)
-		for stored, err := range h.cluster.Fingerprints(ctx, client.Query{From: left[0], To: left[n-1], MinPosition: left[n-1]}) {
+		for stored, err := range h.cluster.Fingerprints(ctx, client.Query{From: left[0], To: left[n-1], Consistency: client.AllowStale, MinPosition: left[n-1]}) {
 			if code := event.CodeOf(err); code == event.CodeCompacted || code == event.CodeDenied {
 				break // these conflicts stand
 			}

@@ -60,7 +60,6 @@ type DB struct {
 	lineage  origin.Lineage
 	epoch    event.Epoch
 	last     event.Position
-	level    int // the cluster's feature level
 	identity client.Identity
 }
 
@@ -187,7 +186,6 @@ func (db *DB) fixLast(ctx context.Context) (err error) {
 		return err
 	}
 	db.lineage = status.Lineage
-	db.level = int(status.FeatureLevel)
 	db.last = 0
 	r := db.client.OpenRead(ctx, client.Query{Stream: "edri/none", Epoch: db.epoch, Consistency: client.Linearizable})
 	defer r.Close()

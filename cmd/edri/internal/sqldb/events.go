@@ -14,7 +14,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/rights"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -107,6 +106,7 @@ func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error]
 func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 	last := s.db.last
 	r := eventRead{Query: client.Query{Where: chosen.filter, Reverse: chosen.reverse, To: last, MinPosition: last, Epoch: s.db.epoch}}
+	r.Consistency = client.AllowStale // a linearizable read has found the last position
 	if chosen.whole {
 		r.From = 1
 		r.whole = true
@@ -117,9 +117,7 @@ func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 	for _, c := range chosen.conditions {
 		switch {
 		case c.operator == "in":
-			if s.db.level >= feature.Where { // older nodes refuse a where
-				r.selectList(c.column, c.value.([]string))
-			}
+			r.selectList(c.column, c.value.([]string))
 		case c.column == "position":
 			r.boundPosition(c)
 		case c.column == "stamp":

@@ -84,8 +84,7 @@ func (db *DB) saveSource() error {
 	return err
 }
 
-// epochAt returns the epoch in which an event was appended. An older node tells only its current epoch, so each
-// restore counts as a loss there.
+// epochAt returns the epoch in which an event was appended. If the node's lineage is behind, it returns the current epoch.
 func (db *DB) epochAt(p event.Position) event.Epoch {
 	if len(db.lineage) == 0 || db.lineage.Current() != db.epoch {
 		return db.epoch

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -67,7 +68,7 @@ func readKeys(s *statement, chosen selection) iter.Seq2[keyRow, error] {
 			begun := false
 			for entry, err := range keys {
 				if !begun && namesNothing(err) {
-					if !hasKey && event.CodeOf(err) == event.CodeNotFound {
+					if nobucket.Is(err) {
 						s.warn(warnings.SQLUnknownName, "no bucket has the name %q", info.Name)
 					}
 					break

@@ -70,7 +70,7 @@ func (s *statement) warnOfWheres() {
 }
 
 func (s *statement) encodedEvent(p event.Position) (encoded []byte, stream string, stamp int64) {
-	e, err := s.db.client.Get(s.ctx, p, client.ReadOptions{})
+	e, err := s.db.client.Get(s.ctx, p, client.ReadOptions{Consistency: client.AllowStale, MinPosition: p})
 	if err != nil {
 		return nil, "", 0 // a warning can do without its example
 	}

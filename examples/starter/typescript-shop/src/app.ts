@@ -36,4 +36,4 @@ const invoices = handler("invoices").on(OrderShipped, ({ order, total }) => [
   { op: "append", stream: "invoices", event: InvoiceMade({ order, total }) },
 ]);
 
-export const app = { defaults: "0.7", workflows: [fulfil], steps: [charge, refund, ship], handlers: [invoices] };
+export const app = { workflows: [fulfil], steps: [charge, refund, ship], handlers: [invoices] };

@@ -116,7 +116,7 @@ func (s *Scene) fillSubscriptions() {
 		{Name: "archive", Filter: due},
 		{Name: HostileName, Filter: due, Description: HostileName},
 	} {
-		s.ok(s.client.CreateSubscription(s.ctx, sub, managers.Start{}))
+		s.ok(s.client.CreateSubscription(s.ctx, sub, managers.Start{Now: true}))
 	}
 	s.ok(s.client.PauseSubscription(s.ctx, "archive", "until the new disks are here"))
 	for i, order := range []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 10} {
@@ -232,7 +232,7 @@ func (s *Scene) fillLinks(hub string) {
 }
 
 func (s *Scene) fillTunnels() {
-	s.ok(s.client.CreateSubscription(s.ctx, event.Subscription{Name: "support", Stream: "chat"}, managers.Start{}))
+	s.ok(s.client.CreateSubscription(s.ctx, event.Subscription{Name: "support", Stream: "chat"}, managers.Start{Now: true}))
 	for _, typ := range []string{HostileName, "chat.session"} {
 		s.running.Go(func() {
 			_, _ = client.OpenTunnelEvent(s.ctx, s.client, event.Event{Source: "/shop", Type: typ}, client.TunnelOptions{Stream: "chat", Kept: true, Timeout: time.Hour}) // ends with the test

@@ -96,8 +96,6 @@ func setKeep(ctx context.Context, a *app.App, archive client.Archive, f keepFlag
 		if full, err := archive.Status(ctx, false); err == nil {
 			a.WarnOperator(full.Warnings...)
 		}
-	case change.Deletes != nil && !f.now:
-		a.WarnOperator("the cluster runs an older version, so the shorter --keep takes effect immediately")
 	}
 	return a.WriteDone(change, "%s", strings.Join(lines, "\n"))
 }

@@ -38,7 +38,6 @@ The new cluster has no continuous backup yet. If it replaces the original, run '
 `
 	restoreClients = `
 Programs may hold positions and revisions that now mean other events:
-  Restart the programs that use an older client library. They would not notice the restore.
   Rebuild read models, and run the imports since the backup again.
   Import exported events with --keep-times, so that their effect ids stay.
 `

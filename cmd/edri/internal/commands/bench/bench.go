@@ -82,9 +82,9 @@ func readCommand(a *app.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.Uint64Var(&cfg.Limit, "limit", 0, "maximum number of events per scan; 0 for all")
 	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of scans; the median is reported")
-	flags.StringVar(&cfg.Stream, "stream", "", "only this stream")
+	flagvalue.SelectVar(flags, &cfg.Stream, "stream", "only this stream")
 	flags.StringSliceVar(&cfg.Types, "type", nil, "only these types, separated by commas; may be repeated")
-	flags.StringVar(&cfg.Source, "source", "", "only this source")
+	flagvalue.SelectVar(flags, &cfg.Source, "source", "only this source")
 	flags.BoolVar(&cfg.Reverse, "reverse", false, "newest first")
 	return cmd
 }

@@ -46,7 +46,7 @@ func writeFailedRuns(ctx context.Context, a *app.App, c *client.Client, nodes []
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(app.AskEachFor, a.Timeout))
 	defer cancel()
-	f, _ := c.Failures(ctx, "") // an older or a slow leader still tells its alarms
+	f, _ := c.Failures(ctx, "") // a slow leader still tells its alarms
 	for _, w := range explain.FailureWarnings(f) {
 		if _, err := fmt.Fprintf(a.Stdout, "FAILURES: %s: %s\n%s", explain.Printable(w.Text), w.Command, seePage(w)); err != nil {
 			return output.WrapWrite(err)

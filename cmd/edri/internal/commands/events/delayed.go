@@ -85,8 +85,13 @@ disks.`,
 			return cli.Usagef("give either SOURCE and ID, or --stream or --stream-prefix")
 		}
 		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-			if err := c.CancelLater(ctx, args[0], args[1]); err != nil {
+			canceled, err := c.TryCancelLater(ctx, args[0], args[1])
+			if err != nil {
 				return err
+			}
+			if !canceled {
+				a.WarnOperator(fmt.Sprintf("no delayed event with the source %q and the id %q waits; it may have been appended already", args[0], args[1]))
+				return writeCanceledDelayed(a, 0)
 			}
 			return writeCanceledDelayed(a, 1)
 		})
@@ -103,17 +108,18 @@ func cancelDelayed(ctx context.Context, a *app.App, q client.DelayedQuery) error
 	canceled := 0
 	var last event.Event // the events with one id are listed in a row, and one call cancels them all
 	for d, err := range c.DelayedEvents(ctx, q) {
+		waited := true
 		if err == nil && (d.Event.Source != last.Source || d.Event.ID != last.ID) {
-			err = c.CancelLater(ctx, d.Event.Source, d.Event.ID)
+			waited, err = c.TryCancelLater(ctx, d.Event.Source, d.Event.ID)
 		}
 		switch {
-		case err == nil:
+		case err != nil:
+			return fmt.Errorf("%s canceled: %w", event.FormatCount(canceled, "delayed event"), err)
+		case waited:
 			canceled++
 			last = d.Event
-		case event.CodeOf(err) == event.CodeNotFound:
-			a.WarnOperator(fmt.Sprintf("event %s no longer waits; it may be in stream %s now", d.Event.ID, d.Stream))
 		default:
-			return fmt.Errorf("%s canceled: %w", event.FormatCount(canceled, "delayed event"), err)
+			a.WarnOperator(fmt.Sprintf("event %s no longer waits; it may be in stream %s now", d.Event.ID, d.Stream))
 		}
 	}
 	return writeCanceledDelayed(a, canceled)

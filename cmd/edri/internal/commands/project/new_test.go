@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/release"
 )
 
@@ -58,9 +57,8 @@ func folderWith(t *testing.T, names ...string) string {
 	return dir
 }
 
-func TestAProjectIsTheExampleAndDeclaresTheNewestDefaults(t *testing.T) {
+func TestAProjectIsTheExample(t *testing.T) {
 	t.Parallel()
-	declaration := regexp.MustCompile(`defaults ?[=:] ?"` + regexp.QuoteMeta(defaults.Newest.String()) + `"`)
 	for language, sources := range map[string][]string{
 		"python":     {"app.py", "test_app.py"},
 		"typescript": {"src/app.ts", "src/app.test.ts", "src/worker.ts", "tsconfig.json"},
@@ -71,9 +69,6 @@ func TestAProjectIsTheExampleAndDeclaresTheNewestDefaults(t *testing.T) {
 			if project[name] != read(t, checkout+"/examples/starter/"+language+"-shop/"+name) {
 				t.Errorf("%s differs from the example", name)
 			}
-		}
-		if !declaration.MatchString(project[sources[0]]) {
-			t.Errorf("%s does not declare the defaults %s", sources[0], defaults.Newest)
 		}
 		if project[".gitignore"] == "" || !strings.Contains(project[manifests[language]], "my-shop") {
 			t.Errorf("%s: .gitignore is missing, or the manifest lacks the project's name", language)

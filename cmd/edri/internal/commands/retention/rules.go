@@ -21,25 +21,17 @@ import (
 
 // ruleFlags name a rule of retention.
 type ruleFlags struct {
-	flags       *pflag.FlagSet
 	stream, typ string
 }
 
 func (f *ruleFlags) register(flags *pflag.FlagSet) {
-	f.flags = flags
 	flagvalue.SelectVar(flags, &f.stream, "stream-prefix", "only streams with this prefix, such as run/")
 	flagvalue.SelectVar(flags, &f.typ, "type-prefix", "only types with this prefix, such as log.")
 }
 
-// rule returns the rule that is named, false if there is neither prefix. An empty one is no
-// prefix of everything, but most likely a variable that is not set.
-func (f *ruleFlags) rule() (client.RetentionRule, bool, error) {
-	for _, name := range []string{"stream-prefix", "type-prefix"} {
-		if flag := f.flags.Lookup(name); flag.Changed && flag.Value.String() == "" {
-			return client.RetentionRule{}, false, cli.Usagef("--%s is empty and would match all events", name)
-		}
-	}
-	return client.RetentionRule{StreamPrefix: f.stream, TypePrefix: f.typ}, f.stream+f.typ != "", nil
+// rule returns the rule that is named, false if there is neither prefix.
+func (f *ruleFlags) rule() (client.RetentionRule, bool) {
+	return client.RetentionRule{StreamPrefix: f.stream, TypePrefix: f.typ}, f.stream+f.typ != ""
 }
 
 func unsetCommand(a *app.App) *cobra.Command {
@@ -56,10 +48,7 @@ deleted.`,
 	}
 	names.register(cmd.Flags())
 	cmd.RunE = a.Action(func(ctx context.Context, _ []string) error {
-		rule, given, err := names.rule()
-		if err != nil {
-			return err
-		}
+		rule, given := names.rule()
 		if !given {
 			return cli.Usagef("give the rule's --stream-prefix, --type-prefix or both, as when it was set")
 		}

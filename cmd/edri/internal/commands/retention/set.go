@@ -47,10 +47,7 @@ without changing anything.`,
 		Args: cobra.NoArgs,
 	}
 	cmd.RunE = a.Action(func(ctx context.Context, _ []string) error {
-		rule, given, err := names.rule()
-		if err != nil {
-			return err
-		}
+		rule, given := names.rule()
 		if !given {
 			change, err := flags.parse()
 			if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -30,12 +31,12 @@ func showStream(ctx context.Context, a *app.App, name string) error {
 		return err
 	}
 	defer c.Close()
-	s, err := c.Stream(ctx, name, client.ReadOptions{})
+	s, err := c.Stream(priorwrites.Assume(ctx), name, client.ReadOptions{})
 	if err != nil {
 		return err
 	}
 	// A node that knows the stream's last event; another may lag.
-	fresh := client.Query{Stream: name, Limit: 1, MinPosition: s.Position}
+	fresh := client.Query{Stream: name, Limit: 1, Consistency: client.AllowStale, MinPosition: s.Position}
 	first, err := readOne(ctx, c, fresh)
 	if event.CodeOf(err) == event.CodeNotFound {
 		return showEmptyStream(a, s)

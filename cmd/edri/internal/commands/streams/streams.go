@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/priorwrites"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -57,7 +58,7 @@ func listStreams(ctx context.Context, a *app.App, prefix string, limit uint64) e
 	}
 	defer c.Close()
 	out := output.NewListWriter(a.Stdout, a.Output)
-	for s, err := range c.Streams(ctx, prefix) {
+	for s, err := range c.Streams(priorwrites.Assume(ctx), prefix) {
 		if err != nil {
 			if out.Count > 0 {
 				err = errors.Join(err, out.Close())

@@ -43,7 +43,7 @@ positions are still dismissed.`,
 				return cli.Usagef("--reason is required")
 			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-				count, err := explain.EachThousand(positions, func() (int, error) { return c.Dismiss(ctx, args[0], reason, positions...) })
+				count, err := explain.EachThousand(positions, func() (int, error) { return explain.Dismiss(ctx, c, args[0], reason, positions) })
 				if err != nil {
 					return err
 				}

@@ -21,7 +21,7 @@ type subscriptionFlags struct {
 
 func (f *subscriptionFlags) register(cmd *cobra.Command) {
 	flags, s := cmd.Flags(), &f.config
-	flags.StringVar(&f.filter, "filter", "", `filter in JSON, such as {"any":[{"exact":{"type":"a"}},{"prefix":{"source":"/b"}}]}; {} for every event`)
+	flagvalue.SelectVar(flags, &f.filter, "filter", `filter in JSON, such as {"any":[{"exact":{"type":"a"}},{"prefix":{"source":"/b"}}]}; {} for every event`)
 	flags.StringSliceVar(&f.types, "type", nil, "only these types, separated by commas; may be repeated")
 	flagvalue.SelectVar(flags, &f.prefix, "type-prefix", "only types with this prefix")
 	flagvalue.SelectVar(flags, &f.source, "source", "only this source")

@@ -38,7 +38,7 @@ still redriven.`,
 				return cli.Usagef("name positions, or give --all")
 			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-				count, err := explain.EachThousand(positions, func() (int, error) { return c.Redrive(ctx, args[0], positions...) })
+				count, err := explain.EachThousand(positions, func() (int, error) { return explain.Redrive(ctx, c, args[0], positions) })
 				if err != nil {
 					return err
 				}

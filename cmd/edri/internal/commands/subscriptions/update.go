@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -16,6 +17,7 @@ import (
 func updateCommand(a *app.App) *cobra.Command {
 	var f subscriptionFlags
 	var force bool
+	var remove []string
 	cmd := &cobra.Command{
 		Use:   "update NAME",
 		Short: "Change a subscription's filter or settings",
@@ -31,15 +33,25 @@ or without flags.
 
 If you change the target with a flag such as --push, the nodes use your permissions to
 handle the subscription's events from then on. An empty --push, --start-workflow or
---signal removes that setting, as in --push ''.`,
+--signal removes that setting, as in --push ''.
+
+An empty --stream, --stream-prefix or --where is refused, because the subscription would
+then get more events. To remove such a condition, name it in --remove, as in --remove where.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
 		Args:    cobra.ExactArgs(1),
 	}
 	f.register(cmd)
 	a.AddFailOnWarning(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "allow a lower --version")
+	cmd.Flags().StringSliceVar(&remove, "remove", nil, "remove these `conditions`, separated by commas: stream, stream-prefix or where")
+	change := func(s *event.Subscription) error {
+		if err := removeConditions(s, remove); err != nil {
+			return err
+		}
+		return f.merge(cmd.Flags(), s)
+	}
 	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
-		if err := f.merge(cmd.Flags(), &event.Subscription{}); err != nil {
+		if err := change(&event.Subscription{}); err != nil {
 			return err // before anyone is asked
 		}
 		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
@@ -48,7 +60,7 @@ handle the subscription's events from then on. An empty --push, --start-workflow
 				return err
 			}
 			before := there.Target
-			if err := f.merge(cmd.Flags(), &there.Subscription); err != nil {
+			if err := change(&there.Subscription); err != nil {
 				return err
 			}
 			s, err := c.UpdateSubscription(ctx, there.Subscription, force)
@@ -61,4 +73,21 @@ handle the subscription's events from then on. An empty --push, --start-workflow
 		})
 	})
 	return cmd
+}
+
+// removeConditions removes the conditions that --remove names.
+func removeConditions(s *event.Subscription, names []string) error {
+	for _, name := range names {
+		switch name {
+		case "stream":
+			s.Stream = ""
+		case "stream-prefix":
+			s.StreamPrefix = ""
+		case "where":
+			s.Where = ""
+		default:
+			return cli.Usagef("--remove %q: must be stream, stream-prefix or where", name)
+		}
+	}
+	return nil
 }

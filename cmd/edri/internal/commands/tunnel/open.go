@@ -138,7 +138,7 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 	if err != nil && f.options.Key == "" {
 		late.Reset(a.Timeout)
 		defer late.Stop()
-		_ = t.Close() // if this fails, the cluster ends the tunnel later
+		_ = t.Abort() // the input may be incomplete; if this fails, the cluster ends the tunnel later
 	}
 	return err
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/procgroup"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
@@ -34,7 +33,6 @@ type handlerTunnel = managers.Tunnel[schema.Message, schema.Message]
 type tunnelServer struct {
 	command []string
 	lines   bool
-	compare bool
 	stderr  io.Writer
 }
 
@@ -52,8 +50,8 @@ Its environment has TUNNEL_ID, TUNNEL_TYPE, TUNNEL_SUBJECT, TUNNEL_ATTEMPT and T
 If the command exits with a nonzero status, the caller gets an error response. If a signal
 kills the command, the attempt counts as failed. A tunnel that stores its messages (a kept
 tunnel) then runs the command again with the whole input, and skips the output that the
-caller has already received. If the command's output can vary, pass --compare. edri then
-compares the output, and tells the caller that the answer starts again if it differs.
+caller has already received. If the output differs from that of the earlier attempt, edri
+tells the caller that the answer starts again.
 
 The variable TUNNEL_DATA holds at most 64 KiB. TUNNEL_ATTEMPT is 1 on the first attempt.
 
@@ -69,7 +67,8 @@ command's child processes.`,
 	flags.StringVar(&subscription, "subscription", "", "the subscription to consume (required)")
 	flags.IntVar(&tunnels, "tunnels", 100, "maximum number of commands that run at a time")
 	flags.BoolVar(&s.lines, "lines", false, linesUsage)
-	flags.BoolVar(&s.compare, "compare", false, "in a kept tunnel, compare a retry's output with the output that the caller already has")
+	flags.Bool("compare", false, "has no effect, because edri always compares a retry's output")
+	_ = flags.MarkHidden("compare") // the flag is there
 	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
 		switch {
 		case subscription == "":
@@ -95,12 +94,8 @@ func serveTunnels(ctx context.Context, a *app.App, subscription string, tunnels 
 	}
 	defer c.Close()
 	host, _ := os.Hostname() // only a name for people
-	declared := defaults.Undeclared
-	if s.compare {
-		declared = defaults.V07 // none of its other differences concerns this handler
-	}
 	m, err := managers.New(subscription, managers.Config{
-		Silence: a.Silence(), Defaults: declared.String(),
+		Silence:  a.Silence(),
 		Existing: true, Tunnels: tunnels, Concurrency: min(tunnels, 16),
 		Member: fmt.Sprintf("edri@%s:%d", host, os.Getpid()), Logger: a.WorkerLogger(),
 	})

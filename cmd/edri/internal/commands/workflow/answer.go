@@ -50,10 +50,10 @@ func answerCommand(a *app.App) *cobra.Command {
 		Short: "Say whether calls that a deploy changes are the same work or other work",
 		Long: `Say whether calls that a deploy changes are the same work or other work.
 
-A run with the defaults of 0.7 is paused if new code changes, renames or drops one of its
-unfinished calls, because that call may already have taken effect. NAME is the call's
-recorded name: a step's name, the type of a request or an awaited event, a child's
-workflow, or "timer". 'edri workflow check' and 'edri workflow show' print it.
+A run is paused if new code changes, renames or drops one of its unfinished calls, because
+that call may already have taken effect. NAME is the call's recorded name: a step's name,
+the type of a request or an awaited event, a child's workflow, or "timer". 'edri workflow
+check' and 'edri workflow show' print it.
 
   --same-work    A step keeps its idempotency key (effect id). A request, a child or a
                  wait continues as it was recorded.

@@ -22,6 +22,7 @@ func queryCommand(a *app.App) *cobra.Command {
 		Use:   "query RUN NAME",
 		Short: "Query a run's state without changing it",
 		Long: `Call a query handler of a run, even after the run has ended. A query changes nothing.
+If RUN has a number, as in order-7/12, that run answers, even if a later run has taken over.
 
 The exit code is 5 if no worker with the run's version is available within --timeout. It
 is 1 if the handler returns an error. JSON output then has {"error":...} with the
@@ -40,7 +41,7 @@ error's type and details.`,
 			if err != nil {
 				return err
 			}
-			result, err := c.QueryRun(ctx, run, args[1], in)
+			result, err := c.QueryExactRun(ctx, run, args[1], in)
 			if err != nil {
 				return writeRefusal(a, err)
 			}

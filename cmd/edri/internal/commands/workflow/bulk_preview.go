@@ -61,7 +61,7 @@ func previewBulk(ctx context.Context, a *app.App, c *client.Client, b workflows.
 	if p.Skipped > 0 {
 		line("%s would be skipped, unless you add --accept %s.", event.FormatCount(p.Skipped, "run"), unaccepted)
 	}
-	if p.Runs > 0 && p.Cutoff != (workflows.BulkCutoff{}) {
+	if p.Runs > 0 {
 		b.Cutoff = p.Cutoff
 		line("For exactly these runs: %s", explain.BulkCommand(b, note))
 	}
@@ -71,7 +71,7 @@ func previewBulk(ctx context.Context, a *app.App, c *client.Client, b workflows.
 
 // warnOfUnfinished names the work that a bulk dismissal is about to leave undone.
 func warnOfUnfinished(ctx context.Context, a *app.App, c *client.Client, b workflows.BulkRepair) {
-	p, _ := c.PreviewBulkRepair(ctx, b) // An older leader has no preview. The repair itself reports all other errors.
+	p, _ := c.PreviewBulkRepair(ctx, b) // the repair itself reports any error
 	for _, fact := range explain.UnfinishedFacts(p.Unfinished) {
 		a.WarnOperator(fact.Text + " " + explain.DismissalLeavesWork)
 	}

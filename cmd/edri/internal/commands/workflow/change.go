@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -59,7 +60,7 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 	if ch.reason != "" {
 		flags.StringVar(&reason, ch.reason, "", "reason to record with the change")
 	}
-	flags.StringVar(&b.filter, "filter", "", "all runs that match, instead of RUN")
+	flagvalue.SelectVar(flags, &b.filter, "filter", "all runs that match, instead of RUN")
 	flags.StringVar(&b.cursor, "cursor", "", "resume at this cursor from an earlier command with the same filter")
 	flags.IntVar(&b.concurrency, "concurrency", 16, "with --filter: how many runs at a time, up to 256")
 	if ch.flags != nil {
@@ -220,7 +221,7 @@ you must accept the risk "undone" with --accept.` + singleRiskHelp,
 			point := to
 			point.Reason = reason
 			choice, err := repeats.choose(ctx, run, func(workflows.Risks) (client.RepairPreview, error) {
-				return explain.OrAllWork(c.PreviewReset(ctx, run, point))
+				return c.PreviewReset(ctx, run, point)
 			})
 			if err != nil {
 				return "", err

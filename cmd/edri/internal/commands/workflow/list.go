@@ -69,9 +69,9 @@ See also 'edri workflow failures'.
 			return cli.Usagef("--by %s: the only supported value is error", by)
 		}),
 	}
-	cmd.Flags().StringVar(&filter, "filter", "", "only runs that match")
-	cmd.Flags().StringVar(&status, "status", "", "only runs of this status; running includes paused")
-	cmd.Flags().StringVar(&since, "since", "", "only runs that started or ended since this time, or within this duration, such as 1d")
+	flagvalue.SelectVar(cmd.Flags(), &filter, "filter", "only runs that match")
+	flagvalue.SelectVar(cmd.Flags(), &status, "status", "only runs of this status; running includes paused")
+	flagvalue.SelectVar(cmd.Flags(), &since, "since", "only runs that started or ended since this time, or within this duration, such as 1d")
 	cmd.Flags().BoolVar(&failing, "failing", false, "only runs with a step that is being retried, or that a failure has paused")
 	flagvalue.SelectVar(cmd.Flags(), &lastError, "error", "only runs whose last error contains this text")
 	cmd.Flags().StringVar(&by, "by", "", "with the value \"error\", count the runs by error instead of listing them")

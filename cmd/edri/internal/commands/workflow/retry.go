@@ -115,7 +115,7 @@ func retryRun(ctx context.Context, c *client.Client, run client.RunID, with clie
 		run = r.RunID
 		preview = func(accept workflows.Risks) (client.RepairPreview, error) {
 			with.Accept = accept
-			return explain.OrAllWork(c.PreviewRetry(ctx, run, with))
+			return c.PreviewRetry(ctx, run, with)
 		}
 	}
 	choice, err := repeats.choose(ctx, run, preview)
