@@ -21,7 +21,7 @@ func TestSubscriptionsAndSchedulesNameWhoGaveThemTheirSettings(t *testing.T) {
 	g.bind("bob", access.Worker)
 	ann, bob := g.as("ann"), g.as("bob")
 	s := event.Subscription{Name: "made", Description: "first"}
-	if made, err := ann.CreateSubscription(g.ctx, s, managers.Start{}); err != nil || made.Actor != "token/ann" {
+	if made, err := ann.CreateSubscription(g.ctx, s, managers.Start{Now: true}); err != nil || made.Actor != "token/ann" {
 		t.Fatalf("made by %q, %v", made.Actor, err)
 	}
 	if moved, err := bob.PauseSubscription(g.ctx, "made", "why"); err != nil || moved.Actor != "token/ann" {

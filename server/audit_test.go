@@ -43,12 +43,12 @@ func TestDefinitionsBackupsAndLoginsAreAuditedWithoutSecrets(t *testing.T) {
 	g.bind("ann", access.Admin)
 	ann := g.as("ann")
 	s := event.Subscription{Name: "out", Stream: "orders"}
-	g.fine(ann.Subscribe(g.ctx, s, managers.Start{}), ann.Subscribe(g.ctx, s, managers.Start{})) // the second changes nothing
+	g.fine(ann.Subscribe(g.ctx, s, managers.Start{}), ann.Subscribe(g.ctx, s, managers.Start{Now: true})) // the second changes nothing
 	s.Target = &event.Target{Push: receiver.URL + "/secret?key=secret"}
 	_, err := ann.UpdateSubscription(g.ctx, s, false)
 	g.fine(err)
 	s.Name = "push"
-	g.fine(ann.Subscribe(g.ctx, s, managers.Start{}))
+	g.fine(ann.Subscribe(g.ctx, s, managers.Start{Now: true}))
 	spec := client.ScheduleSpec{Cron: "0 0 * * *", Action: client.ScheduleAction{Event: event.Event{Type: "secret", Source: "/s"}}}
 	must[client.Schedule](t)(ann.CreateSchedule(g.ctx, "daily", spec))
 	spec.Cron = "0 1 * * *"

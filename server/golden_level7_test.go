@@ -82,7 +82,7 @@ func (s story) optionsOfLevel7() {
 	_, err := s.c.DismissAllLosses(ctx, "link", "branch")
 	s.ok(err)
 	target := &event.Target{StartWorkflow: "pack", Signal: "address", RunID: "subject"}
-	s.ok(s.c.Subscribe(ctx, event.Subscription{Name: "moves", Stream: "moves", Target: target}, managers.Start{}))
+	s.ok(s.c.Subscribe(ctx, event.Subscription{Name: "moves", Stream: "moves", Target: target}, managers.Start{Now: true}))
 
 	// A signal and a cancel follow a run through its reset.
 	stop := workWith(s.T, s.c, untilAddress())

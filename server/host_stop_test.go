@@ -54,7 +54,7 @@ func TestANodeThatHostsABusyTunnelStopsInTime(t *testing.T) {
 	}
 	c := clientAt(t, nodes[2])
 	chat := event.Subscription{Name: "chat", Filter: event.Filter{Exact: map[string]string{"type": "chat"}}}
-	if _, err := c.EnsureSubscription(ctx, chat, managers.Start{}); err != nil {
+	if _, err := c.EnsureSubscription(ctx, chat, managers.Start{Now: true}); err != nil {
 		t.Fatal(err)
 	}
 	tunnel, err := client.OpenTunnelEvent(ctx, c, event.Event{Type: "chat"}, keptTunnel)

@@ -122,8 +122,8 @@ func TestAStoryFollowsDeliveriesRunsAndRequests(t *testing.T) {
 		return fmt.Sprint(len(list), s.Members), err
 	})
 	placed := event.Filter{Exact: map[string]string{"type": "order.placed"}}
-	g.fine(g.admin.Subscribe(g.ctx, event.Subscription{Name: "index", Filter: placed}, managers.Start{}),
-		g.admin.Subscribe(g.ctx, event.Subscription{Name: "starts", Filter: placed, Target: &event.Target{StartWorkflow: "fulfil", RunID: "subject"}}, managers.Start{}))
+	g.fine(g.admin.Subscribe(g.ctx, event.Subscription{Name: "index", Filter: placed}, managers.Start{Now: true}),
+		g.admin.Subscribe(g.ctx, event.Subscription{Name: "starts", Filter: placed, Target: &event.Target{StartWorkflow: "fulfil", RunID: "subject"}}, managers.Start{Now: true}))
 	order := g.put("order/1", "order.placed", "o")
 
 	g.shows(`order.placed by token/admin
@@ -215,7 +215,7 @@ func TestAPendingEventIsRetriedNowOrSkipped(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
-	g.fine(g.admin.Subscribe(g.ctx, event.Subscription{Name: "s", Stream: "a", OrderingKey: event.OrderByStream, Backoff: []time.Duration{time.Hour}}, managers.Start{}))
+	g.fine(g.admin.Subscribe(g.ctx, event.Subscription{Name: "s", Stream: "a", OrderingKey: event.OrderByStream, Backoff: []time.Duration{time.Hour}}, managers.Start{Now: true}))
 	failing, hanging, last := g.put("a", "t", "failing"), g.put("a", "t", "hanging"), g.put("a", "t", "last")
 	var hangs atomic.Bool
 	g.background(func(ctx context.Context) error {

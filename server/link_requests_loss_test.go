@@ -53,7 +53,7 @@ func TestALinkLeavesAProgramsSubscriptionAlone(t *testing.T) {
 	site, hub := c[0], c[1]
 	names := map[*linked]string{site: "edri.ask.hub", hub: answersReserve}
 	for n, name := range names {
-		must[client.SubscriptionInfo](t)(n.CreateSubscription(n.ctx, event.Subscription{Name: name}, managers.Start{}))
+		must[client.SubscriptionInfo](t)(n.CreateSubscription(n.ctx, event.Subscription{Name: name}, managers.Start{Now: true}))
 	}
 	site.link("hub", hub, client.LinkConfig{Ask: stock, Answer: []string{reserve, "price.asked"}})
 	for _, name := range names {

@@ -139,7 +139,7 @@ func TestASiteReceivesTheTypesThatItsSubscriptionsName(t *testing.T) {
 	hub, office, paris, rome := c[0], c[1], c[2], c[3]
 	subscribe := func(name string, f event.Filter) {
 		t.Helper()
-		must[client.SubscriptionInfo](t)(office.CreateSubscription(office.ctx, event.Subscription{Name: name, Filter: f}, managers.Start{}))
+		must[client.SubscriptionInfo](t)(office.CreateSubscription(office.ctx, event.Subscription{Name: name, Filter: f}, managers.Start{Now: true}))
 	}
 	subscribe("audit", event.Filter{})
 	subscribe("placed", event.Filter{Exact: map[string]string{"type": "order.placed"}})

@@ -16,7 +16,7 @@ func TestLossesAreHiddenFromStrangersAndTheirDismissalIsAudited(t *testing.T) {
 	g := newGate(t)
 	g.bind("ann", access.OnCall)
 	g.bind("nobody")
-	must[client.SubscriptionInfo](t)(g.admin.CreateSubscription(g.ctx, event.Subscription{Name: "s", Stream: "orders"}, managers.Start{}))
+	must[client.SubscriptionInfo](t)(g.admin.CreateSubscription(g.ctx, event.Subscription{Name: "s", Stream: "orders"}, managers.Start{Now: true}))
 	_, err := g.admin.Append(g.ctx, "orders", event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "placed"})
 	g.fine(err)
 	_, err = g.admin.PurgeStreams(g.ctx, "orders")

@@ -67,6 +67,7 @@ func TestManagersAndWorkersLiveAsLongAsTheNode(t *testing.T) {
 	cfg.Workers = []Worker{{
 		Name:         "shell",
 		Subscription: event.Subscription{Name: "shell", Filter: event.Filter{Exact: map[string]string{"type": "placed"}}},
+		Start:        managers.Start{Now: true},
 		Process:      managers.Process{Command: []string{"sh", "-c", echoPID}},
 	}}
 	s := startWith(t, cfg, Options{Managers: []*managers.Manager{m}})
@@ -232,7 +233,7 @@ func TestAManagerThatIsWrongDoesNotEndTheNode(t *testing.T) {
 	if err != nil || len(status.Alarms) != 2 || !strings.Contains(status.Alarms[0], `manager absent: not_found: subscription "absent" does not exist; retrying every 5s`) {
 		t.Errorf("alarms %q, %v", status.Alarms, err)
 	}
-	if err := clientOf(t, s).Subscribe(t.Context(), event.Subscription{Name: "absent"}, managers.Start{}); err != nil {
+	if err := clientOf(t, s).Subscribe(t.Context(), event.Subscription{Name: "absent"}, managers.Start{Now: true}); err != nil {
 		t.Fatal(err)
 	}
 	for line := <-told.seen; line != "alarm is over"; line = <-told.seen {

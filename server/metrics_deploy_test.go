@@ -37,7 +37,7 @@ func TestMonitoring(t *testing.T) {
 	check(nil, err)
 	defer c.Close()
 	for _, name := range []string{"billing", "secret"} {
-		check(c.CreateSubscription(t.Context(), event.Subscription{Name: name}, managers.Start{}))
+		check(c.CreateSubscription(t.Context(), event.Subscription{Name: name}, managers.Start{Now: true}))
 	}
 	// Without its secret, the link never dials.
 	check(c.CreateLink(t.Context(), "secret", client.LinkConfig{To: []string{s.URL()}, Token: "missing", Send: []string{"t"}}, managers.Start{}))

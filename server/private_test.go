@@ -55,10 +55,10 @@ func TestTheRoleLinkHoldsEventsNoLongerThanTheDefault(t *testing.T) {
 	g := newGate(t)
 	g.bind("site", access.Link)
 	site := g.as("site")
-	must[client.SubscriptionInfo](t)(site.CreateSubscription(g.ctx, event.Subscription{Name: "edri.answer.a"}, managers.Start{}))
+	must[client.SubscriptionInfo](t)(site.CreateSubscription(g.ctx, event.Subscription{Name: "edri.answer.a"}, managers.Start{Now: true}))
 	for _, s := range []event.Subscription{{MaxHoldAge: event.DefaultMaxHoldAge + 1}, {MaxHoldBytes: event.DefaultMaxHoldBytes + 1}} {
 		s.Name = "edri.answer.b"
-		_, created := site.CreateSubscription(g.ctx, s, managers.Start{})
+		_, created := site.CreateSubscription(g.ctx, s, managers.Start{Now: true})
 		s.Name = "edri.answer.a"
 		if _, updated := site.UpdateSubscription(g.ctx, s, true); event.CodeOf(created) != event.CodeDenied || event.CodeOf(updated) != event.CodeDenied {
 			t.Errorf("create: %v; update: %v", created, updated)

@@ -184,7 +184,7 @@ func TestPurgingARequestTakesItsResponseAndReason(t *testing.T) {
 		return nil
 	})
 	responses := event.Filter{Exact: map[string]string{"type": reserve + ".response"}}
-	must[client.SubscriptionInfo](t)(n.CreateSubscription(n.ctx, event.Subscription{Name: "slow", Filter: responses}, managers.Start{}))
+	must[client.SubscriptionInfo](t)(n.CreateSubscription(n.ctx, event.Subscription{Name: "slow", Filter: responses}, managers.Start{Now: true}))
 	call := func(stream string) error {
 		_, err := n.CallOutcome(n.ctx, stream, requestOf(reserve, stream), client.CallOptions{Once: &client.Once{Key: stream}})
 		return err

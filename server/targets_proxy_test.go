@@ -32,7 +32,7 @@ func TestAPushSendsItsHeadersThroughTheProxy(t *testing.T) {
 	g.role("user", "use secrets bills.headers")
 	g.bind("ann", access.Worker, "pusher")
 	s := ofType("bills", "order.placed", event.Target{Push: direct.URL + "/bills", Headers: "bills.headers"})
-	_, err := g.as("ann").EnsureSubscription(g.ctx, s, managers.Start{})
+	_, err := g.as("ann").EnsureSubscription(g.ctx, s, managers.Start{Now: true})
 	codeIs(t, "without the right use", err, event.CodeDenied)
 	codeIs(t, "bind", g.admin.BindRole(g.ctx, "token/ann", "user"), "")
 	g.subscribe("ann", s)

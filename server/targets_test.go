@@ -59,7 +59,7 @@ func ofType(name, typ string, target event.Target) event.Subscription {
 
 func (g *gate) subscribe(as string, s event.Subscription) {
 	g.Helper()
-	if _, err := g.as(as).EnsureSubscription(g.ctx, s, managers.Start{}); err != nil {
+	if _, err := g.as(as).EnsureSubscription(g.ctx, s, managers.Start{Now: true}); err != nil {
 		g.Fatal(err)
 	}
 }
@@ -121,7 +121,7 @@ func TestAPushActsWithTheCurrentRightsOfItsMaker(t *testing.T) {
 	unbind := func(role string) { g.Helper(); codeIs(t, role, g.admin.UnbindRole(g.ctx, "token/ann", role), "") }
 	denied := func(as string, s event.Subscription, right string) {
 		t.Helper()
-		if _, err := g.as(as).EnsureSubscription(g.ctx, s, managers.Start{}); event.CodeOf(err) != event.CodeDenied || !strings.Contains(err.Error(), right) {
+		if _, err := g.as(as).EnsureSubscription(g.ctx, s, managers.Start{Now: true}); event.CodeOf(err) != event.CodeDenied || !strings.Contains(err.Error(), right) {
 			t.Errorf("%s: got %v, want the lack of %s", as, err, right)
 		}
 	}

@@ -40,7 +40,7 @@ func serveTunnels[In, Out any](t tunneler, typ schema.Tunnel[In, Out], cfg manag
 	if s.Backoff == nil {
 		s.Backoff = []time.Duration{time.Millisecond}
 	}
-	if err := t.handler.Subscribe(t.ctx, s, managers.Start{}); err != nil {
+	if err := t.handler.Subscribe(t.ctx, s, managers.Start{Now: true}); err != nil {
 		t.Fatal(err)
 	}
 	m := must[*managers.Manager](t.T)(managers.New(string(typ), cfg))

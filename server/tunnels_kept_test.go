@@ -198,7 +198,7 @@ func TestOnlyAdministratorsReadTheFramesOfOthers(t *testing.T) {
 	frameType := event.Filter{Exact: map[string]string{"type": "edri.tunnel.message"}}
 	for _, s := range []event.Subscription{{Stream: frames}, {StreamPrefix: event.TunnelStreamPrefix}, {Filter: frameType}, {StreamPrefix: "edri", Filter: frameType}} {
 		s.Name = "frames"
-		codeIs(t, fmt.Sprintf("the subscription %+v", s), other.Subscribe(g.ctx, s, managers.Start{}), event.CodeDenied)
+		codeIs(t, fmt.Sprintf("the subscription %+v", s), other.Subscribe(g.ctx, s, managers.Start{Now: true}), event.CodeDenied)
 	}
 	u.ok(other.Subscribe(g.ctx, event.Subscription{Name: "all", MaxInFlight: 1}, managers.Start{Position: 1}))
 	ctx, done := context.WithCancel(g.ctx)
@@ -263,103 +263,4 @@ func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
 	back := must[*textCaller](t)(client.AttachTunnel(u.ctx, u.caller, typ, first.Key(), client.TunnelOptions{After: 1}))
 	u.echoes(back, "two")
 	u.ok(back.Close())
-}
-
-func TestAHandlerThatARetryMisleadsIsWarned(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	g := newGate(t)
-	u := tunneler{t, g.ctx, g.admin, g.admin}
-	const none, collects, emits, varies = "", "read them with Next", "pass these effects to Commit", "some replies twice"
-	for mistake, replies := range map[string][]string{none: nil, collects: {"c"}, emits: nil, varies: {"c"}} {
-		var logged bytes.Buffer
-		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
-		var handled atomic.Int32
-		stop := serveTunnels(u, typ, cfg, func(ctx context.Context, h *textHandler) (err error) {
-			managers.EffectsFrom(ctx).Emit("chats", "chat.closed", nil)
-			all := ""
-			for m := range h.Receive() {
-				if handled.Add(1) == 3 {
-					if mistake == varies {
-						err = h.Send(m)
-					}
-					return errors.Join(err, h.Flush(), errors.New("the first attempt fails"))
-				}
-				all += m
-				if mistake == emits {
-					managers.EffectsFrom(ctx).Emit("lines", "line.read", m)
-				}
-			}
-			if mistake == collects {
-				return h.Send(all)
-			}
-			return nil
-		})
-		c := u.open(typ, keptTunnel)
-		u.ok(errors.Join(c.Send("a"), c.Send("b"), c.Send("c"), c.CloseSend()))
-		u.receives(c, replies...)
-		stop()
-		for _, warning := range []string{collects, emits, varies} {
-			if strings.Contains(logged.String(), warning) != (warning == mistake) || handled.Load() != 4 {
-				t.Errorf("want 4 messages and only the warning %q; got %d and: %s", mistake, handled.Load(), &logged)
-			}
-		}
-	}
-}
-
-func TestAReplyAfterACommitCostsNoLaterReply(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	g := newGate(t)
-	u := tunneler{t, g.ctx, g.admin, g.admin}
-	c := u.open(u.serve(func(_ context.Context, h *textHandler) error {
-		for m := range h.Receive() {
-			if m == "b" && !h.Resumed() {
-				return errors.New("the first attempt fails")
-			}
-			if err := errors.Join(h.Commit(managers.Effects{}), h.Send(m)); err != nil {
-				return err
-			}
-		}
-		return nil
-	}), keptTunnel)
-	u.echoes(c, "a")
-	u.ok(errors.Join(c.Send("b"), c.CloseSend()))
-	u.receives(c, "b")
-}
-
-func TestAnEarlyReplyAndReadingAheadAreWarnedOf(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	u := newLinked(t, single(t)).tunneler()
-	const none, repliesEarly, readsAhead = "", "after the handler had replied", "seems to read ahead"
-	for mistake, replies := range map[string][]string{none: nil, repliesEarly: {"booked"}, readsAhead: nil} {
-		var logged bytes.Buffer
-		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
-		stop := serveTunnels(u, typ, cfg, func(_ context.Context, h *textHandler) (err error) {
-			if mistake == readsAhead {
-				_, err = h.Next()
-			}
-			for range 3 {
-				m, _ := h.Next() // the last commit follows the end of the input
-				err = errors.Join(err, h.Commit(managers.Emit("lines", "line.read", m)))
-			}
-			if mistake == repliesEarly {
-				err = errors.Join(err, h.Send("booked"))
-			}
-			conflict := managers.Emit("seats", "seat.booked", nil)
-			conflict.CheckStream("lines", 1000)
-			_ = h.Commit(conflict, "never sent")
-			return err
-		})
-		c := u.open(typ, keptTunnel)
-		u.ok(errors.Join(c.Send("a"), c.Send("b"), c.CloseSend()))
-		u.receives(c, replies...)
-		stop()
-		for _, warning := range []string{repliesEarly, readsAhead} {
-			if strings.Contains(logged.String(), warning) != (warning == mistake) {
-				t.Errorf("the log has %q, want only the warning %q", &logged, mistake)
-			}
-		}
-	}
 }

@@ -312,7 +312,7 @@ func testNoTunnelHandler(t tunneler, o client.TunnelOptions) {
 func testSecondSubscription(t tunneler, o client.TunnelOptions) {
 	typ := t.serve(echoText)
 	other := event.Subscription{Name: string(typ) + ".other", Filter: event.Filter{Exact: map[string]string{"type": string(typ)}}}
-	t.ok(t.handler.Subscribe(t.ctx, other, managers.Start{}))
+	t.ok(t.handler.Subscribe(t.ctx, other, managers.Start{Now: true}))
 	c := t.open(typ, o)
 	ctx, seen := context.WithCancel(t.ctx)
 	defer seen()

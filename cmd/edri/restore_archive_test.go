@@ -51,7 +51,7 @@ func (r *restorable) beginWork() {
 	r.says(exitOK, "kv put colour green")
 	r.says(exitOK, "events append --type reminder --stream reminders --deliver-at 2100-01-01")
 	r.says(exitOK, "schedule create jubilee --at 2100-01-01 --type party")
-	r.says(exitOK, "subscriptions create billing --type order")
+	r.says(exitOK, "subscriptions create billing --from now --type order")
 	r.says(exitOK, "events append --type order --stream order/1")
 	r.says(exitOK, "subscriptions consume billing --limit 1", "order/1")
 	r.says(exitOK, "events append --type order --stream order/2")

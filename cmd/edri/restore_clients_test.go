@@ -104,7 +104,7 @@ func TestEarlierRevisionsAllowNoLaterOneAfterARestore(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	booked := event.Event{Source: "/bank", Type: "booked"}
-	r.says(exitOK, "subscriptions create billing --type order")
+	r.says(exitOK, "subscriptions create billing --from now --type order")
 	c := r.client(io.Discard)
 	sure(c.Epoch(ctx))
 	r.restore(r.backup())
@@ -135,7 +135,7 @@ func TestCursorsAndWaitsEndAtARestore(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	r.startRuns("a", "b", "c")
-	r.says(exitOK, "subscriptions create billing --type order")
+	r.says(exitOK, "subscriptions create billing --from now --type order")
 	backup := r.backup()
 	_, cursor, _ := strings.Cut(r.says(exitOK, "workflow ls --limit 1", "go on with"), "go on with")
 	r.says(exitOK, "workflow ls"+cursor)
@@ -166,7 +166,7 @@ func TestCursorsAndWaitsEndAtARestore(t *testing.T) {
 
 func TestDeletingASubscriptionUnderAMemberWarnsBothSides(t *testing.T) {
 	r := newRestorable(t)
-	r.says(exitOK, "subscriptions create billing --type order")
+	r.says(exitOK, "subscriptions create billing --from now --type order")
 	var log transcript
 	c, ended := r.client(&log), make(chan error, 1)
 	go func() {

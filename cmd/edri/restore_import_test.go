@@ -11,7 +11,7 @@ import (
 func TestAnImportKeepsEffectIDsOrWarns(t *testing.T) {
 	slow.Test(t)
 	r := newRestorable(t)
-	r.says(exitOK, "subscriptions create billing --type order.placed")
+	r.says(exitOK, "subscriptions create billing --from now --type order.placed")
 	backup := r.backup()
 	deliver := func(lines, flags string) (id string, warned bool) {
 		out, code := r.try(strings.NewReader(lines), "events import - --producer shop "+flags)

@@ -156,7 +156,7 @@ func TestARestoreAndTheStatusNameAllThatWaitsUntilAPersonDecides(t *testing.T) {
 	r, hq := newRestorable(t), emptyMachine(t)
 	hq.start(t.TempDir())
 	for _, name := range []string{"bills", "mails"} {
-		r.says(exitOK, "subscriptions create "+name+" --type order --push http://"+hq.address+"/hook")
+		r.says(exitOK, "subscriptions create "+name+" --from now --type order --push http://"+hq.address+"/hook")
 	}
 	r.says(exitOK, "links create hq --send sale --to "+hq.address)
 	r.restore(r.backup()+" --paused", "edri cluster resume", "subscriptions resume bills", "subscriptions resume mails", "links resume hq",

@@ -38,7 +38,7 @@ func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	const talk = schema.Tunnel[string, string]("talk")
-	r.says(exitOK, "subscriptions create billing --type talk")
+	r.says(exitOK, "subscriptions create billing --from now --type talk")
 	opened := sure(client.OpenTunnel(ctx, r.client(io.Discard), talk, "", client.TunnelOptions{Kept: true, Timeout: time.Hour}))
 	opened.Detach()
 	backup := r.backup()
@@ -130,7 +130,7 @@ func (b beforeAttach) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAGatewayGivesNoOtherPersonsAnswerAfterARestore(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
-	r.says(exitOK, "subscriptions create billing --type ask")
+	r.says(exitOK, "subscriptions create billing --from now --type ask")
 	backup := r.backup()
 	for range 5 { // room for the events of the restore itself
 		r.says(exitOK, "events append --type other --stream other")

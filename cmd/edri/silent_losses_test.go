@@ -26,7 +26,7 @@ func TestATunnelsCommitBeforeItsFirstMessageLogsAWarning(t *testing.T) {
 	slow.Test(t)
 	r := newRestorable(t)
 	const talk = schema.Tunnel[string, string]("talk")
-	r.says(exitOK, "subscriptions create billing --type talk")
+	r.says(exitOK, "subscriptions create billing --from now --type talk")
 	r.manage(func(m *managers.Manager) {
 		managers.HandleTunnel(m, talk, func(_ context.Context, t *managers.Tunnel[string, string]) error {
 			return errors.Join(t.Commit(managers.Emit("bills", "billed", "fee")), t.Commit(managers.Emit("bills", "billed", "tax")))
@@ -43,7 +43,7 @@ func TestATunnelsCommitBeforeItsFirstMessageLogsAWarning(t *testing.T) {
 func TestAPurgedLateResponseDoesNotLookLikeATimeout(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
-	r.says(exitOK, "subscriptions create billing --type ask")
+	r.says(exitOK, "subscriptions create billing --from now --type ask")
 	c := r.client(io.Discard)
 	begun := make(chan event.Position, 100)
 	expired, expire := context.WithCancel(ctx)

@@ -123,6 +123,7 @@ func TestARequestOutlivesWhoAskedAndTheLeader(t *testing.T) {
 // versioned is a configuration file with a version of a worker's definition.
 const versioned = `workers:
   - name: rolling
+    from: now
     filter: {any: [%s]}
     ordering-key: subject
     version: %d

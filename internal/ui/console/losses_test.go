@@ -12,7 +12,7 @@ func TestThePageOfASubscriptionShowsItsLosses(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	h := open(t)
-	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "mail", Stream: "people"}, managers.Start{})
+	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "mail", Stream: "people"}, managers.Start{Now: true})
 	h.must(err)
 	_, err = h.client.Append(t.Context(), "people", event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "greeted"})
 	h.must(err)

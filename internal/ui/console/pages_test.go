@@ -248,7 +248,7 @@ func TestOverviewLeadsToThePlaceOfAnAlarm(t *testing.T) {
 	t.Parallel()
 	h := open(t)
 	h.expect(h.await("", "All is well"), http.StatusOK, "leader", "No events yet")
-	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "invoices", Stream: "order/1"}, managers.Start{})
+	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "invoices", Stream: "order/1"}, managers.Start{Now: true})
 	h.must(err)
 	h.append("order/1", "placed", "{}")
 	ctx, stop := context.WithCancel(t.Context())

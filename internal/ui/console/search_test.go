@@ -67,7 +67,7 @@ func TestWhereSelectsRowsCountsAndDownloads(t *testing.T) {
 			t.Errorf("the example %s fails: %s", example[1], r.Text())
 		}
 	}
-	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "large", Where: "data.n > 100"}, managers.Start{})
+	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "large", Where: "data.n > 100"}, managers.Start{Now: true})
 	h.must(err)
 	h.expect(h.get("subscription?name=large"), http.StatusOK, "Where data.n > 100")
 	h.expect(h.get("subscriptions"), http.StatusOK, "where data.n > 100")
@@ -168,7 +168,7 @@ func TestADoubtfulWhereWarns(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	h := open(t)
-	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "s", Where: "data.n > 1"}, managers.Start{}) // waits for the level
+	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "s", Where: "data.n > 1"}, managers.Start{Now: true}) // waits for the level
 	h.must(err)
 	h.importOrders(3)
 	path := searchPath("where", `data.country > 1 or data.typo = 1`)

@@ -24,7 +24,7 @@ func TestTheEventPageTellsTheStory(t *testing.T) {
 			event.AttrCorrelation: event.String("c"), event.AttrCausation: event.String(cause),
 		}})
 	}
-	h.must(h.client.Subscribe(t.Context(), event.Subscription{Name: "mail", Stream: "b"}, managers.Start{}))
+	h.must(h.client.Subscribe(t.Context(), event.Subscription{Name: "mail", Stream: "b"}, managers.Start{Now: true}))
 	_, err := h.client.Commit(t.Context(), effect("a", "1", "first", "none"), effect("b", "2", "<b>second</b>", "1"), effect("c", "3", "third", "2"))
 	h.must(err)
 	last := h.append("other", "alone", "1") - 1

@@ -10,20 +10,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
-// declaredTunneler has a caller and handlers with the defaults of 0.7.
-func declaredTunneler(t *testing.T) tunneler {
-	n := newLinked(t, single(t))
-	c := must[*client.Client](t)(client.New(client.Config{Servers: []string{n.running.URL()}, Defaults: defaults.V07.String()}))
-	t.Cleanup(func() { _ = c.Close() })
-	return tunneler{t, n.ctx, c, c}
-}
-
-func TestTheDefaultsOfKeptTunnels(t *testing.T) {
+func TestCommitsAndClosesOfKeptTunnels(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]func(tunneler){
@@ -36,7 +27,7 @@ func TestTheDefaultsOfKeptTunnels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(declaredTunneler(t))
+			test(newLinked(t, single(t)).tunneler())
 		})
 	}
 }
