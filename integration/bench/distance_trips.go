@@ -60,7 +60,7 @@ func (d *distant) countTrips(ctx context.Context) error {
 // answerTrips answers requests until stop is called. Its stream goes to the leader's advertised proxy.
 func answerTrips(ctx context.Context, c *client.Client) (stop func(), err error) {
 	s := event.Subscription{Name: "trips", Filter: event.Filter{Exact: map[string]string{"type": tripName}}}
-	if _, err := c.CreateSubscription(ctx, s, managers.Start{}); err != nil {
+	if _, err := c.CreateSubscription(ctx, s, managers.Start{Now: true}); err != nil {
 		return nil, err
 	}
 	answer := func(context.Context, managers.Delivery) managers.Settlement {

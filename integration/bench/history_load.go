@@ -107,7 +107,7 @@ func (h *historyBench) deliverByCustomer(ctx context.Context, byPath bool) (rate
 		} else {
 			s.Filter.Exact["customer"] = s.Name
 		}
-		if _, err := h.client.CreateSubscription(ctx, s, managers.Start{}); err != nil {
+		if _, err := h.client.CreateSubscription(ctx, s, managers.Start{Now: true}); err != nil {
 			return 0, err
 		}
 		members.Go(func() { stop(h.client.Consume(consuming, s.Name, consumer)) })
