@@ -64,6 +64,7 @@ without changing anything.`,
 		if flags.age == "" || flags.bytes != "" || flags.events != "" {
 			return cli.Usagef("a rule for some streams or types needs --age, and cannot have --bytes or --events")
 		}
+		var err error
 		if rule.Age, err = parseAge(flags.age); err != nil {
 			return err
 		}
