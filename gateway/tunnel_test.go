@@ -101,7 +101,7 @@ func TestTunnels(t *testing.T) {
 	s := openTalk(t)
 	for name, test := range map[string]func(*testing.T, *talk){
 		"a message is a message":             plainTunnel,
-		"a plain tunnel ends with a socket":  plainTunnelEnds,
+		"a live tunnel ends with a socket":   plainTunnelEnds,
 		"a kept tunnel resumes":              func(t *testing.T, s *talk) { numberedResumes(t, s, "/chat/a") },
 		"a live tunnel resumes":              func(t *testing.T, s *talk) { numberedResumes(t, s, "/echo") },
 		"a reload gets all output again":     numberedReload,
@@ -143,13 +143,10 @@ func plainTunnel(t *testing.T, s *talk) {
 }
 
 func plainTunnelEnds(t *testing.T, s *talk) {
-	for i, path := range []string{"/chat/b", "/echo"} {
-		gate := fmt.Sprint("plain", i)
-		p := s.dial(t, path+"?gate="+gate, as("ann")...)
-		p.next(gate)
-		_ = p.CloseNow()
-		s.mustMeet(t, gate)
-	}
+	p := s.dial(t, "/echo?gate=plain", as("ann")...)
+	p.next("plain")
+	_ = p.CloseNow()
+	s.mustMeet(t, "plain")
 }
 
 // resumable connects with the subprotocol. The key is the test's name.

@@ -16,7 +16,9 @@ func TestUnfinishedWorkAndForgottenFailuresAreSeenAndDismissed(t *testing.T) {
 	t.Parallel()
 	h := open(t)
 	oncall := h.as("oncall")
-	payout := workflows.NewStep("payout", func(context.Context, int) (int, error) { return 0, nil })
+	payout := workflows.NewStep("payout", func(context.Context, int) (int, error) {
+		return 0, workflows.Final(workflows.NewError("bank", "down", nil))
+	})
 	pay := workflows.Define("pay", 1, func(ctx workflows.Context, _ int) (int, error) {
 		payout.Start(ctx, 0)
 		return 0, nil
@@ -29,7 +31,7 @@ func TestUnfinishedWorkAndForgottenFailuresAreSeenAndDismissed(t *testing.T) {
 	for _, id := range []string{"first", "second"} {
 		_, err := pay.Start(t.Context(), h.client, 0, workflows.StartOptions{ID: id})
 		h.must(err)
-		oncall.await("run?id="+id, "step payout was called, but the run ended before it began")
+		oncall.await("run?id="+id, "step payout has failed, and the code has not read its error")
 	}
 	oncall.await("", "retention has deleted 1 unresolved run")
 	oncall.await("failures", "Runs with unfinished work")
