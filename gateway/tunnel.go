@@ -20,7 +20,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/tunnelwire"
-	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -159,8 +158,14 @@ func outputOf(t *tunnel, call tunnelCall, tell func(uint64, tunnelwire.Restart))
 	}
 }
 
-// letsFinish reports whether the handler finishes the stored messages of a client that has left.
-func (x *exchange) letsFinish(t *tunnel) bool { return t.Kept() && x.site.Defaults >= defaults.V07 }
+// breakOff ends a tunnel whose client has not said goodbye. It aborts a kept tunnel, because Close would present the
+// input to the handler as complete. If that fails, the handler's own timeout ends the tunnel.
+func breakOff(t *tunnel) {
+	if t.Kept() {
+		_ = t.Abort()
+	}
+	_ = t.Close()
+}
 
 // mayResume reports whether a client should connect again after an error.
 func mayResume(err error) bool {

@@ -47,10 +47,7 @@ without changing anything.`,
 		Args: cobra.NoArgs,
 	}
 	cmd.RunE = a.Action(func(ctx context.Context, _ []string) error {
-		rule, given, err := names.rule()
-		if err != nil {
-			return err
-		}
+		rule, given := names.rule()
 		if !given {
 			change, err := flags.parse()
 			if err != nil {
@@ -67,6 +64,7 @@ without changing anything.`,
 		if flags.age == "" || flags.bytes != "" || flags.events != "" {
 			return cli.Usagef("a rule for some streams or types needs --age, and cannot have --bytes or --events")
 		}
+		var err error
 		if rule.Age, err = parseAge(flags.age); err != nil {
 			return err
 		}
