@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -30,14 +29,14 @@ func New() *Access {
 // StateMachine returns the machine with its table of operations.
 func (a *Access) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Opened: a.opened, Observe: a.observe, ObservesFirst: true, Ops: []core.Row{
-		core.Op(ops.SetRole, "set_role", decodeRole, nil, setRole).Since(feature.Access),
-		core.Op(ops.BindRole, "bind_role", decodeBind, nil, bind).Since(feature.Access),
-		core.Op(ops.AddToken, "add_token", decodeToken, nil, addToken).Since(feature.Access),
-		core.Op(ops.DeleteToken, "delete_token", decodeToken, nil, deleteToken).Since(feature.Access),
-		core.Op(ops.RevokeKey, "revoke_key", decodeRevoke, nil, revoke).Since(feature.Access),
-		core.Op(ops.RecordLogin, "record_login", parsePerson, nil, recordLogin).Since(feature.People).Spares(),
-		core.Op(ops.LockPerson, "lock_person", parsePerson, nil, lockPerson).Since(feature.People).Spares(),
-		core.Op(ops.RecordAudit, "record_audit", decodeAudit, nil, recordAudit).Since(feature.FullAudit).Spares(),
+		core.Op(ops.SetRole, "set_role", decodeRole, nil, setRole),
+		core.Op(ops.BindRole, "bind_role", decodeBind, nil, bind),
+		core.Op(ops.AddToken, "add_token", decodeToken, nil, addToken),
+		core.Op(ops.DeleteToken, "delete_token", decodeToken, nil, deleteToken),
+		core.Op(ops.RevokeKey, "revoke_key", decodeRevoke, nil, revoke),
+		core.Op(ops.RecordLogin, "record_login", parsePerson, nil, recordLogin).Spares(),
+		core.Op(ops.LockPerson, "lock_person", parsePerson, nil, lockPerson).Spares(),
+		core.Op(ops.RecordAudit, "record_audit", decodeAudit, nil, recordAudit).Spares(),
 	}}
 }
 

@@ -36,23 +36,16 @@ func TestARoleOfTheUsersTakesThePlaceOfOnCall(t *testing.T) {
 	want("after its deletion", true)
 }
 
-// Older nodes do not know the role, and must decide as this one does.
-func TestOnCallWaitsForItsFeatureLevel(t *testing.T) {
+// Entries from before the role must have the effect that they had then.
+func TestOnCallIsAnOrdinaryNameInOldEntries(t *testing.T) {
 	t.Parallel()
 	n := &node{TB: t, dir: t.TempDir()}
 	n.open()
 	defer n.core.Close()
 	n.apply(core.LeadCommit("n1", testEpoch, 0))
 	n.apply(core.FeatureCommit(feature.OnCallRole-1, 0))
-	check := func() error {
-		v := n.core.View()
-		defer v.Close()
-		return CheckRole(v, OnCall)
-	}
-	n.wantCode(check(), event.CodeUnavailable)
 	n.wantCode(DeleteRole(t.Context(), n, OnCall), event.CodeNotFound)
 	n.must(SetRole(t.Context(), n, Role{Name: OnCall, Grants: []Grant{sees}}))
-	n.must(check())
 	if _, edition := n.rights.Of(Anonymous); edition != 0 {
 		t.Errorf("a new role began edition %d", edition)
 	}

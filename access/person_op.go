@@ -5,17 +5,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
-
-// CheckPeople returns an error until the cluster's feature level has groups and locks.
-func CheckPeople(v *core.View) error {
-	if v.Feature < feature.People {
-		return event.Errorf(event.CodeUnavailable, "groups and locks need feature level %d, and the cluster has %d; upgrade all nodes first", feature.People, v.Feature)
-	}
-	return nil
-}
 
 // recordLogin executes record_login. The audit event omits the name, because nobody can erase the audit stream.
 func recordLogin(tx *core.Tx, token Person) ([]byte, error) {

@@ -110,12 +110,11 @@ func proposeRevoke(ctx context.Context, p Proposer, o revokeOp) error {
 }
 
 // RecordLogin stores the name and groups of a verified token, and audits the login. It may be repeated.
-// Call CheckPeople first.
 func RecordLogin(ctx context.Context, p Proposer, token Person) error {
 	return p.Propose(ctx, ops.RecordLogin, token.encode())
 }
 
-// SetLocked locks a person out, or ends the lock. Call CheckPeople first.
+// SetLocked locks a person out, or ends the lock.
 func SetLocked(ctx context.Context, p Proposer, principal string, locked bool) error {
 	if err := checkNoSecret(principal); err != nil {
 		return err

@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -16,10 +14,7 @@ const auditWithin = 5 * time.Second
 
 // Auditor audits actions that have no commit of their own, such as backups.
 type Auditor struct {
-	Node interface {
-		Proposer
-		View() *core.View
-	}
+	Node   Proposer
 	Logger *slog.Logger
 }
 
@@ -31,18 +26,9 @@ func (a Auditor) Record(ctx context.Context, principal, typ string, data []byte)
 	if principal == "" {
 		return
 	}
-	v := a.Node.View()
-	level := v.Feature
-	v.Close()
-	reason := "some nodes run an older version"
-	if level >= feature.FullAudit {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditWithin) // a caller cannot avoid the event by hanging up
-		defer cancel()
-		err := a.Node.Propose(ctx, ops.RecordAudit, wire.AppendBytes(wire.AppendBytes(nil, 1, typ), 2, data))
-		if err == nil {
-			return
-		}
-		reason = err.Error()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditWithin) // a caller cannot avoid the event by hanging up
+	defer cancel()
+	if err := a.Node.Propose(ctx, ops.RecordAudit, wire.AppendBytes(wire.AppendBytes(nil, 1, typ), 2, data)); err != nil {
+		a.Logger.Warn("an action may be missing from the audit stream", "principal", principal, "type", typ, "data", string(data), "reason", err.Error())
 	}
-	a.Logger.Warn("an action may be missing from the audit stream", "principal", principal, "type", typ, "data", string(data), "reason", reason)
 }

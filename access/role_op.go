@@ -22,19 +22,14 @@ func Roles(v *core.View) (list []Role, err error) {
 
 // CheckRole returns not_found if there is no such role.
 func CheckRole(v *core.View, name string) error {
-	if _, ready := readyMade[name]; ready && later[name] == 0 {
+	if _, ready := readyMade[name]; ready {
 		return nil
 	}
 	row, err := v.Get(machineName, kindRole.key(name))
-	switch {
-	case err != nil || row != nil:
+	if err != nil || row != nil {
 		return err
-	case later[name] == 0:
-		return noRole(name)
-	case v.Feature < later[name]:
-		return event.Errorf(event.CodeUnavailable, "role %q needs feature level %d, and the cluster has %d; upgrade all nodes first", name, later[name], v.Feature)
 	}
-	return nil
+	return noRole(name)
 }
 
 func byName(a, b Role) int { return strings.Compare(a.Name, b.Name) }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -13,8 +12,7 @@ import (
 // operation is available whichever state machines are configured. It is encoded like an append without an event. It
 // changes nothing, so its state machine has no table.
 func checkStreamEntry() entry {
-	row := Op(ops.CheckStream, "check_stream", decodeStreamCheck, validateStreamCheck, applyStreamCheck).
-		Since(feature.CheckStream).Spares().
+	row := Op(ops.CheckStream, "check_stream", decodeStreamCheck, validateStreamCheck, applyStreamCheck).Spares().
 		Needs(func(o appendOp) []Right { return []Right{{Verb: Read, Object: Streams, Name: string(o.stream)}} })
 	return entry{row, &StateMachine{Name: "streams"}}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func checking(stream string, expected event.Expected) *edriv1.Op {
@@ -42,9 +41,6 @@ func TestAStreamCheckDecidesItsCommit(t *testing.T) {
 		if got := brief(h.one(step.commit)); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
 		}
-	}
-	if got := h.cfg.Machines.NeededLevel(h.seal(first)); got != feature.CheckStream {
-		t.Errorf("it needs level %d, want %d", got, feature.CheckStream)
 	}
 }
 

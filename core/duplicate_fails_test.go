@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestADuplicateCanFailItsCommit(t *testing.T) {
@@ -32,8 +31,5 @@ func TestADuplicateCanFailItsCommit(t *testing.T) {
 		if got := brief(h.one(step.commit)); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
 		}
-	}
-	if got := h.cfg.Machines.NeededLevel(h.seal(first)); got != feature.FailDuplicates {
-		t.Errorf("it needs level %d, want %d", got, feature.FailDuplicates)
 	}
 }

@@ -150,7 +150,7 @@ func (v *View) stopAtPins(now int64, steps []ruleStep) error {
 // needed finds the first event that a retention rule would delete, but that the pin's owner, such as a subscription,
 // still needs. It searches from the given position on. It returns the event's position, or 0 if there is no such event.
 func (v *View) needed(machine *StateMachine, pin Pin, from event.Position, s *ruleStep) (event.Position, error) {
-	if machine == nil || machine.Needs == nil || machine.stopsRules(v.Feature) {
+	if machine == nil || machine.Needs == nil {
 		if pin.Position < from {
 			return 0, nil
 		}

@@ -8,25 +8,6 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// level returns the feature level that an operation needs.
-func (m *Mux) level(o op) uint32 {
-	if e, ok := m.find(o.number); ok {
-		return e.levelOfBody(o.body)
-	}
-	if o.number == ops.Append {
-		if a, _ := decodeAppend(o.body); a.failIfDuplicate {
-			return feature.FailDuplicates
-		}
-	}
-	if o.number == ops.SetRule || o.number == ops.PassRules {
-		return feature.RetentionRules
-	}
-	if o.number == ops.ArchiveRow || o.number == ops.OwnArchive {
-		return feature.Archive
-	}
-	return feature.First
-}
-
 // TooOld returns the error for a binary that does not support the cluster's feature level.
 func TooOld(cluster, binary uint32) error {
 	return fmt.Errorf("%w: the cluster has feature level %d, this binary knows up to %d: run a newer one", ErrUndecodable, cluster, binary)
@@ -51,26 +32,19 @@ func (c *State) raiseFeature(level uint64) error {
 func (c *State) FeatureLevel() uint32 { return c.published.Load().Feature }
 
 // NeededLevel returns the lowest feature level that allows an encoded commit. The commit must have its Seal.
+//
+// Only the levels that Operation.Since and Operation.SinceFor set count. All other operations are older than the lowest
+// level at which a node proposes commits.
 func (m *Mux) NeededLevel(sealed []byte) uint32 {
 	var few [4]op
 	c := commit{ops: few[:0]}
-	if decodeSealed(&c, sealed) != nil {
-		return feature.First // other checks reject a malformed commit
-	}
 	needed := uint32(feature.First)
-	if c.unsearched != 0 {
-		needed = feature.Unsearched
-	}
-	if c.afterSuccess {
-		needed = feature.AfterSuccess
+	if decodeSealed(&c, sealed) != nil {
+		return needed // other checks reject a malformed commit
 	}
 	for _, o := range c.ops {
-		needed = max(needed, m.level(o))
-		if o.number == ops.DeleteProducer {
-			needed = max(needed, feature.DeleteProducers)
-		}
-		if hasLongNames(o) {
-			needed = max(needed, feature.LongNames)
+		if e, ok := m.find(o.number); ok {
+			needed = max(needed, e.levelOfBody(o.body))
 		}
 	}
 	return needed

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -28,7 +27,7 @@ func DismissLossesOp(number uint32, kind string, object Object) Row {
 		}
 		return wire.AppendMessage(nil, 9, wire.AppendUint(nil, 1, uint64(count))), err // OpResult.dismissed
 	}
-	return Op(number, "dismiss_"+kind+"_losses", decodeDismissLosses, check, apply).Since(feature.RecordedLosses).Spares().
+	return Op(number, "dismiss_"+kind+"_losses", decodeDismissLosses, check, apply).Spares().
 		Needs(func(o dismissLossesOp) []Right { return []Right{{Verb: Control, Object: object, Name: o.name}} })
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -82,13 +81,11 @@ func (v *View) plan(op uint32, body []byte, deletions ...Deletion) (Plan, error)
 				p.Losses = append(p.Losses, l)
 			}
 			if l.Key != nil {
-				list = appendLoss(list, d, l, v.Feature >= feature.RecordedLosses && len(list) < maxExactBytes)
+				list = appendLoss(list, d, l, len(list) < maxExactBytes)
 			}
 		}
 	}
-	if v.Feature >= feature.TellLosses {
-		p.body = wire.AppendBytes(p.body, 4, list)
-	}
+	p.body = wire.AppendBytes(p.body, 4, list)
 	return p, nil
 }
 

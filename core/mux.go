@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
 )
@@ -166,15 +165,6 @@ func (s *StateMachine) Apply(tx *Tx, op uint32, body []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %v", ErrUndecodable, err)
 	}
 	return row.applyBody(tx, body)
-}
-
-// Level returns the lowest feature level at which an operation may be proposed.
-func (s *StateMachine) Level(op uint32, body []byte) uint32 {
-	row, err := s.row(op)
-	if err != nil {
-		return feature.First // Check refuses an unknown operation
-	}
-	return row.levelOfBody(body)
 }
 
 // Rights returns the permissions that the caller of an operation must have.

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -20,9 +19,6 @@ import (
 // given number of streams, starting after the given name. It also returns the last name examined, or "" if no streams
 // remain.
 func (v *View) OldRunStreams(after string, limit int) (old []string, next string, err error) {
-	if v.Feature < feature.DropStreams {
-		return nil, "", nil
-	}
 	streams, more, err := v.Streams(event.RunStreamPrefix, after, limit)
 	for _, s := range streams {
 		if s.Position >= v.journal.Begin(eventsOf(s.Name)) {

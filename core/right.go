@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -179,10 +178,6 @@ func Found(r Right) []Right {
 	deferred.Deferred = true
 	return []Right{r, deferred}
 }
-
-// DefersRights reports whether the feature level lets commits carry their callers' permissions, to be checked when the
-// commits are applied.
-func (v *View) DefersRights() bool { return v.Feature >= feature.DeferredRights }
 
 // allOwnStreams is the name pattern in the permission to read edri's own streams, which only administrators may read.
 const allOwnStreams = "edri/*"

@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestSessionSequences(t *testing.T) {
@@ -358,8 +357,5 @@ func TestACommitCanDependOnItsPredecessor(t *testing.T) {
 		if got := h.one(step.commit).Error.GetCode(); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
 		}
-	}
-	if got := h.cfg.Machines.NeededLevel(h.seal(after(5, "6"))); got != feature.AfterSuccess {
-		t.Errorf("it needs level %d, want %d", got, feature.AfterSuccess)
 	}
 }

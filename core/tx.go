@@ -4,7 +4,6 @@ import (
 	"unsafe"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
 )
 
@@ -110,10 +109,7 @@ func (t *Tx) Attempt(f func(*Tx) error) error {
 // after which the operation may continue. Data and names are checked against the highest limits that a cluster can
 // have.
 func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (event.Position, event.Revision, error) {
-	longest := event.MaxStreamBytes
-	if t.Feature() < feature.LongNames {
-		longest = event.MaxNameBytes
-	}
+	longest := t.longestName()
 	h, err := event.CheckEncodedWithin(encoded, event.MaxDataBytes, longest)
 	if err != nil {
 		return 0, 0, event.AsError(err)

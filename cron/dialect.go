@@ -4,19 +4,12 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/crontab"
 )
 
 // Other schedulers write fields that the library reads as something else.
 
 // withSecond is how many fields an expression has that begins with the second.
 const withSecond = 6
-
-// isNewer reports whether nodes of feature level 1 cannot read an expression.
-func isNewer(text string) bool {
-	_, err := crontab.ParseStrictly(text)
-	return err != nil || strings.Contains(text, "\t")
-}
 
 // checkDialect refuses expressions that would fire at other times than their author means,
 // since they are written for another scheduler or have a space too many. Stored specs are

@@ -158,9 +158,6 @@ func TestStoredExpressionsKeepTheirMeaning(t *testing.T) {
 		if err != nil || time.Unix(0, times[0]).UTC().Format(time.RFC3339) != want {
 			t.Errorf("%q: got %v, %v, want %s", text, times, err, want)
 		}
-		if isNewer(text) {
-			t.Errorf("%q was stored by older nodes", text)
-		}
 	}
 }
 

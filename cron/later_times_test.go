@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func timed(id string, at time.Time) *edriv1.Op {
@@ -84,13 +83,6 @@ func TestOptionsOfDelayedEventsAreChecked(t *testing.T) {
 	for _, op := range []*edriv1.Op{delayedBy(-1), timed(strings.Repeat("x", event.MaxNameBytes), epoch2026)} {
 		if _, _, err := s.Check(op); err == nil {
 			t.Errorf("%v is accepted", op)
-		}
-	}
-	missingOK := cancelLater("a")
-	missingOK.GetCancelLater().MissingOk = true
-	for _, op := range []*edriv1.Op{delayedBy(1), timed("a", epoch2026), missingOK} {
-		if got := s.Machines.NeededLevel(s.Seal(op)); got != feature.DelayedOptions {
-			t.Errorf("%v needs the level %d", op, got)
 		}
 	}
 }

@@ -41,14 +41,12 @@ type laterOp struct {
 	stream, event []byte
 	at, delay     int64
 	idPerTime     bool
-	hasOptions    bool // a field of feature.DelayedOptions is present, even with its default value
 }
 
 // cancelOp is an edri.v1.CancelLater.
 type cancelOp struct {
 	source, id []byte
 	missingOK  bool
-	hasOptions bool // as in laterOp
 }
 
 func decodeCreate(b []byte) (o createOp, err error) {
@@ -165,10 +163,8 @@ func decodeLater(b []byte) (o laterOp, err error) {
 			f.SetInt64(&o.at)
 		case 4:
 			f.SetBool(&o.idPerTime)
-			o.hasOptions = true
 		case 5:
 			f.SetInt64(&o.delay)
-			o.hasOptions = true
 		default:
 			f.Unknown()
 		}
@@ -186,7 +182,6 @@ func decodeCancel(b []byte) (o cancelOp, err error) {
 			f.SetBytes(&o.id)
 		case 3:
 			f.SetBool(&o.missingOK)
-			o.hasOptions = true
 		default:
 			f.Unknown()
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -12,10 +11,8 @@ import (
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Unreached: unreached, Ops: []core.Row{
 		core.Op(ops.CreateSchedule, "create_schedule", kept(decodeCreate), m.checkCreate, m.create).
-			SinceFor(func(o createOp) uint32 { return m.levelOfSpec(o.spec) }).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return m.defines(v, o.name, o.spec), nil }),
 		core.Op(ops.UpdateSchedule, "update_schedule", kept(decodeUpdate), m.checkUpdate, m.update).
-			SinceFor(func(o updateOp) uint32 { return m.levelOfSpec(o.spec) }).
 			NeedsIn(m.redefines),
 		core.Op(ops.DeleteSchedule, "delete_schedule", kept(decodeName), checkName, m.delete).Spares().
 			Audits(func(name []byte) core.Act { return act("deleted", name) }).
@@ -26,15 +23,15 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.TriggerSchedule, "trigger_schedule", kept(decodeName), checkName, m.trigger).
 			Audits(func(name []byte) core.Act { return act("triggered", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Control, name) }),
-		core.Op(ops.BackfillSchedule, "backfill_schedule", kept(decodeBackfill), checkBackfill, m.backfill).SinceFor(levelOfBackfill).
+		core.Op(ops.BackfillSchedule, "backfill_schedule", kept(decodeBackfill), checkBackfill, m.backfill).
 			Audits(func(o backfillOp) core.Act { return act("backfilled", o.name) }).
 			Needs(func(o backfillOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.StopBackfill, "stop_backfill", kept(decodeStop), checkStop, m.stopBackfill).Spares().Since(feature.StopBackfill).
+		core.Op(ops.StopBackfill, "stop_backfill", kept(decodeStop), checkStop, m.stopBackfill).Spares().
 			Audits(func(o stopOp) core.Act { return act("stopped", o.name) }).
 			Needs(func(o stopOp) []core.Right { return on(core.Control, o.name) }),
-		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).SinceFor(levelOfLater).
+		core.Op(ops.AppendLater, "append_later", kept(decodeLater), m.checkLater, m.appendLater).
 			Needs(func(o laterOp) []core.Right { return core.Appends(o.stream, o.event) }),
-		core.Op(ops.CancelLater, "cancel_later", kept(decodeCancel), checkCancel, m.cancelLater).Spares().SinceFor(levelOfCancel).
+		core.Op(ops.CancelLater, "cancel_later", kept(decodeCancel), checkCancel, m.cancelLater).Spares().
 			NeedsIn(cancelsLater),
 
 		// The leader's own, see ops_leader.go.

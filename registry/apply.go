@@ -29,14 +29,10 @@ type Change struct {
 	Closed   []string // of the set from then on
 	Gone     bool     // the set has no types any more, and goes too
 	Reason   string   // why events that were accepted may be refused, for the history
-
-	// level is the feature level at which all nodes can decode Puts, if it is above feature.EventTypes; else 0.
-	level uint32
 }
 
 // encode writes operation 80: 1 expected number, 2 set, 3 names and types with their lengths, in the
-// order of the names, 4 names that go, 5 closed prefixes, 6 whether the set goes, 7 reason of a break,
-// 8 the feature level that the types need, if it is above the operation's.
+// order of the names, 4 names that go, 5 closed prefixes, 6 whether the set goes, 7 reason of a break.
 func (c *Change) encode() []byte {
 	b := wire.AppendUint(nil, 1, c.Expected)
 	b = wire.AppendBytes(b, 2, c.Set)
@@ -48,13 +44,8 @@ func (c *Change) encode() []byte {
 	b = wire.AppendBytes(b, 4, texts(c.Deletes))
 	b = wire.AppendBytes(b, 5, texts(c.Closed))
 	b = wire.AppendBool(b, 6, c.Gone)
-	b = wire.AppendBytes(b, 7, c.Reason)
-	return wire.AppendUint(b, 8, uint64(c.level))
+	return wire.AppendBytes(b, 7, c.Reason)
 }
-
-// levelOf returns the feature level that a change needs. A node that cannot decode a type would refuse
-// all its events.
-func levelOf(c Change) uint32 { return c.level }
 
 func texts(list []string) (b []byte) {
 	for _, text := range list {
@@ -84,10 +75,8 @@ func decodeApply(b []byte) (c Change, err error) {
 			f.SetBool(&c.Gone)
 		case 7:
 			f.SetString(&c.Reason)
-		case 8:
-			if f.WantVarint() {
-				c.level = uint32(f.Value)
-			}
+		case 8: // Old entries have the feature level of their types here.
+			f.WantVarint()
 		default:
 			f.Unknown()
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/schema/check"
 )
@@ -100,9 +99,6 @@ func (p *Plan) put(ctx context.Context, v *core.View, t *check.Type, encoded []b
 		}
 	}
 	p.Puts[t.Name()] = next
-	if level := t.FeatureLevel(); level > feature.EventTypes {
-		p.level = max(p.level, level)
-	}
 	alone := (&known{}).with(change{puts: map[string][]byte{t.Name(): next}})
 	failure, err := p.try(ctx, v, log.Query{Types: []string{t.Name()}}, alone)
 	if err == nil && failure == "" && t.Kind() == event.KindRequest {

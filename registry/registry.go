@@ -4,7 +4,6 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -23,7 +22,7 @@ func New() *Registry {
 // StateMachine returns the machine with its table of operations.
 func (r *Registry) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Opened: r.opened, Observe: r.observe, Rules: r.rules, Ops: []core.Row{
-		core.Op(ops.ApplyTypes, "apply_types", decodeApply, nil, apply).Since(feature.EventTypes).SinceFor(levelOf),
+		core.Op(ops.ApplyTypes, "apply_types", decodeApply, nil, apply),
 	}}
 }
 

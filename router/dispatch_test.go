@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -65,31 +63,6 @@ func TestSubscriptionsSelectStreams(t *testing.T) {
 	second.gets("8")
 	s.Must(create("late", category, atFirst()))
 	s.expectBacklog("late", 0, "4 match")
-}
-
-func TestSubscriptionsOfStreamsNeedLevel3(t *testing.T) {
-	t.Parallel()
-	m := new(Machine).StateMachine()
-	for _, tc := range []struct {
-		config *edriv1.SubscriptionConfig
-		want   uint32
-	}{
-		{of("a"), 1},
-		{&edriv1.SubscriptionConfig{Stream: "a"}, 3},
-		{&edriv1.SubscriptionConfig{StreamPrefix: "a"}, 3},
-	} {
-		made, err := proto.Marshal(create("s", tc.config, atNow()).GetCreateSubscription())
-		if err != nil {
-			t.Fatal(err)
-		}
-		changed, err := proto.Marshal(update("s", tc.config).GetUpdateSubscription())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if a, b := m.Level(ops.CreateSubscription, made), m.Level(ops.UpdateSubscription, changed); a != tc.want || b != tc.want {
-			t.Errorf("%v: levels %d and %d, want %d", tc.config, a, b, tc.want)
-		}
-	}
 }
 
 func TestMaxInFlightAndMaxPendingHoldBack(t *testing.T) {

@@ -101,12 +101,3 @@ func TestLeaderForgetsDeadLettersBeyondTheMost(t *testing.T) {
 		t.Errorf("%d forgotten in the end, %d on their way", got, k.d.forgetting)
 	}
 }
-
-// A node of feature level 1 would stop at the operation.
-func TestForgetNeedsTheFeatureLevel(t *testing.T) {
-	t.Parallel()
-	m := new(Machine).StateMachine()
-	if forget, release := m.Level(ops.Forget, nil), m.Level(ops.Release, nil); forget != 2 || release != 1 {
-		t.Errorf("forget needs level %d, release %d", forget, release)
-	}
-}

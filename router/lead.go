@@ -159,7 +159,7 @@ type dispatcher struct {
 	liveQueues int
 	// work lists the subscriptions that may have events to deliver.
 	work []*queue
-	// effectKeys computes effect ids. It is nil until the cluster reaches feature.DeliveryIDs.
+	// effectKeys computes effect ids.
 	effectKeys *effectid.Keys
 	// This counter numbers the leader's deliveries. The number goes into the token that identifies a delivery.
 	leases uint32
@@ -309,7 +309,6 @@ func (d *dispatcher) tick() error {
 	if now >= d.nextCheckpoint {
 		d.nextCheckpoint = now + int64(checkpointTick)
 		d.answering.lookAtAll()
-		d.tickIDs(now)
 		d.clearRepeated(now)
 		d.checkFilterChanges(now)
 		d.unwritten = slices.AppendSeq(d.unwritten[:0], maps.Values(d.queues))
@@ -346,7 +345,6 @@ func (d *dispatcher) close() {
 	}
 	d.watches = nil
 	d.node.ClearAlarms(heldAlarm, nil)
-	d.node.ClearAlarms(changedAlarm, nil)
 	d.node.ClearAlarms(filterAlarm, nil)
 	d.node.ClearAlarms(stuckAlarm, nil) // The next leader raises its own alarms.
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
@@ -170,26 +169,5 @@ func TestLongHeldEventsAreAnAlarm(t *testing.T) {
 	s.wait(time.Minute + 2*checkpointTick)
 	if s.alarms[heldAlarm+"s"] == "" || len(s.alarms) != 1 {
 		t.Errorf("alarms %q, want one", s.alarms)
-	}
-}
-
-func TestHoldAndDismissNeedTheFeatureLevel(t *testing.T) {
-	t.Parallel()
-	m := new(Machine).StateMachine()
-	for _, c := range []struct {
-		op   *edriv1.Op
-		want uint32
-	}{
-		{update("s", keeping()), 3},
-		{update("s", of("a")), 1},
-		{dismissOf("s", "no"), 3},
-	} {
-		number, body := bodyOf(t, c.op)
-		if got := m.Level(number, body); got != c.want {
-			t.Errorf("%v needs level %d, want %d", c.op, got, c.want)
-		}
-	}
-	if got := m.Level(ops.Redrive, nil); got != 1 {
-		t.Errorf("redrive needs level %d, want 1", got)
 	}
 }

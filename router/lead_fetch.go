@@ -26,9 +26,8 @@ const (
 type Fetch struct {
 	Subscription string
 	// These fields have the same meanings as the fields of the same names in the type Join.
-	Version     uint32
-	ComputesIDs bool
-	Encode      func(dst []byte, d *Delivery) []byte
+	Version uint32
+	Encode  func(dst []byte, d *Delivery) []byte
 	// Limit is the maximum number of deliveries to return. It must be at least 1.
 	Limit int
 	// Wait is how long to wait for the first delivery.
@@ -90,7 +89,7 @@ func (r *Router) beginFetch(f Fetch) (*Member, error) {
 	if d.fetches.open >= maxFetches {
 		return nil, event.Errorf(event.CodeOverloaded, "%d fetches are waiting, which is the limit; try again later", maxFetches)
 	}
-	m, err := d.join(Join{Subscription: f.Subscription, Version: f.Version, ComputesIDs: f.ComputesIDs, Encode: f.Encode}, fetchers)
+	m, err := d.join(Join{Subscription: f.Subscription, Version: f.Version, Encode: f.Encode}, fetchers)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
@@ -122,7 +121,7 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 		d.setAside(q, it, 0)
 	default:
 		d.setAside(q, it, asideTime)
-		if v.Feature >= feature.ForwardedRequests && r.claims.Holder.IsZero() && !d.mayBeAnswered(rec, h, &r.claims) {
+		if r.claims.Holder.IsZero() && !d.mayBeAnswered(rec, h, &r.claims) {
 			d.answerNoResponder(rec.Position, h)
 		}
 	}

@@ -3,8 +3,6 @@ package router
 import (
 	"time"
 
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
@@ -20,9 +18,9 @@ const (
 
 // awaitsLate reports whether a link's subscription keeps an expired request, to wait for a late response from the other
 // cluster.
-func (q *queue) awaitsLate(v *core.View, r *Request) bool {
+func (q *queue) awaitsLate(r *Request) bool {
 	switch {
-	case !q.Linked || v.Feature < feature.Calls || r.State == RequestAnswered || r.claims.Holder.IsZero():
+	case !q.Linked || r.State == RequestAnswered || r.claims.Holder.IsZero():
 		return false
 	case r.call != nil && r.call.Owner == rows.OwnerRun:
 		// There is no need to wait: the run retries the request, and that retry gets the response.

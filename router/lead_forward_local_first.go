@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/internal/rows"
 )
@@ -23,12 +22,12 @@ const localRetryWait = 10 * time.Second
 
 // takesTurns reports whether links and local subscriptions must get a request one after the other, and never both at
 // once.
-func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
+func takesTurns(r *Request) bool { return r.Gather == 1 }
 
 // waitsForLocal reports whether links must wait before they forward a request that no cluster has claimed. They wait if
 // a local subscription has begun the request, or is about to begin it.
 func (d *dispatcher) waitsForLocal(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
-	if !takesTurns(v, r) || !r.claims.Holder.IsZero() {
+	if !takesTurns(r) || !r.claims.Holder.IsZero() {
 		return false
 	}
 	young := d.node.Now() < rec.Stamp+int64(localFirstWait)
@@ -67,11 +66,7 @@ func (q *queue) hasEarlierAttempt(v *core.View, c *rows.Call) bool {
 // attempt. With the unhashed id format, each attempt has a different effect id, so an external service would do the
 // work twice.
 func (q *queue) waitsForEarlierAttempt(v *core.View, c *rows.Call) bool {
-	if !q.hasEarlierAttempt(v, c) {
-		return false
-	}
-	counted := q.hasForms() && q.ids.forms.At(q.Generation, c.Last).Form != rows.FormHashed
-	return counted || slices.ContainsFunc(q.members, func(m *Member) bool { return m.computesIDs })
+	return q.hasEarlierAttempt(v, c) && !q.Linked && q.ids.forms.At(q.Generation, c.Last).Form != rows.FormHashed
 }
 
 // isBegun reports whether a member is handling the event, or an attempt has already failed. The receiver may be nil.
@@ -80,8 +75,8 @@ func (it *item) isBegun() bool {
 }
 
 // waitsForLinks reports whether another cluster has claimed a request, or a link is about to claim it.
-func (d *dispatcher) waitsForLinks(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
-	if !takesTurns(v, r) {
+func (d *dispatcher) waitsForLinks(rec *log.Record, h *event.Header, r *Request) bool {
+	if !takesTurns(r) {
 		return false
 	}
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {

@@ -51,7 +51,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			return err
 		}
 		if known && (request.State != RequestOpen || request.Deadline <= d.node.Now()) {
-			if !q.awaitsLate(v, &request) {
+			if !q.awaitsLate(&request) {
 				d.countSkippedRequest(q, it, &request)
 				d.skip(q, it) // The request no longer accepts responses.
 				return nil
@@ -68,7 +68,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			d.skip(q, it) // Another cluster claimed the request before this handler existed.
 			return nil
 		}
-		if !q.Linked && (d.waitsForLinks(v, rec, h, &request) || q.waitsForEarlierAttempt(v, request.call)) {
+		if !q.Linked && (d.waitsForLinks(rec, h, &request) || q.waitsForEarlierAttempt(v, request.call)) {
 			d.setAside(q, it, asideTime)
 			return nil
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/router/internal/effectid"
 	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
@@ -22,9 +23,11 @@ func (d *dispatcher) load() error {
 	d.live = v.Mark.Last
 	d.nextCheckpoint = now + int64(checkpointTick)
 	d.unrecorded.begin(now)
-	if err := d.noticeLevel(v); err != nil {
+	keys, err := effectid.NewKeys(v)
+	if err != nil {
 		return err
 	}
+	d.effectKeys = keys
 	for s, err := range Subscriptions(v, "", "") {
 		if err != nil {
 			return err

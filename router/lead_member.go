@@ -52,9 +52,6 @@ type Join struct {
 	// Answers lists the types of unrecorded requests that the member answers. Such requests are not stored in the
 	// journal.
 	Answers []string
-	// ComputesIDs is true if the member builds effect ids itself, from Delivery.Generation and the event's position.
-	// Such a member ignores Delivery.EffectKey.
-	ComputesIDs bool
 	// Encode appends an encoded delivery to the buffer that Member.Take returns. It must not block.
 	Encode func(dst []byte, d *Delivery) []byte
 }
@@ -62,10 +59,9 @@ type Join struct {
 // Member receives events of a subscription. Its methods may be called from any
 // goroutine.
 type Member struct {
-	dispatcher  *dispatcher
-	name        string
-	version     uint32
-	computesIDs bool
+	dispatcher *dispatcher
+	name       string
+	version    uint32
 	// warnedOfID is true once the leader has logged that this member got a repeated request with a new effect id.
 	warnedOfID  bool
 	encode      func(dst []byte, d *Delivery) []byte
@@ -102,7 +98,7 @@ func (r *Router) Join(j Join) (*Member, error) {
 }
 
 func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
-	m := &Member{dispatcher: d, name: j.Name, version: j.Version, computesIDs: j.ComputesIDs, encode: j.Encode, ready: make(chan struct{}, 1)}
+	m := &Member{dispatcher: d, name: j.Name, version: j.Version, encode: j.Encode, ready: make(chan struct{}, 1)}
 	q := d.queues[j.Subscription]
 	if q == nil {
 		return nil, d.notFound(j.Subscription)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/internal/routerop"
@@ -228,9 +227,6 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 // journal, so the operation says which of these events exist and match. All subscriptions of one scan share the search,
 // and so its limit on the events that it reads.
 func planRelease(s *core.Search, q *queue) ([]byte, error) {
-	if s.View.Feature < feature.RecordedLosses {
-		return routerop.EncodeRelease(q.Generation, q.releaseBefore, routerop.MaxRelease), nil
-	}
 	sub, _, err := SubscriptionOf(s.View, q.Config.Name)
 	if err != nil || sub.Generation != q.Generation {
 		return nil, err // A seek or a deletion has ended the generation.

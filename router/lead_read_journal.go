@@ -24,9 +24,6 @@ func (d *dispatcher) feed() (more bool, err error) {
 	defer v.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.noticeLevel(v); err != nil {
-		return false, err
-	}
 	if v.Mark.Last <= d.live || d.liveQueues == 0 {
 		return false, nil // Subscriptions that are behind get their events from serveFresh instead.
 	}
@@ -126,9 +123,6 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 func (d *dispatcher) serve(v *core.View, q *queue) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.noticeLevel(v); err != nil {
-		return err
-	}
 	if d.byGeneration[q.Generation] != q || !q.hasWork() {
 		return nil // The queue was removed, or it will be scheduled again when it has work.
 	}

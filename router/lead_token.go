@@ -9,9 +9,6 @@ import (
 // encodeToken encodes the token that identifies a delivery, in the form that is sent to the member.
 func (d *dispatcher) encodeToken(t token.Token) []byte {
 	b := t.AppendTo(make([]byte, 0, token.Bytes+token.EpochBytes))
-	if d.effectKeys == nil {
-		return b
-	}
 	epoch := d.effectKeys.Lineage.Current()
 	return append(b, epoch[len(epoch)-token.EpochBytes:]...)
 }
@@ -20,9 +17,6 @@ func (d *dispatcher) encodeToken(t token.Token) []byte {
 // the token's position may have belonged to a different event.
 func (d *dispatcher) ofThisEpoch(h Held) bool {
 	k, shown := d.effectKeys, h.Token[token.Bytes:]
-	if k == nil {
-		return len(shown) == 0
-	}
 	current := k.Lineage[len(k.Lineage)-1]
 	if len(shown) == 0 {
 		// The token predates feature.DeliveryIDs. It is valid only if the cluster reached that level in this epoch.

@@ -47,11 +47,11 @@ func (d *dispatcher) countSkippedRequest(q *queue, it *item, r *Request) {
 // warnOfAttemptID logs, once for each member, that a repeated request has a new effect id. Call it for deliveries whose
 // id depends on the position p. If the event is no request that may be repeated, c is nil.
 func (d *dispatcher) warnOfAttemptID(m *Member, p event.Position, c *rows.Call) {
-	if c == nil || p == c.First || m.queue.Linked || m.warnedOfID {
+	if c == nil || p == c.First || m.warnedOfID {
 		return
 	}
 	m.warnedOfID = true
-	d.logger.Warn("a repeated request has a new effect id, so other systems may do its work twice; upgrade the subscription's older clients",
+	d.logger.Warn("a repeated request has a new effect id, so other systems may do its work twice",
 		"subscription", m.queue.Config.Name, "member", m.name, "position", uint64(p), "first_attempt", uint64(c.First))
 }
 
@@ -61,7 +61,7 @@ func (d *dispatcher) warnOfRemovedHeaders(was *event.Target, updated *Subscripti
 	if was == nil || was.Headers == "" || is == nil || is.Push == "" || is.Headers != "" {
 		return
 	}
-	d.logger.Warn("an update has removed a push's custom headers; programs below feature level 5 do that unintentionally",
+	d.logger.Warn("an update has removed a push's custom headers",
 		"subscription", updated.Config.Name, "headers", was.Headers, "principal", updated.Actor)
 }
 

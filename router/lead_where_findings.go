@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/internal/routerop"
@@ -121,9 +120,6 @@ func (d *dispatcher) saveFindings(now int64) {
 		if q.where == nil || now < q.saved.next || !q.saved.failed && !f.Differs(&q.saved.Findings) {
 			continue
 		}
-		if saves == 0 && !d.canSaveFindings() {
-			return
-		}
 		q.saved = savedFindings{Findings: f.Findings, next: now + int64(saveEvery)}
 		o := routerop.Findings{Generation: q.Generation, Selection: f.selection, Through: f.through, Findings: f.Append(nil)}
 		d.node.Enqueue(ops.SaveFindings, o.Encode(), func(err *event.Error) {
@@ -136,12 +132,6 @@ func (d *dispatcher) saveFindings(now int64) {
 			return
 		}
 	}
-}
-
-func (d *dispatcher) canSaveFindings() bool {
-	v := d.node.View()
-	defer v.Close()
-	return v.Feature >= feature.WhereFindings
 }
 
 // findingsOf returns the statistics about a subscription's `where` condition. The leader has the current values in

@@ -285,12 +285,9 @@ func TestOperationsFromBeforeTheLevelRoseRecordWholeRanges(t *testing.T) {
 	h.wantRecorded("s retention true 0 [{1 5}]", "s purge false 1 [{3 3}]")
 }
 
-func TestOnLossNeedsItsFeatureLevel(t *testing.T) {
+func TestAnEmptyOnLossIsRefused(t *testing.T) {
 	t.Parallel()
-	if got := subconfig.Level([]byte("\x9a\x01\x05allow")); got != feature.RecordedLosses {
-		t.Errorf("the level is %d", got)
-	}
 	if _, _, err := subconfig.Decode([]byte("\x9a\x01\x00")); err == nil {
-		t.Error("an empty on_loss is accepted, which older nodes cannot decode")
+		t.Error("an empty on_loss is accepted, which nodes of 0.7.0 cannot decode")
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/router/internal/deliveries"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -18,21 +17,6 @@ import (
 
 func pushingTo(url string) *edriv1.SubscriptionConfig {
 	return &edriv1.SubscriptionConfig{Target: &edriv1.SubscriptionTarget{Push: url}}
-}
-
-func TestTargetsNeedTheFeatureLevel(t *testing.T) {
-	t.Parallel()
-	m := new(Machine).StateMachine()
-	for _, op := range []*edriv1.Op{create("s", pushingTo("https://a.example"), atNow()), update("s", pushingTo(""))} {
-		if got := m.Level(bodyOf(t, op)); got != feature.Targets {
-			t.Errorf("%v needs level %d", op, got)
-		}
-	}
-	config := pushingTo("https://a.example")
-	config.Target.Headers = "a.headers"
-	if got := m.Level(bodyOf(t, update("s", config))); got != feature.PushHeaders {
-		t.Errorf("headers need level %d", got)
-	}
 }
 
 func TestAClientThatDoesNotKnowHeadersCanRemoveAPush(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/internal/effectid"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -74,9 +73,6 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 		if strings.HasPrefix(id, effectid.CountedKey(list[i].Generation, cause)+"/") {
 			return &list[i], nil
 		}
-	}
-	if v.Feature < feature.DeliveryIDs {
-		return nil, nil
 	}
 	rec, err := v.Journal().Get(cause)
 	if event.CodeOf(err) == event.CodeCompacted {

@@ -27,7 +27,7 @@ func (r *rights) PersonOf(token string) (p access.Person, ok bool) {
 // otherwise be served with the wrong groups.
 func (r *rights) RecordLogin(ctx context.Context, token string) *event.Error {
 	p, ok := r.PersonOf(token)
-	if !ok || !r.IsNewLogin(p) || r.isCutOff() || !r.recordsPeople() {
+	if !ok || !r.IsNewLogin(p) || r.isCutOff() {
 		return nil // a node that is cut off serves nobody by their roles
 	}
 	ctx, cancel := context.WithTimeout(consensus.AskedBy(ctx, p.Principal), recordWithin)
@@ -41,12 +41,6 @@ func (r *rights) RecordLogin(ctx context.Context, token string) *event.Error {
 	}
 	r.auditor.Logger.Warn("an action may be missing from the audit stream", "principal", p.Principal, "type", access.TypeLogin, "reason", err)
 	return nil
-}
-
-func (r *rights) recordsPeople() bool {
-	v := r.auditor.Node.View()
-	defer v.Close()
-	return access.CheckPeople(v) == nil
 }
 
 // auditConsoleLogin audits a new session of the console, unless its user has no role.

@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pointer"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
@@ -25,9 +24,7 @@ func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Su
 	return c.Consume(ctx, s.Name, managers.Consumer{
 		Member: t.server.cfg.NodeID, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
 		Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
-			v := t.server.node.View()
-			defer v.Close()
-			op, err := runOp(s.Target, &d, v.Feature)
+			op, err := runOp(s.Target, &d)
 			if err != nil { // another attempt would fail alike
 				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
 			}
@@ -36,8 +33,8 @@ func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Su
 	})
 }
 
-// runOp returns the encoded start or signal for an event, at a feature level.
-func runOp(t *event.Target, d *managers.Delivery, level uint32) ([]byte, error) {
+// runOp returns the encoded start or signal for an event.
+func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
 	if len(d.Data) > 0 && (!event.IsJSONType(d.DataContentType) || event.CheckData("application/json", d.Data) != nil) {
 		return nil, errors.New("the event's data is not JSON, which the input of a run must be")
 	}
@@ -65,7 +62,7 @@ func runOp(t *event.Target, d *managers.Delivery, level uint32) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	m.PassSignal = t.Signal != "" && level >= feature.UnreadSignals
+	m.PassSignal = t.Signal != ""
 	return runwire.EncodeOp(ops.StartRun, m)
 }
 

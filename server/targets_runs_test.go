@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -15,7 +14,7 @@ func TestTheDeliveryIsTheCauseOfATargetsRun(t *testing.T) {
 	for _, c := range []struct{ key, runID, want string }{{"", "stream", ""}, {"k", "", "k"}, {"k", "stream", "k/id/o-1"}} {
 		d := managers.Delivery{Recorded: event.Recorded{Stream: "o-1"}, Subscription: "s", EffectKey: c.key}
 		var commit edriv1.Commit
-		if err := proto.Unmarshal(must[[]byte](t)(runOp(&event.Target{StartWorkflow: "w", RunID: c.runID}, &d, feature.Newest)), &commit); err != nil {
+		if err := proto.Unmarshal(must[[]byte](t)(runOp(&event.Target{StartWorkflow: "w", RunID: c.runID}, &d)), &commit); err != nil {
 			t.Fatal(err)
 		}
 		if got := commit.Ops[0].GetStartRun().Cause; got != c.want {

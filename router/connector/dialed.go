@@ -155,6 +155,9 @@ func (s *dialedLink) join(ctx context.Context) error {
 		return err
 	}
 	s.behind = time.Duration(s.cfg.Node.Now() - found.Now)
+	if err := s.line.checkPeerLevel(ctx); err != nil {
+		return err
+	}
 	peer, err := parseLineage(found.Lineage)
 	if err != nil {
 		return err

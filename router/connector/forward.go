@@ -51,7 +51,6 @@ type forwarder struct {
 	// Only requests from streams that start with streamPrefix are forwarded. In the other cluster, the second prefix is
 	// added to their stream names.
 	streamPrefix, prefix string
-	older                *olderSide
 	// reach returns an error if the link cannot take requests now.
 	reach func(context.Context) error
 	// leave makes this node leave the subscription, so that the requests go to other members.
@@ -61,7 +60,7 @@ type forwarder struct {
 // handle implements managers.Consumer.Handle.
 func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Settlement {
 	if !strings.HasPrefix(d.Stream, f.streamPrefix) {
-		// Leaders of earlier releases deliver requests without checking the stream prefix.
+		// Do not rely on the leader for this check, because it may belong to the other cluster.
 		return f.decline(ctx, &d)
 	}
 	r, left, err := f.begin(ctx, &d)
@@ -192,7 +191,6 @@ func (f *forwarder) decline(ctx context.Context, d *managers.Delivery) managers.
 // An error means that the request has no effect in the other cluster, and never will. This does not hold if ctx has
 // ended, or if the error's code is event.CodeCompacted.
 func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorded, error) {
-	f.older.notice(ctx, r.Key)
 	for renamed := false; ; {
 		response, err := f.to.Forward(ctx, r)
 		switch code := event.CodeOf(err); {

@@ -88,8 +88,7 @@ func TestAForwarderFailsARequestOnlyAfterItsWithdrawal(t *testing.T) {
 				s := &c.calls
 				s.deadline = time.Now().Add(1200 * time.Millisecond)
 				f := &forwarder{
-					older: &olderSide{knowsCalls: true},
-					from:  requestSide{id: event.Epoch{1}, Calls: s}, to: requestSide{id: event.Epoch{2}, Calls: s},
+					from: requestSide{id: event.Epoch{1}, Calls: s}, to: requestSide{id: event.Epoch{2}, Calls: s},
 					reach: func(context.Context) error { return c.away }, leave: func(error) { s.log = append(s.log, "leave") },
 				}
 				// The asking side's clock is a day behind.

@@ -13,7 +13,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/router/links"
 )
 
@@ -222,12 +221,6 @@ func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*ed
 // auditSkip writes an audit event that says who has skipped an event. The link commits the skip itself separately, in
 // the destination cluster.
 func (c *Connector) auditSkip(ctx context.Context, name string) error {
-	v := c.cfg.Node.View()
-	known := v.Feature >= feature.NamedActs
-	v.Close()
-	if !known {
-		return nil
-	}
 	return c.propose(ctx, &links.Control{Name: name, Skipped: true})
 }
 

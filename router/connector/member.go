@@ -68,15 +68,13 @@ func (r *requests) member(s event.Subscription, from, to requestSide, concurrenc
 
 // run keeps this node joined to the subscription whenever the link can forward requests, until ctx ends.
 func (m *member) run(ctx context.Context) {
-	older := m.newOlderSide()
-	defer older.clear()
 	alarm := fmt.Sprintf("requests %q of link %q", m.subscription.Name, m.link.Name)
 	clearAlarm := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
 	defer clearAlarm()
 	pauses := timing.Backoff{First: firstRetry, Max: lastRetry}
 	for {
 		works := time.AfterFunc(greetEvery, clearAlarm)
-		err := m.serve(ctx, older)
+		err := m.serve(ctx)
 		if !works.Stop() {
 			pauses.Reset()
 		}
@@ -98,7 +96,7 @@ func (m *member) run(ctx context.Context) {
 }
 
 // serve joins the subscription, and forwards requests until something fails.
-func (m *member) serve(ctx context.Context, older *olderSide) error {
+func (m *member) serve(ctx context.Context) error {
 	if err := m.subscribe(ctx); err != nil {
 		return err
 	}
@@ -111,7 +109,7 @@ func (m *member) serve(ctx context.Context, older *olderSide) error {
 	}
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
-	f := &forwarder{from: m.from, to: m.to, streamPrefix: m.link.Config.StreamPrefix, prefix: m.link.Config.Prefix, older: older, reach: m.prober.reach, leave: leave}
+	f := &forwarder{from: m.from, to: m.to, streamPrefix: m.link.Config.StreamPrefix, prefix: m.link.Config.Prefix, reach: m.prober.reach, leave: leave}
 	err := m.from.client.Consume(ctx, m.subscription.Name, managers.Consumer{
 		Member: forward.WithStreams(forward.Member(m.to.id, m.cfg.NodeName), f.streamPrefix), Concurrency: m.concurrency,
 		Handle: f.handle, Timeout: longestRequest, Grace: memberGrace, Refused: m.refused,
@@ -160,6 +158,9 @@ func (c *Connector) probe(ctx context.Context, line *line, own origin.Lineage) e
 		return err
 	case peer.Current() != line.link.Peer.Current() || welcome.Name != line.link.PeerName || welcome.Paused:
 		return errors.New("the other side is restored or another cluster, or has paused or removed the link")
+	}
+	if err := line.checkPeerLevel(ctx); err != nil {
+		return err
 	}
 	return c.fresh(ctx)
 }

@@ -93,7 +93,6 @@ type Control struct {
 	// ID must match the link's ID, unless it is 0.
 	ID uint64
 	// If Skipped is true, the operation only writes an audit event, which says that an operator has skipped an event.
-	// It needs feature.NamedActs.
 	Skipped bool
 }
 

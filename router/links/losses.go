@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 )
 
@@ -39,9 +38,7 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.By == core.ByPurge || s.View.Feature >= feature.RecordedLosses {
-			loss.Key = []byte(l.Name)
-		}
+		loss.Key = []byte(l.Name)
 		if loss.To != 0 {
 			list = append(list, loss)
 		}

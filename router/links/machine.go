@@ -4,7 +4,6 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -26,13 +25,13 @@ func (m *Machine) StateMachine() core.StateMachine {
 		Observe:  func(uint64, []any) { m.signal() },
 		Replaced: func(*core.View) error { m.signal(); return nil },
 		Ops: []core.Row{
-			core.Op(ops.Receive, "receive", decodeAs[Receive], checkReceive, receive).Since(feature.Links).Leads().
+			core.Op(ops.Receive, "receive", decodeAs[Receive], checkReceive, receive).Leads().
 				Needs(func(o *Receive) []core.Right { return []core.Right{Right(core.Connect, o.Link)} }),
 			core.DismissLossesOp(ops.DismissLinkLosses, "link", core.Links),
-			core.Op(ops.SetLink, "set_link", decodeAs[Set], nil, set).Since(feature.Links),
-			core.Op(ops.ControlLink, "control_link", decodeAs[Control], nil, control).Since(feature.Links).Spares().Audits((*Control).act),
-			core.Op(ops.JoinLink, "join_link", decodeAs[Join], nil, join).Since(feature.Links),
-			core.Op(ops.HoldForLink, "hold_for_link", decodeAs[Hold], nil, hold).Since(feature.Links).Spares(),
+			core.Op(ops.SetLink, "set_link", decodeAs[Set], nil, set),
+			core.Op(ops.ControlLink, "control_link", decodeAs[Control], nil, control).Spares().Audits((*Control).act),
+			core.Op(ops.JoinLink, "join_link", decodeAs[Join], nil, join),
+			core.Op(ops.HoldForLink, "hold_for_link", decodeAs[Hold], nil, hold).Spares(),
 		},
 	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
@@ -134,7 +133,7 @@ func (s *slots) look(now time.Time) error {
 		o := loseOp{id: t.ID, attachment: t.sides[caller].attachment, reason: "the tunnel's caller was gone for an hour, and other tunnels needed its slot"}
 		s.propose(ops.LoseTunnelEnd, o.encode())
 	}
-	refused, maySuspend, err := s.refusals(&found)
+	refused, err := s.refusals(&found)
 	if err != nil {
 		return err
 	}
@@ -142,9 +141,7 @@ func (s *slots) look(now time.Time) error {
 	s.relieved = map[event.Position]int64{}
 	for subscription, list := range refused {
 		s.raiseAlarm(subscription, list, now)
-		if maySuspend {
-			s.makeRoom(subscription, list, before, now)
-		}
+		s.makeRoom(subscription, list, before, now)
 	}
 	// If workers have room again, resume suspended tunnels, because their handlers may have work to do even without a
 	// caller.
@@ -170,25 +167,24 @@ type refusal struct {
 	isDead bool
 }
 
-// refusals returns the tunnels that a worker refused for lack of room, by subscription. It also reports whether the
-// feature level allows suspending tunnels.
-func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspend bool, _ error) {
+// refusals returns the tunnels that a worker refused for lack of room, by subscription.
+func (s *slots) refusals(found *survey) (map[string][]refusal, error) {
 	if len(found.waiting) == 0 {
-		return nil, false, nil
+		return nil, nil
 	}
 	v := s.node.View()
 	defer v.Close()
-	refused = map[string][]refusal{}
+	refused := map[string][]refusal{}
 	for subscription := range found.served {
 		list, err := refusedBy(v, subscription, found.waiting)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		if len(list) > 0 {
 			refused[subscription] = list
 		}
 	}
-	return refused, v.Feature >= feature.SuspendTunnels, nil
+	return refused, nil
 }
 
 // refusedBy returns the waiting tunnels that a subscription's workers have refused for lack of room.

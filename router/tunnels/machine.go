@@ -36,15 +36,15 @@ var _ timers.Owner = (*machine)(nil)
 
 func (m *machine) stateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Losses: losses, Lose: m.purgeAll, Ops: []core.Row{
-		core.Op(ops.OpenTunnel, "open_tunnel", decodeOpen, m.checkOpen, m.open).Since(feature.Tunnels).NeedsIn(rightsToOpen),
-		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Since(feature.Tunnels).Needs(rightsToAttach),
-		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).SinceFor(levelOfWrite).NeedsIn(rightsToWrite),
-		core.Op(ops.CloseTunnel, "close_tunnel", decodeClose, func(closeOp) error { return nil }, m.close).Since(feature.Tunnels).
+		core.Op(ops.OpenTunnel, "open_tunnel", decodeOpen, m.checkOpen, m.open).NeedsIn(rightsToOpen),
+		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Needs(rightsToAttach),
+		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).NeedsIn(rightsToWrite),
+		core.Op(ops.CloseTunnel, "close_tunnel", decodeClose, func(closeOp) error { return nil }, m.close).
 			Spares().NeedsIn(rightsToClose).
 			Audits(func(o closeOp) core.Act { return core.Act{Done: "closed", Kind: "tunnel", Name: o.id.String()} }),
-		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Since(feature.Tunnels).Spares(),
-		core.Op(ops.SuspendTunnel, "suspend_tunnel", decodeSuspend, nil, m.suspend).Since(feature.SuspendTunnels).Spares(),
-		core.Op(ops.RecordTunnelCallers, "record_tunnel_callers", decodeRecord, nil, recordCallers).Since(feature.TunnelCredentials).Spares(),
+		core.Op(ops.LoseTunnelEnd, "lose_tunnel_end", decodeLose, nil, m.lose).Spares(),
+		core.Op(ops.SuspendTunnel, "suspend_tunnel", decodeSuspend, nil, m.suspend).Spares(),
+		core.Op(ops.RecordTunnelCallers, "record_tunnel_callers", decodeRecord, nil, recordCallers).Spares(),
 	}}
 }
 

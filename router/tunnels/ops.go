@@ -3,11 +3,9 @@ package tunnels
 import (
 	"crypto/sha256"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
@@ -169,13 +167,6 @@ func checkWrite(w frames.Write) error {
 		return event.Errorf(event.CodeInvalid, "batch 0: batches begin at 1")
 	}
 	return checkTicket(w.Ticket)
-}
-
-func levelOfWrite(w frames.Write) uint32 {
-	if slices.ContainsFunc(w.Frames, func(f frames.Frame) bool { return f.Kind == frames.KindRestart }) {
-		return feature.TunnelRestarts
-	}
-	return feature.Tunnels
 }
 
 // closeOp is a decoded edri.v1.CloseTunnel, with which an operator ends a tunnel.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -51,11 +50,6 @@ func (s *Session) RecordCallers(lifetime context.Context, credential string, pro
 func (s *Session) recordLocked(t *tunnel, e *end) {
 	rec := s.recorder
 	if rec == nil || !t.Kept || t.State == stateEnded || t.ends[caller] != e || t.sides[caller].credential == rec.credential {
-		return
-	}
-	v := s.node.View()
-	defer v.Close()
-	if v.Feature < feature.TunnelCredentials {
 		return
 	}
 	rec.waiting[t.ID] = callerJoin{id: t.ID, attachment: e.attachment, serial: e.serial}

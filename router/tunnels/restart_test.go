@@ -12,7 +12,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
@@ -151,8 +150,8 @@ func TestOnlyAHandlerRestartsAndReadsItsOutput(t *testing.T) {
 		must(p.handler.Flush())
 		ticket := []byte(p.row(p.id).sides[caller].ticket)
 		w := frames.Write{Tunnel: p.id, Ticket: ticket, Batch: 1, Frames: []frames.Frame{{Number: 1, Kind: frames.KindRestart}}}
-		if err := p.submit(ops.WriteTunnel, w.Encode()); event.CodeOf(err) != event.CodeInvalid || levelOfWrite(w) != feature.TunnelRestarts {
-			p.Errorf("a caller's restart: %v, at level %d", err, levelOfWrite(w))
+		if err := p.submit(ops.WriteTunnel, w.Encode()); event.CodeOf(err) != event.CodeInvalid {
+			p.Errorf("a caller's restart: %v", err)
 		}
 		v := p.leading().View()
 		defer v.Close()

@@ -25,8 +25,8 @@
 // #/schemas/NAME. So the scanner and the library know nothing of $id, anchors and drafts.
 //
 // A [Type] holds all schemas that it refers to, as they were written, so that its bytes stand alone.
-// Each node compiles these bytes. Whoever lets this package accept more must raise
-// [Type.FeatureLevel] for those schemas.
+// Each node compiles these bytes. Whoever lets this package accept more must make package registry
+// demand a new feature level for those schemas (core.Operation.SinceFor).
 //
 // # Data
 //

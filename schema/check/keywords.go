@@ -22,7 +22,7 @@ type keyword struct {
 	// since is the first draft in which it has today's meaning. replacedBy says what 2020-12 has in its place.
 	since      draft
 	replacedBy string
-	// extension: it needs feature.ExtendedSchemas, and a bundle does not have it.
+	// extension: a bundle does not have it.
 	extension bool
 }
 

@@ -23,12 +23,11 @@ type node struct {
 	name    string // under its keyword: the name of a property, or an index
 	index   int    // among the schemas of its source
 
-	words   map[string]any     // the keywords that hold no schemas, except $ref
-	subs    map[string][]*node // the schemas of the other keywords, in the order of their names
-	steps   map[string]*node   // all schemas directly in it, definitions too, by their step
-	target  *node              // of $ref, once it is resolved
-	draft   draft
-	extends bool // it has something that needs feature.ExtendedSchemas
+	words  map[string]any     // the keywords that hold no schemas, except $ref
+	subs   map[string][]*node // the schemas of the other keywords, in the order of their names
+	steps  map[string]*node   // all schemas directly in it, definitions too, by their step
+	target *node              // of $ref, once it is resolved
+	draft  draft
 
 	// constraints has the keywords that are more than notes, except $ref, in the order of their names.
 	constraints []string
@@ -117,9 +116,7 @@ func (n *node) keyword(word string, v any) error {
 	if err := n.draft.knows(k); err != nil {
 		return err
 	}
-	n.extends = n.extends || k.extension
 	if done, err := n.translate(word, v); done {
-		n.extends = true
 		return err
 	}
 	if k.holds != noSchema {
@@ -132,11 +129,9 @@ func (n *node) keyword(word string, v any) error {
 	case k.extension || word == "$schema" || word == "$ref":
 	case k.count:
 		n.words[word] = json.Number(strconv.Itoa(countOf(v)))
-		n.extends = n.extends || n.words[word] != v
 	case word == "enum":
 		list := v.([]any)
 		n.words[word] = distinct(list)
-		n.extends = n.extends || len(list) == 0 || len(n.words[word].([]any)) < len(list)
 	default:
 		n.words[word] = v
 	}

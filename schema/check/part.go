@@ -17,8 +17,7 @@ type part struct {
 	schema   any
 	bundle   map[string]any
 	patterns map[string]*syntax.Prog
-	count    int  // of all its schemas
-	extends  bool // it needs feature.ExtendedSchemas
+	count    int // of all its schemas
 	// One of the two checks the data. The library is ten times slower and takes the schemas that
 	// have a keyword which the scanner does not know.
 	rule    *rule
@@ -36,7 +35,7 @@ func compilePart(place, label string, schema any, all *shared) (*part, error) {
 	if schema, err = s.look(source.root); err != nil {
 		return nil, err
 	}
-	p := &part{root: source.root, targets: s.targets, schema: schema, bundle: s.bundle, count: s.count, extends: s.extends}
+	p := &part{root: source.root, targets: s.targets, schema: schema, bundle: s.bundle, count: s.count}
 	if !s.library {
 		c := ruler{schemas: p.bundle, named: map[string]*rule{}}
 		p.rule = c.rule(schema)

@@ -15,8 +15,7 @@ const (
 	maxPatternBytes = 2000
 	// maxPatternSize bounds the instructions of a compiled pattern.
 	maxPatternSize = 5000
-	// Nodes below feature.ExtendedSchemas have these limits for basicSize: of a pattern, and of all in a schema.
-	maxBasicPatternSize  = 2000
+	// If the sum of basicSize in a schema is above maxBasicPatternSizes, its patterns count toward the limit of a file.
 	maxBasicPatternSizes = 20_000
 )
 
@@ -26,7 +25,6 @@ type expression struct {
 	// size is about the instructions that it compiles to. basicSize also counts both ends of each range
 	// of characters, in each repetition.
 	size, basicSize int
-	translated      bool // RE2 cannot read it as it was written
 }
 
 func parsePattern(expr string) (*expression, error) {
@@ -34,13 +32,12 @@ func parsePattern(expr string) (*expression, error) {
 		return nil, fmt.Errorf("must have at most %d bytes", maxPatternBytes)
 	}
 	parsed, err := syntax.Parse(expr, syntax.Perl)
-	translated := err != nil
-	if translated {
+	if err != nil {
 		if parsed, err = syntax.Parse(translatePattern(expr), syntax.Perl); err != nil {
 			return nil, explainPattern(err)
 		}
 	}
-	e := &expression{parsed: parsed, translated: translated, basicSize: patternSize(parsed, true)}
+	e := &expression{parsed: parsed, basicSize: patternSize(parsed, true)}
 	// Repetitions share the ranges of a class, and ten ends take the memory of an instruction.
 	if e.size = patternSize(parsed, false) + rangeEnds(parsed)/10; e.size > maxPatternSize {
 		return nil, fmt.Errorf("is too large: with its repetitions it has %d steps, at most %d are allowed; %s", e.size, maxPatternSize, useLengths)

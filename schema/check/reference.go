@@ -97,7 +97,6 @@ func (n *node) identify() (err error) {
 		if n.draft, err = parseDraft(v); err != nil {
 			return n.fault("$schema", err)
 		}
-		n.extends = v != draft2020URL
 	}
 	ignored := n.draft.ignoresBesideReference() && schema["$ref"] != nil && !declared
 	if id, ok := schema["$id"].(string); ok && !ignored {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 const draft7URL = `$schema: "http://json-schema.org/draft-07/schema#"`
@@ -72,23 +71,7 @@ func TestSchemasOfOtherToolsAreChecked(t *testing.T) {
 					t.Errorf("%s: got breaks %v", way, breaks)
 				}
 			}
-			if got := parsed.FeatureLevel(); got != feature.ExtendedSchemas {
-				t.Errorf("it needs feature level %d", got)
-			}
 		})
-	}
-}
-
-func TestSchemasThatAllNodesKnowNeedNoNewLevel(t *testing.T) {
-	t.Parallel()
-	typ := version(t, `{$schema: "`+draft2020URL+`", anyOf: [{$ref: "#/schemas/A"}], maxLength: 3, enum: [a], pattern: "^[a-z]{1,255}$"}`,
-		`A: {items: {$ref: "#/schemas/A"}}, Unused: {$id: a}`)
-	if got := typ.FeatureLevel(); got != feature.EventTypes {
-		t.Errorf("it needs feature level %d", got)
-	}
-	many := version(t, `{allOf: [`+strings.Repeat(`{pattern: "[a-z]{1,255}"},`, 20)+`]}`, ``)
-	if got := many.FeatureLevel(); got != feature.ExtendedSchemas {
-		t.Errorf("many patterns need feature level %d", got)
 	}
 }
 

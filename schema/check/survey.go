@@ -35,8 +35,6 @@ type survey struct {
 	patternSize, basicSizes int
 	// library: there are keywords that only the library applies.
 	library bool
-	// extends: something needs feature.ExtendedSchemas.
-	extends bool
 }
 
 func newSurvey(all *shared, most int) *survey {
@@ -90,9 +88,7 @@ func (s *survey) schema(n *node) (any, error) {
 		}
 		out["$ref"] = schemasPrefix + s.name(n.target)
 		s.library = s.library || len(n.constraints) > 0
-		s.extends = s.extends || !n.target.source.named || ref != schemasPrefix+n.target.source.label
 	}
-	s.extends = s.extends || n.extends
 	s.library = s.library || !isScannable(n.words)
 	for _, word := range n.constraints {
 		s.library = s.library || keywords[word].by == byLibrary
@@ -198,7 +194,6 @@ func (s *survey) pattern(expr string) (err error) {
 		return errors.New("makes the patterns of the event type too large together")
 	}
 	s.basicSizes += e.basicSize
-	s.extends = s.extends || e.translated || e.basicSize > maxBasicPatternSize || s.basicSizes > maxBasicPatternSizes
 	return nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // MaxTypeBytes is the size of the largest encoded type, the schemas that it refers to included.
@@ -37,19 +36,6 @@ func (t *Type) Recorded() bool { return !t.unrecorded }
 
 // Kept reports whether the messages of a tunnel are events in the history.
 func (t *Type) Kept() bool { return t.kept }
-
-// FeatureLevel returns the feature level that a cluster needs before it registers the type.
-func (t *Type) FeatureLevel() uint32 {
-	if t.kind == event.KindTunnel {
-		return feature.Tunnels
-	}
-	for _, p := range t.parts() {
-		if p.extends {
-			return feature.ExtendedSchemas
-		}
-	}
-	return feature.EventTypes
-}
 
 // parts returns the schemas that the type has, by inData and inResponse.
 func (t *Type) parts() map[string]*part {

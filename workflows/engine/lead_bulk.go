@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
@@ -212,9 +211,7 @@ func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repai
 // be retried. It returns none if accepting them would not help.
 func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflows.Risks) workflows.Risks {
 	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: workflows.AllRisks})
-	v := r.node.View()
-	defer v.Close()
-	if err != nil || len(plan.Undecided) > 0 || v.Feature < feature.RepairRisks {
+	if err != nil || len(plan.Undecided) > 0 {
 		return 0
 	}
 	_, kinds := accepted.Left(plan.Risks)

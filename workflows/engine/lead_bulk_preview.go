@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
@@ -28,7 +27,7 @@ const (
 
 // PreviewBulkRepair tells what the retry or dismissal of many failed runs would do. Only the leader can answer.
 func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, ask workflows.BulkRepair) (p workflows.BulkPreview, _ error) {
-	b, level, err := previewedRepair(view, ask)
+	b, err := previewedRepair(view, ask)
 	if err != nil {
 		return p, err
 	}
@@ -38,9 +37,7 @@ func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, 
 	}
 	runs := slices.Concat(groups...)
 	p.Runs = uint64(len(runs))
-	if level >= feature.BulkCutoffs {
-		p.Cutoff = b.Cutoff
-	}
+	p.Cutoff = b.Cutoff
 	if b.Dismiss {
 		p.Unfinished, err = unfinishedIn(view, groups)
 		return p, err
@@ -48,23 +45,23 @@ func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, 
 	return p, e.previewRetries(ctx, view, runs, &retryTally{accept: b.Accept, preview: &p})
 }
 
-// previewedRepair returns a repair that selects the runs which have failed until now, and the cluster's feature level.
-func previewedRepair(view func() *core.View, ask workflows.BulkRepair) (*bulk.Repair, uint32, error) {
+// previewedRepair returns a repair that selects the runs which have failed until now.
+func previewedRepair(view func() *core.View, ask workflows.BulkRepair) (*bulk.Repair, error) {
 	b := new(bulk.Repair)
 	b.BulkRepair = ask
 	if err := bulk.Check(*b); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	v := view()
 	defer v.Close()
 	if err := definitions.CheckKnown(v, []byte(b.Workflow)); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	b.Number, b.Started = math.MaxUint64, time.Unix(0, v.Stamp)
 	if b.Cutoff == (workflows.BulkCutoff{}) || b.Cutoff.Stamp > v.Stamp {
 		b.Cutoff = workflows.BulkCutoff{Stamp: v.Stamp, Position: v.Journal().Last()}
 	}
-	return b, v.Feature, nil
+	return b, nil
 }
 
 // unfinishedIn counts the runs that have left each kind of work undone. All runs of a group have left the same work.

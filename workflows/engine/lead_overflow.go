@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -89,7 +88,7 @@ func (d *dispatcher) loadReady(v *core.View) error {
 		n := note.OfRun(r)
 		d.overflows.count(n.Type, n.Demands, +1)
 		switch q := d.queueOf(&n); {
-		case n.Paused || v.Feature < feature.ReadyStamps:
+		case n.Paused:
 			d.add(n)
 		case len(q.overflow.suspects) < d.overflows.front:
 			q.overflow.suspects = append(q.overflow.suspects, d.add(n))
@@ -114,7 +113,7 @@ func (d *dispatcher) spill(q *queue, number uint64) {
 // spills reports whether a changed run must wait for a worker on disk, because its queue in memory is or was full. If
 // so, it removes the run from memory, and remembers to load it later. The task is nil if the run is not in memory.
 func (d *dispatcher) spills(t *task, n *note.Run) bool {
-	if !n.Stamped || !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
+	if !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
 		return false
 	}
 	q := d.queueOf(n)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -31,11 +30,10 @@ const (
 // versions is the leader's record of the versions of all workflows. The leader uses it to commit which versions
 // have workers.
 type versions struct {
-	of        map[string]*served
-	supported bool     // the feature level allows the operations that manage workflow versions
-	asked     int      // the number of operations on workflow versions that await their result
-	kept      []uint64 // runs that must keep their version; this is not committed yet
-	moves     dueTime  // schedules the search for runs to move to another version
+	of    map[string]*served
+	asked int      // the number of operations on workflow versions that await their result
+	kept  []uint64 // runs that must keep their version; this is not committed yet
+	moves dueTime  // schedules the search for runs to move to another version
 }
 
 // served tracks the versions of one workflow and their workers.
@@ -147,15 +145,7 @@ func (s *served) next(now int64) (version uint32, due int64) {
 // version without workers to the version for new runs (see movable).
 func (d *dispatcher) updateVersions(now int64) {
 	v := &d.versions
-	if !v.supported {
-		view := d.node.View()
-		v.supported = view.Feature >= feature.WorkflowVersions
-		view.Close()
-	}
-	if !v.supported {
-		d.ticks.changed(tick) // poll, because the dispatcher is not notified of a new feature level
-	}
-	if !v.supported || v.asked > 0 { // an operation in flight causes another tick when it completes
+	if v.asked > 0 { // an operation in flight causes another tick when it completes
 		return
 	}
 	if n := min(len(v.kept), maxMoved); n > 0 {

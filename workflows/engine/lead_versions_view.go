@@ -246,8 +246,6 @@ func (d *dispatcher) toMove(of workflows.Workflow, to uint32) ([]uint64, uint32,
 		return nil, 0, definitions.UnknownVersion([]byte(of.Type), to, s.highest)
 	case to == of.Version:
 		return nil, 0, check.Invalid("to: the runs have version %d already; name another one", to)
-	case !d.versions.supported:
-		return nil, 0, check.Invalid("runs are moved from feature level 2 on, which the cluster has once every node runs a version that knows it")
 	}
 	return d.unbegunOf(of), to, nil
 }

@@ -159,29 +159,3 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 	info, err := repair.ResetInfoOf(v, id, number, revision, drop)
 	return ResetInfo(info), err
 }
-
-// RetryInfo has the facts about a failed run that the retry operation must include. A retry is a reset that
-// discards failures.
-type RetryInfo struct {
-	ResetInfo
-	Revision event.Revision // the last revision of the history that the retry keeps
-	Failures []event.Revision
-}
-
-// Revisions returns Failures as plain integers, for use in an operation.
-func (i *RetryInfo) Revisions() []uint64 {
-	info := repair.RetryInfo{Failures: i.Failures}
-	return info.Revisions()
-}
-
-// RetryInfoOf collects the RetryInfo of a run. Number 0 means the latest run with the id. An empty step name selects
-// all steps whose failures ended the run. It returns check_failed if the run has not failed, or if its code did further
-// work after the failure.
-func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo, error) {
-	info, err := repair.RetryInfoOf(v, id, number, step)
-	return publicRetryInfo(info), err
-}
-
-func publicRetryInfo(info repair.RetryInfo) RetryInfo {
-	return RetryInfo{ResetInfo: ResetInfo(info.ResetInfo), Revision: info.Revision, Failures: info.Failures}
-}

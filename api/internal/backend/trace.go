@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -25,11 +24,7 @@ func (s *Service) CarryTrace(ctx context.Context, commit []byte) []byte {
 		return commit
 	}
 	trace, _ := ctx.Value(traceKey{}).(spans.Context)
-	carried := spans.Carry(commit, trace, spans.Context{}, func() bool {
-		v := s.Config.Node.View()
-		defer v.Close()
-		return v.Feature >= feature.Traces
-	})
+	carried := spans.Carry(commit, trace, spans.Context{}, func() bool { return true })
 	if len(carried) > s.Config.Limits.Commit {
 		return commit
 	}

@@ -5,13 +5,12 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // BindCursor adds the epoch to the cursor of a list of runs. A restore may undo the work that a
 // batch has done before the cursor.
 func BindCursor(v *core.View, cursor string) string {
-	if cursor == "" || v.Feature < feature.EpochInRunCursors {
+	if cursor == "" {
 		return cursor
 	}
 	return cursor + "." + v.Epoch.String()
@@ -23,7 +22,7 @@ func UnbindCursor(v *core.View, bound string) (string, error) {
 	epoch, err := event.ParseEpoch(text)
 	switch {
 	case err != nil:
-		return bound, nil // from an older node, or no cursor at all
+		return bound, nil // a cursor without an epoch, or no cursor at all
 	case v.Epoch.IsZero():
 		return "", event.Errorf(event.CodeUnavailable, "the node has not joined a cluster")
 	case epoch != v.Epoch:

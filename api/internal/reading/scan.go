@@ -13,7 +13,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 )
@@ -85,9 +84,6 @@ func NewScan(node backend.Node, r *edriv1.ReadRequest, tail bool) (*Scan, error)
 	v := node.View()
 	defer v.Close()
 	s := &Scan{node: node, Query: q, Search: search, Epoch: v.Epoch, Tail: tail, left: r.Limit, tells: r.Progress, Most: batchPositions}
-	if search != nil {
-		search.inCursor = v.Feature >= feature.WhereFindings
-	}
 	s.deletions = v.Journal().Deletions()
 	s.left = cmp.Or(s.left, math.MaxUint64)
 	s.Lo, s.hi = q.From, v.Journal().Last()
@@ -314,7 +310,7 @@ func (s *Scan) Cursor() string {
 		Epoch: s.Epoch, Position: s.Looked, Reverse: s.Query.Reverse,
 		Filter: s.Search.mixInto(s.Query.Hash()), Began: s.Began(),
 	})
-	if s.Search != nil && s.Search.inCursor {
+	if s.Search != nil {
 		return s.Search.findings.ExtendCursor(cursor)
 	}
 	return cursor

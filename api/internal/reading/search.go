@@ -29,7 +29,6 @@ type search struct {
 	slots *backend.SearchSlots // of which the batch has one
 
 	findings filter.Findings
-	inCursor bool     // all nodes can read a cursor with findings
 	caughtUp bool     // a tail has reached the journal's end before
 	warnings []string // until the reader is told
 }

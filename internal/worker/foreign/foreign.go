@@ -19,8 +19,8 @@ const JoinHeader = "Edri-Tell-Join"
 // InstanceHeader, on a Deliver stream, differs between two starts of a member's program.
 const InstanceHeader = "Edri-Instance"
 
-// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. It is no field,
-// because older nodes refuse fields that they do not know.
+// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. Only a leader
+// of edri 0.7.0 needs it, in a rolling upgrade.
 const EffectKeysHeader = "Edri-Effect-Keys"
 
 // Worker is a connection to an SDK. Its methods are safe for concurrent use.

@@ -12,8 +12,7 @@ import (
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
-// Keys computes the part of an effect id that follows the subscription's name. It needs the feature level
-// feature.DeliveryIDs, and is valid for one epoch.
+// Keys computes the part of an effect id that follows the subscription's name. It is valid for one epoch.
 type Keys struct {
 	Lineage    origin.Lineage
 	LastBefore event.Position // events up to this position keep the old id format; see core.View.LastBeforeIDs
@@ -49,8 +48,8 @@ func KeptRecipe(v *core.View, usual rows.Recipe, p event.Position) (rows.Recipe,
 	return rows.ParseRecipe(row)
 }
 
-// Number returns the NUMBER for an unhashed effect id, which ends in NUMBER/POSITION.
-func (k *Keys) Number(r rows.Recipe, p event.Position) uint64 {
+// number returns the NUMBER for an unhashed effect id, which ends in NUMBER/POSITION.
+func (k *Keys) number(r rows.Recipe, p event.Position) uint64 {
 	if r.Form == rows.FormPlain {
 		return r.Generation
 	}
@@ -63,7 +62,7 @@ func (k *Keys) At(r rows.Recipe, p event.Position) string {
 	if r.Form == rows.FormHashed {
 		return ids.DeliveryAt(k.Lineage.Cluster(), r.Key, k.Lineage.At(p), p).String()
 	}
-	return CountedKey(k.Number(r, p), p)
+	return CountedKey(k.number(r, p), p)
 }
 
 // CountedKey returns NUMBER/POSITION, the end of an unhashed effect id.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -23,9 +22,6 @@ func Leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err 
 	if _, found, err := rows.FirstGarbage(v); found || err != nil {
 		// The erasure waits until the leader has deleted the rows that seeks and deleted subscriptions left behind.
 		return []core.Leftover{{}}, err
-	}
-	if v.Feature < feature.EraseReasons {
-		return nil, nil
 	}
 	var keys []byte
 	for _, kind := range []byte{rows.KindDead, rows.KindPending} {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
@@ -25,9 +24,6 @@ const maxPurged = 1000
 // Dependents implements core.StateMachine.Dependents. It returns the operations that purge the responses and
 // dead-letter reports of a stream's requests.
 func Dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
-	if v.Feature < feature.PurgeResponses {
-		return nil, nil
-	}
 	s, err := searchAnswers(v, log.Query{Stream: stream, To: through})
 	if err != nil || len(s.requests) == 0 {
 		return nil, err

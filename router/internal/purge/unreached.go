@@ -5,7 +5,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 )
 
@@ -15,7 +14,7 @@ const orphanSearch = 100_000
 
 // Unreached implements core.StateMachine.Unreached. It names the responses that a purge may miss.
 func Unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ error) {
-	if purge == nil || v.Feature < feature.PurgeResponses {
+	if purge == nil {
 		return nil, nil
 	}
 	s, err := searchAnswers(v, purge.Query())

@@ -18,8 +18,8 @@ type Release struct {
 	Before     event.Position
 	Limit      int
 	Pinned     []Pinned
-	// From feature.RecordedLosses on, ahead has the matching events beyond the cursor, and gone lists the pending events
-	// that were deleted earlier. Below that level, ahead is nil.
+	// Ahead has the matching events beyond the cursor, and Gone lists the pending events that were deleted earlier. In
+	// entries from before feature.RecordedLosses, Ahead is nil.
 	Ahead *core.Lost
 	Gone  []event.Position
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -86,17 +85,6 @@ func CheckSend(o Send, limits *event.Limits) error {
 		return err
 	}
 	return checkEvent(limits, o.Stream, o.Event, event.KindRequest)
-}
-
-// LevelOfSend returns the feature level needed for the operation send_request.
-func LevelOfSend(o Send) uint32 {
-	switch {
-	case o.Origin != "":
-		return feature.ForwardedRequests
-	case o.Once != nil:
-		return feature.IdempotencyKeys
-	}
-	return feature.First
 }
 
 // Respond is a decoded edri.v1.Respond, which answers a request.

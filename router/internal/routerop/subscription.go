@@ -4,9 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // StartKind says where in the journal a subscription starts.
@@ -187,12 +185,4 @@ func decodeStart(b []byte) (Start, error) {
 		}
 	}
 	return s, f.Err()
-}
-
-// LevelOfCreate returns the feature level needed for the operation create_subscription.
-func LevelOfCreate(o Create) uint32 {
-	if o.Linked {
-		return max(feature.ForwardedRequests, subconfig.Level(o.Config))
-	}
-	return subconfig.Level(o.Config)
 }

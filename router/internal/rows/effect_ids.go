@@ -16,7 +16,7 @@ type IDForm byte
 const (
 	FormOpen    IDForm = iota // not decided: no event has been handed out
 	FormPlain                 // Subscription.Generation/POSITION, for events from before feature.DeliveryIDs
-	FormCounted               // ids.Counted/POSITION, for members that compute ids themselves
+	FormCounted               // ids.Counted/POSITION, which earlier releases chose for members that computed ids themselves
 	FormHashed                // a single hash, which the leader computes
 )
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router/internal/rows"
 )
@@ -66,8 +65,7 @@ func Decode(b []byte) (s event.Subscription, filter []byte, err error) {
 		case 18:
 			f.SetString(&s.Where)
 			if s.Where == "" {
-				// Reject the field if it is present but empty. Older nodes cannot decode it, and the feature level
-				// check (Level) would not notice it.
+				// Reject the field if it is present but empty, because nodes of 0.7.0 cannot decode it.
 				f.Unknown()
 			}
 		case 19:
@@ -138,25 +136,6 @@ func Read[T ~string | ~[]byte](name T, config []byte) (event.Subscription, error
 	}
 	s.Name = string(name)
 	return s.Normalised()
-}
-
-// Level returns the lowest feature level at which all nodes understand the fields of a config.
-func Level(config []byte) uint32 {
-	switch s, _, err := Decode(config); {
-	case err == nil && s.OnLoss != "":
-		return feature.RecordedLosses
-	case err == nil && s.Target != nil && s.Target.SameWorkflow:
-		return feature.SameWorkflow
-	case err == nil && s.Where != "":
-		return feature.Where
-	case err == nil && s.Target != nil && s.Target.Headers != "":
-		return feature.PushHeaders
-	case err == nil && s.Target != nil:
-		return feature.Targets
-	case err == nil && (s.Stream != "" || s.StreamPrefix != "" || s.OnDead != ""):
-		return max(feature.SubscriptionStreams, feature.Barriers)
-	}
-	return feature.First
 }
 
 // Applied decodes a stored config for the state machine. It adds the defaults and leaves out the filter. It does

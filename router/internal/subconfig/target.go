@@ -38,8 +38,7 @@ func decodeTarget(b []byte) (*event.Target, error) {
 		case 8:
 			f.SetString(&t.Headers)
 			if t.Headers == "" {
-				// Reject the field if it is present but empty. Older nodes cannot decode it, and the feature level
-				// check (Level) would not notice it.
+				// Reject the field if it is present but empty, because nodes of 0.7.0 cannot decode it.
 				f.Unknown()
 			}
 		case 9:

@@ -12,19 +12,6 @@ import (
 
 func registerPeople(t *rpc.Table) {
 	changeAccess(t, rpcnames.PeopleLockProcedure, "edri.role.locked", func(ctx context.Context, s *backend.Service, m *edriv1.LockPersonRequest) error {
-		if err := checkPeople(ctx, s); err != nil {
-			return err
-		}
 		return access.SetLocked(ctx, s.Config.Node, m.Principal, !m.Unlock)
 	})
-}
-
-// checkPeople refuses groups and locks while a node of an older version would ignore them.
-func checkPeople(ctx context.Context, s *backend.Service) error {
-	if err := s.AwaitFresh(ctx, edriv1.Consistency_CONSISTENCY_LINEARIZABLE, 0); err != nil {
-		return err
-	}
-	v := s.Config.Node.View()
-	defer v.Close()
-	return access.CheckPeople(v)
 }

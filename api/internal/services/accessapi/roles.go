@@ -3,7 +3,6 @@ package accessapi
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/access"
@@ -26,11 +25,6 @@ func registerRoles(t *rpc.Table) {
 	changeAccess(t, rpcnames.AccessBindRoleProcedure, "edri.role.bound", func(ctx context.Context, s *backend.Service, m *edriv1.BindRoleRequest) error {
 		if err := checkRole(ctx, s, m.Role); err != nil {
 			return err
-		}
-		if strings.HasPrefix(m.Principal, access.GroupPrefix) {
-			if err := checkPeople(ctx, s); err != nil {
-				return err
-			}
 		}
 		return access.Bind(ctx, s.Config.Node, m.Principal, m.Role)
 	})

@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -105,10 +104,7 @@ func describeRetention(s *backend.Service) (*edriv1.RetentionResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case v.Feature < feature.Unsearched:
-		window = 0
-	case !set:
+	if !set {
 		window = core.DefaultWindow
 	}
 	rules, err := v.Rules()

@@ -86,11 +86,9 @@ func deliver(ctx context.Context, s *backend.Service, stream *connect.BidiStream
 func joinOf(r *wire.DeliverRequest, header http.Header) router.Join {
 	return router.Join{
 		Subscription: r.Subscription, Name: r.Member, Version: r.Version, Held: heldOf(r.Held), Answers: r.Answers,
-		Instance: header.Get(foreign.InstanceHeader), ComputesIDs: computesIDs(header), Encode: appendDelivery,
+		Instance: header.Get(foreign.InstanceHeader), Encode: appendDelivery,
 	}
 }
-
-func computesIDs(header http.Header) bool { return header.Get(foreign.EffectKeysHeader) != "true" }
 
 // appendDelivery appends a delivery to a DeliverResponse or a FetchResponse: the field has one number in both.
 func appendDelivery(dst []byte, d *router.Delivery) []byte {

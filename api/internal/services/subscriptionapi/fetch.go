@@ -53,7 +53,7 @@ func fetch(ctx context.Context, s *backend.Service, r *edriv1.FetchRequest) (*fe
 	defer cancel()
 	fetch := router.Fetch{
 		Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait,
-		ComputesIDs: computesIDs(rpc.RequestHeader(ctx)), Encode: appendDelivery,
+		Encode: appendDelivery,
 	}
 	deliveries, err := ofSubscription(ctx, s, func() ([]byte, error) { return s.Config.Router.Fetch(ctx, fetch) })
 	if err != nil {

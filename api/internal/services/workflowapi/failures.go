@@ -8,7 +8,6 @@ import (
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
@@ -33,7 +32,7 @@ func listFailures(ctx context.Context, s *backend.Service, m *edriv1.ListFailure
 	}
 	v := s.Config.Node.View()
 	defer v.Close()
-	response := &edriv1.ListFailuresResponse{Complete: list.Complete, RepairsInBulk: v.Feature >= feature.ResolveFailures}
+	response := &edriv1.ListFailuresResponse{Complete: list.Complete, RepairsInBulk: true}
 	for _, g := range list.Groups {
 		group, err := groupMessage(v, g)
 		if err != nil {

@@ -14,7 +14,6 @@ import (
 	"github.com/edri-io/edri/api/internal/rpc"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
@@ -66,13 +65,7 @@ func retryPaused(ctx context.Context, s *backend.Service, m *edriv1.RetryRun) (*
 	if err != nil {
 		return nil, err
 	}
-	op := &edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note}
-	v := s.Config.Node.View()
-	if v.Feature >= feature.ProtectedCalls { // below it, no pause needs an acceptance
-		op.Accept = m.Accept
-	}
-	v.Close()
-	body, err := proto.Marshal(op)
+	body, err := proto.Marshal(&edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note, Accept: m.Accept})
 	if err != nil {
 		return nil, err
 	}

@@ -154,7 +154,6 @@ func (x *execution) put() {
 		}
 		x.tx.Put(rows.NumberKey(rows.KindRun, r.Number), r.Append(space[:0]))
 		n := note.OfRun(r)
-		n.Stamped = x.tx.Feature() >= feature.ReadyStamps
 		x.tx.Note(n)
 	}
 	clear(x.runs)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
@@ -205,25 +204,6 @@ func Check(b Repair) error {
 		return check.Invalid("group: must be 16 hexadecimal digits, as 'edri workflow failures' prints them")
 	}
 	return cmp.Or(runop.CheckType([]byte(b.Workflow)), check.Note("note", []byte(b.Note)))
-}
-
-// LevelOfStart returns the feature level that the start of a bulk repair needs. A bulk repair retries or dismisses many
-// failed runs.
-func LevelOfStart(b Repair) uint32 {
-	if b.hasCutoff() {
-		return feature.BulkCutoffs
-	}
-	return levelOfRisks(b.Accept)
-}
-
-// LevelOfAdvance returns the feature level that a progress report needs.
-func LevelOfAdvance(a Advance) uint32 { return levelOfRisks(a.Skipped.Risks()) }
-
-func levelOfRisks(risks workflows.Risks) uint32 {
-	if risks != 0 {
-		return feature.RepairRisks
-	}
-	return feature.ResolveFailures
 }
 
 // Rights returns the permissions that are needed to start or stop a bulk repair. A bulk repair retries or dismisses

@@ -19,7 +19,6 @@ type Run struct {
 	Undecided     bool   // it is not chosen yet how the run's effect ids are made
 
 	Demanded, Demands rows.Demand // the worker that the run needs, before and after the change
-	Stamped           bool        // the cluster stores since when a run needs a worker (feature.ReadyStamps)
 }
 
 // Forgotten says that an ended run has been deleted.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -63,9 +62,7 @@ func queueStatus(q *queuerows.Queue, v *core.View) (workflows.QueueStatus, error
 			MaxWaiting: int(q.MaxWaiting()), AlarmAfter: time.Duration(cmp.Or(int64(q.Limits[queuerows.LimitAlarmAfter]), queuerows.DefaultAlarmAfter)),
 		},
 	}
-	if v.Feature >= feature.DeclaredLimits {
-		s.Overridden = q.Overridden().Names()
-	}
+	s.Overridden = q.Overridden().Names()
 	if q.Waiting == 0 {
 		return s, nil
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -165,7 +164,7 @@ func (p *planner) done() Plan {
 		p.plan.Repeats = append(p.plan.Repeats[:most], fmt.Sprintf("and %d more", more))
 	}
 	p.plan.Unaccepted, _ = p.ask.Accept.Left(p.plan.Risks)
-	if p.plan.Op != nil && p.v.Feature >= feature.AuditedRisks {
+	if p.plan.Op != nil {
 		for _, risk := range p.plan.Risks {
 			p.plan.Op.Accept |= risk.Kind & p.ask.Accept
 		}
@@ -202,7 +201,7 @@ func PlanReset(v *core.View, overlaps Overlaps, ask Reset) (Plan, error) {
 	if p.staysCanceled {
 		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("run %s stays canceled, because a run that has timed out waits for it; it may end before it repeats any work", r.ID))
 	}
-	if err := p.planReset(r, ask.Revision, ask.DropSignals, nil); err != nil {
+	if err := p.planReset(r, ask.Revision, ask.DropSignals); err != nil {
 		return Plan{}, err
 	}
 	if r.Parent != 0 && r.Status == rows.StatusCompleted {
@@ -219,15 +218,11 @@ func PlanReset(v *core.View, overlaps Overlaps, ask Reset) (Plan, error) {
 	return p.done(), nil
 }
 
-// planReset plans a reset. Until the cluster reaches the level feature.RetryContinues, it also plans retries, as resets
-// that discard the given failures.
-func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bool, failures []uint64) error {
+// planReset plans a reset.
+func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bool) error {
 	n, err := p.ending(r, revision)
 	if err != nil {
 		return err
-	}
-	for _, f := range failures {
-		n.forgotten[event.Revision(f)] = true
 	}
 	o, open, err := p.cut(r, revision, dropSignals, n.forgotten)
 	if err != nil {
@@ -236,7 +231,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	if o.Spawns, err = p.cutSpawns(r, revision); err != nil {
 		return err
 	}
-	o.Failures, p.plan.Op = failures, o
+	p.plan.Op = o
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return jsonread.NumberOf(child, "seq") == work.seq }
 		if !work.takesEffect() || p.compensations[call{r.Number, work.seq}] || slices.ContainsFunc(o.Children, ended) {
@@ -293,8 +288,6 @@ func (p *planner) cut(r *rows.Run, revision event.Revision, dropSignals bool, fo
 		o.Children = append(o.Children, []byte(child))
 	}
 	open, err := readOpenWork(p.v, r, revision, forgotten)
-	if p.v.Feature >= feature.RetryContinues {
-		o.Attributes = open.restored()
-	}
+	o.Attributes = open.restored()
 	return o, open, err
 }

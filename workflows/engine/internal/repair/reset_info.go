@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -45,7 +44,7 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 	}
 	size := 0
 	children := map[uint64]bool{} // the children that were started up to the revision
-	isFirst, beforeCancel := v.Feature >= feature.RepairRuns, false
+	isFirst, beforeCancel := true, false
 	err = history.EachEvent(v, r, func(at event.Revision, e *event.Event) error {
 		kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 		if at <= revision {

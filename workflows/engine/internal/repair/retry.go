@@ -9,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
@@ -31,9 +30,6 @@ func (p *planner) planRetry() error {
 	}
 	if err := p.checkRetry(r); err != nil {
 		return err
-	}
-	if p.v.Feature < feature.RetryContinues {
-		return p.planRestart(r)
 	}
 	n, err := p.ending(r, 0)
 	if err != nil {
@@ -107,7 +103,7 @@ func (p *planner) checkRetry(r *rows.Run) error {
 	}
 	switch {
 	case r.Next == 0 && last.Number == r.Number:
-	case r.Next != 0 || p.v.Feature < feature.RepairRisks:
+	case r.Next != 0:
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
 	default:
 		p.older = true
@@ -304,7 +300,7 @@ func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop
 	after, end := cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position)), uint64(p.v.Journal().Last())
 	for after < end && !p.ask.Preview && typ != "" {
 		found := waits.Finding{Number: r.Number, Through: end}
-		query, selects, err := found.SearchFor(typ, &a, event.Position(after), p.v.Feature)
+		query, selects, err := found.SearchFor(typ, &a, event.Position(after))
 		if err == nil {
 			err = found.Find(p.v, query, selects)
 		}

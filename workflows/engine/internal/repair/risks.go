@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
@@ -112,9 +111,7 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	seen := c.checkUpdates()
 	seen.Dismissed, seen.Canceling = r.Marked(rows.MarkDismissed), r.Is(rows.FlagCanceling)
 	seen.Older = p.older && p.depth == 0
-	if p.v.Feature >= feature.RepairRisks {
-		op.Decisions = seen
-	}
+	op.Decisions = seen
 	if op.Retry == nil {
 		if err := cmp.Or(c.checkUndone(), c.checkUncompensated(), c.checkRepeats()); err != nil {
 			return err

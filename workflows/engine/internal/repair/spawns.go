@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -18,9 +17,6 @@ import (
 // cutSpawns lists the independent runs (spawns) whose starts a reset of r to the given revision removes from the
 // history. It includes the starts that earlier resets have removed.
 func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error) {
-	if p.v.Feature < feature.RetryContinues {
-		return nil, nil
-	}
 	asked, unanswered, cutOff := map[uint64]string{}, map[uint64]bool{}, map[string]bool{}
 	records := p.v.Journal().Read(log.Query{Stream: workflows.HistoryStream(string(r.ID)), From: r.Pin})
 	defer records.Close()

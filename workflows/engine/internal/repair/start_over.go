@@ -34,7 +34,7 @@ func (p *planner) startOver(r *rows.Run, cannotContinue error) error {
 	for _, name := range work.once {
 		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.ID, name))
 	}
-	return p.planReset(r, r.History[0].From, false, nil)
+	return p.planReset(r, r.History[0].From, false)
 }
 
 // restartChild plans to start a child again from its beginning. If that could repeat an at-most-once step, the user

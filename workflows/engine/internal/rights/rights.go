@@ -36,9 +36,9 @@ func OnRun(verb core.Verb, v *core.View, t rows.Target) ([]core.Right, error) {
 // returns the permissions that the signal needs. Otherwise it returns nil.
 //
 // If the id turns out to belong to a run of another workflow, apply.byID refuses the signal.
-func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
+func SignalsStarted[T interface{ Named() rows.Target }](_ *core.View, o T, earlier uint32, body []byte) []core.Right {
 	t := o.Named()
-	if earlier != ops.StartRun || t.Number != 0 || !v.DefersRights() {
+	if earlier != ops.StartRun || t.Number != 0 {
 		return nil
 	}
 	start, err := runop.DecodeStart(body)
@@ -76,10 +76,6 @@ func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 		return rights, err
 	}
 	of := "run " + string(o.ID)
-	// If a child cannot start, only the child fails. That is no reason to refuse the commit of the parent's worker.
-	if verb := verbTo(o, other.Status == rows.StatusRunning, child); !v.DefersRights() && (!child || verb != core.Start) {
-		rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: string(other.Type), Of: of})
-	}
 	if string(other.Type) != string(o.Type) {
 		rights = append(rights, conflictRights(o, other.Type, of, child)...)
 	}

@@ -3,7 +3,6 @@ package runop
 import (
 	"cmp"
 
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -38,14 +37,6 @@ func DecodeRetryPaused(b []byte) (RetryPaused, error) {
 func CheckRetryPaused(o RetryPaused) error {
 	_, err := workflows.ParseRisks(o.accept...)
 	return cmp.Or(CheckReason(o.WithNote), err)
-}
-
-// LevelOfRetryPaused returns the feature level that an edri.v1.RetryRun needs.
-func LevelOfRetryPaused(o RetryPaused) uint32 {
-	if len(o.accept) > 0 {
-		return feature.ProtectedCalls
-	}
-	return feature.First
 }
 
 // Accepted returns the risks that the caller accepts.

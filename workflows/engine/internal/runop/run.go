@@ -78,10 +78,10 @@ type Reset struct {
 	Attributes []byte     // the values at Revision of the attributes that changed later
 	Spawns     []byte     // independent runs whose starts the reset discards; see ../apply/spawn.go
 	Retry      *RetryPlan // nil for a plain reset
-	Decisions  *Decisions // guards against an outdated plan; nil below the level feature.RepairRisks
+	Decisions  *Decisions // guards against an outdated plan; nil in entries from before feature.RepairRisks
 
-	// Accept has the risks of this repair that the caller has accepted. It is empty in the retry of a child, and below
-	// the level feature.AuditedRisks.
+	// Accept has the risks of this repair that the caller has accepted. It is empty in the retry of a child, and in entries
+	// from before feature.AuditedRisks.
 	Accept workflows.Risks
 }
 

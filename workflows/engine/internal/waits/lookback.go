@@ -3,7 +3,6 @@ package waits
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -30,7 +29,7 @@ type Finding struct {
 	Number, Seq  uint64 // the waiting run, and the wait's sequence number
 	Through      uint64
 	position     uint64 // the position of the matching event
-	revision     uint64 // the event's revision; 0 below feature.AwaitedStamps
+	revision     uint64 // the event's revision; 0 in entries from before feature.AwaitedStamps
 	Stamp        int64  // the event's stamp; encoded only together with a revision
 	stream       []byte
 	Data, Failed []byte // the matching event, or the wait's error, as JSON
@@ -45,14 +44,6 @@ func (o *Finding) Encode() []byte {
 		b = wire.AppendUint(wire.AppendUint(b, 8, o.revision), 9, uint64(o.Stamp))
 	}
 	return b
-}
-
-// LevelOfFinding returns the feature level that is needed to commit the search result o.
-func LevelOfFinding(o Finding) uint32 {
-	if o.revision != 0 {
-		return feature.AwaitedStamps
-	}
-	return feature.AwaitAfter
 }
 
 // Appended returns the event that was found, without its bytes.

@@ -3,7 +3,6 @@ package waits
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
@@ -36,11 +35,11 @@ func (o *Finding) Search(v *core.View, after event.Position) (query log.Query, s
 	if err != nil {
 		return query, nil, err
 	}
-	return o.SearchFor(typ, &a, after, v.Feature)
+	return o.SearchFor(typ, &a, after)
 }
 
 // SearchFor is like Search, but takes the wait as an argument instead of reading its row.
-func (o *Finding) SearchFor(typ string, a *Awaited, after event.Position, level uint32) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
+func (o *Finding) SearchFor(typ string, a *Awaited, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
 	match, _, _, err := runop.ParseMatch(a.Match)
 	if err != nil {
 		return query, nil, rows.ErrCorrupt
@@ -54,7 +53,7 @@ func (o *Finding) SearchFor(typ string, a *Awaited, after event.Position, level 
 		if err != nil {
 			return false, err
 		}
-		return a.selects(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h, level)
+		return a.selects(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h, true)
 	}, nil
 }
 
@@ -118,7 +117,7 @@ func (o *Finding) findFirst(v *core.View, query log.Query, selects func(*log.Rec
 		gone := v.Journal().CheckShown(&rec)
 		switch {
 		case selected && gone == nil:
-			return o.take(&rec, v.Feature)
+			return o.take(&rec)
 		case selected && rec.Position > owed:
 			return gone
 		}
@@ -126,15 +125,13 @@ func (o *Finding) findFirst(v *core.View, query log.Query, selects func(*log.Rec
 	return records.Err()
 }
 
-func (o *Finding) take(rec *log.Record, level uint32) error {
+func (o *Finding) take(rec *log.Record) error {
 	h, err := event.ScanHeader(rec.Event)
 	if err != nil {
 		return err
 	}
 	o.position, o.stream, o.Stamp = uint64(rec.Position), []byte(rec.Stream), rec.Stamp
-	if level >= feature.AwaitedStamps {
-		o.revision = uint64(rec.Revision)
-	}
+	o.revision = uint64(rec.Revision)
 	o.Data, o.Failed, err = receivedEvent(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -62,7 +63,7 @@ func (m *Matcher) Appended(e core.Appended, h event.Header) error {
 		name := string(key[len(prefix):])
 		want, plain, ok := "", "", true
 		if name != "" {
-			want, plain, ok = valueOf(&e, &h, name, m.tx.Feature())
+			want, plain, ok = valueOf(&e, &h, name, m.tx.Feature() >= feature.PlainNumbers)
 		}
 		if !ok {
 			continue

@@ -5,22 +5,22 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // wants reports whether an event comes after the wait's position and matches the wait.
-func (a *Awaited) wants(e *core.Appended, h *event.Header, level uint32) (bool, error) {
+func (a *Awaited) wants(e *core.Appended, h *event.Header, plainNumbers bool) (bool, error) {
 	if e.Position <= a.behind {
 		return false, nil
 	}
-	return a.selects(e, h, level)
+	return a.selects(e, h, plainNumbers)
 }
 
-// selects reports whether an event matches the wait, regardless of the event's position.
-func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool, error) {
+// selects reports whether an event matches the wait, regardless of the event's position. If plainNumbers is true, a
+// number in the event's data also matches its plain form.
+func (a *Awaited) selects(e *core.Appended, h *event.Header, plainNumbers bool) (bool, error) {
 	if !strings.HasPrefix(e.Stream, string(a.Prefix)) {
 		return false, nil
 	}
@@ -29,7 +29,7 @@ func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool
 		return false, rows.ErrCorrupt
 	}
 	for name, want := range match {
-		if got, plain, ok := valueOf(e, h, name, level); !ok || want != got && want != plain {
+		if got, plain, ok := valueOf(e, h, name, plainNumbers); !ok || want != got && want != plain {
 			return false, nil
 		}
 	}
@@ -45,8 +45,8 @@ func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool
 
 // valueOf returns the value of the named field of an event. The name is "subject", "source", "id", "stream", an
 // extension, or a JSON pointer into the data. The second result is the same value, except that a number in the data is
-// normalized by PlainNumber.
-func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (value, plain string, ok bool) {
+// normalized by PlainNumber if plainNumbers is true.
+func valueOf(e *core.Appended, h *event.Header, name string, plainNumbers bool) (value, plain string, ok bool) {
 	isNumber := false
 	switch {
 	case name == "stream":
@@ -56,7 +56,7 @@ func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (valu
 	default:
 		value, ok = h.Attribute(name)
 	}
-	if isNumber && level >= feature.PlainNumbers {
+	if isNumber && plainNumbers {
 		return value, PlainNumber(value), true
 	}
 	return value, value, ok

@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// This file serves links that copy events from older workers and nodes.
+// This file serves links that copy stored events with counted ids.
 //
-// Older workers and nodes make event ids from a counter, so two clusters can give the same source and id to different
+// Older workers and nodes made event ids from a counter, so two clusters can have the same source and id for different
 // events. If such an event is copied, duplicate detection therefore also compares the cluster that it came from.
 
 // defaultSources are the prefixes of the default sources of events from handlers, steps and schedules.
