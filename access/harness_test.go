@@ -86,7 +86,7 @@ func (n *node) entry(commits ...[]byte) []core.Outcome {
 
 // Propose implements Proposer.
 func (n *node) Propose(_ context.Context, op uint32, body []byte) error {
-	if err := n.apply(core.AskedBy(n.asker, core.InternalCommit(op, body, 0), core.FeatureLevel)); err != nil {
+	if err := n.apply(core.AskedBy(n.asker, core.InternalCommit(op, body, 0))); err != nil {
 		return err
 	}
 	return nil

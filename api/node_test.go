@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // fakeNode is a cluster of one without Raft: commits go straight into a core.
@@ -72,7 +73,10 @@ func newFakeNode(t *testing.T) *fakeNode {
 }
 
 // lead applies the commit of the cluster's first leader.
-func (n *fakeNode) lead() { n.apply(core.LeadCommit("n1-1", testEpoch, 0)) }
+func (n *fakeNode) lead() {
+	n.apply(core.LeadCommit("n1-1", testEpoch, 0))
+	n.apply(core.FeatureCommit(feature.Floor, 0))
+}
 
 func newStatelessNode(t *testing.T) *fakeNode {
 	t.Helper()

@@ -133,14 +133,9 @@ func TestRetentionIsSetAndShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := f.client.Retention(testContext(t), client.Linearizable)
-	want := client.Retention{Age: age, Bytes: bytes, Events: events, First: 1, Last: 3}
+	want := client.Retention{Age: age, Bytes: bytes, Events: events, First: 1, Last: 3, Window: core.DefaultWindow}
 	if err != nil || got != want {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
-	}
-	f.node.apply(core.FeatureCommit(2, 0)) // from now on commits may rest on the window
-	want.Window = core.DefaultWindow
-	if got, err := f.client.Retention(testContext(t), client.Linearizable); err != nil || got != want {
-		t.Errorf("at level 2: got %+v, %v; want %+v", got, err, want)
 	}
 	_, err = f.client.SetRetention(testContext(t), client.RetentionChange{})
 	wantCode(t, err, event.CodeInvalid)

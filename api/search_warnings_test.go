@@ -8,22 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
-	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/internal/cloudevents"
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/log"
 )
 
-func serveData(t *testing.T, level uint32, data ...string) *fixture {
+func serveData(t *testing.T, data ...string) *fixture {
 	t.Parallel()
 	f := serve(t, Config{})
-	f.node.apply(core.FeatureCommit(level, 0))
 	for i, text := range data {
 		e := testEvent(fmt.Sprint(i))
 		e.Data = []byte(text)
@@ -54,7 +46,7 @@ func (f *fixture) page(q *client.Query) (warnings []string) {
 }
 
 func TestWarningsAddUpOverThePagesOfARead(t *testing.T) {
-	f := serveData(t, feature.WhereFindings, `{"early":0,"a":"x"}`, `{"a":2}`, `{"a":3}`, `{"a":"y"}`, `{"late":0}`)
+	f := serveData(t, `{"early":0,"a":"x"}`, `{"a":2}`, `{"a":3}`, `{"a":"y"}`, `{"late":0}`)
 	q := client.Query{Stream: "s", Where: `data.a > 1 or data.early = 1 or data.late = 1 or data.typo = 1`, Limit: 1}
 	for i, want := range [][]string{
 		{`where: data.a could not be compared in 1 event, such as "x" at position 1`},
@@ -68,17 +60,8 @@ func TestWarningsAddUpOverThePagesOfARead(t *testing.T) {
 	}
 }
 
-func TestOlderNodesCanReadTheCursorsOfAMixedCluster(t *testing.T) {
-	f := serveData(t, feature.Where, `{}`)
-	q := client.Query{Where: `data.typo = 1`}
-	warnings := f.page(&q)
-	if _, err := log.ParseCursor(q.Cursor, testEpoch); err != nil || len(warnings) != 1 {
-		t.Errorf("got %v and the warnings %q", err, warnings)
-	}
-}
-
 func TestEachFormOfAReadWarns(t *testing.T) {
-	f := serveData(t, feature.WhereFindings, `{}`)
+	f := serveData(t, `{}`)
 	const where, want = "where=data.typo%3D1", "no event has data.typo"
 	for _, accept := range []string{cloudevents.MediaBatch, cloudevents.MediaNDJSON} {
 		request, _ := http.NewRequestWithContext(testContext(t), http.MethodGet, f.url+"/v1/events?"+where, nil)
@@ -95,22 +78,5 @@ func TestEachFormOfAReadWarns(t *testing.T) {
 	}
 	stream := f.follow("&"+where, "Accept", "text/event-stream")
 	for !strings.Contains(stream.line(), want) {
-	}
-}
-
-func TestTheExportOfAnOlderCommandLineStaysStrict(t *testing.T) {
-	f := serveData(t, feature.WhereConverts, `"7"`)
-	events := connect.NewClient[edriv1.ReadRequest, edriv1.ReadResponse](http.DefaultClient, f.url+rpcnames.EventsReadProcedure)
-	for isExport, want := range map[bool]int{true: 0, false: 1} {
-		stream, err := events.CallServerStream(testContext(t), connect.NewRequest(&edriv1.ReadRequest{
-			Where: "data > 1", From: 1, Epoch: testEpoch[:], Consistency: edriv1.Consistency_CONSISTENCY_LINEARIZABLE, Progress: isExport,
-		}))
-		if err != nil || !stream.Receive() {
-			t.Fatalf("got no answer: %v", err)
-		}
-		if got := stream.Msg(); len(got.Events) != want || got.Warning != "" {
-			t.Errorf("export %t: got %v, want %d events and no gap", isExport, got, want)
-		}
-		stream.Close()
 	}
 }

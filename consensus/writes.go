@@ -67,7 +67,7 @@ func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(resu
 func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) error {
 	answer := make(chan error, 1)
 	asked := func(waiter uint64) []byte {
-		return core.AskedBy(askerOf(ctx), build(waiter), w.env.Core.Load().FeatureLevel())
+		return core.AskedBy(askerOf(ctx), build(waiter))
 	}
 	w.submitInternal(asked, func(result []byte, refused *event.Error) {
 		if refused != nil {

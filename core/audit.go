@@ -34,12 +34,9 @@ func (r *Rule) ends(stream string, types []string) bool {
 	})
 }
 
-// AskedBy records who requested a commit that a node has built itself, such as a purge. It leaves the commit unchanged
-// if the feature level is too low for that. An empty principal means an anonymous caller, or the cluster itself.
-func AskedBy(principal string, commit []byte, level uint32) []byte {
-	if level < feature.PrincipalsInSeals {
-		return commit
-	}
+// AskedBy records who requested a commit that a node has built itself, such as a purge. An empty principal means an
+// anonymous caller, or the cluster itself.
+func AskedBy(principal string, commit []byte) []byte {
 	return wire.AppendBytes(commit, fieldPrincipal, principal)
 }
 

@@ -20,9 +20,6 @@ import (
 const (
 	erasureType   = event.OwnTypePrefix + "erasure"
 	erasureSource = "/edri/journal"
-
-	// ErasesSince is the first feature level that supports erasures.
-	ErasesSince = feature.Erasures
 )
 
 // EraseCommit returns the commit that starts an erasure. The id becomes the id of the erasure's audit event, and must

@@ -33,8 +33,8 @@ func (c *State) FeatureLevel() uint32 { return c.published.Load().Feature }
 
 // NeededLevel returns the lowest feature level that allows an encoded commit. The commit must have its Seal.
 //
-// Only the levels that Operation.Since and Operation.SinceFor set count. All other operations are older than the lowest
-// level at which a node proposes commits.
+// Only the levels that Operation.Since and Operation.SinceFor set count. All other operations are allowed at
+// feature.Floor, below which a node proposes nothing.
 func (m *Mux) NeededLevel(sealed []byte) uint32 {
 	var few [4]op
 	c := commit{ops: few[:0]}

@@ -62,8 +62,8 @@ type row struct {
 
 func (r *row) columns() *row { return r }
 
-// Since sets the lowest feature level at which the operation may be proposed. Only operations of level 8 or
-// later need it, because a node proposes nothing below level 7.
+// Since sets the lowest feature level at which the operation may be proposed. Only operations of a level
+// above feature.Floor need it.
 func (o *Operation[T]) Since(level uint32) *Operation[T] {
 	o.level = level
 	return o

@@ -68,17 +68,6 @@ type Seal struct {
 	Granted Granted
 }
 
-// Within returns a copy of s without the fields that nodes at the given feature level may not understand.
-func (s Seal) Within(level uint32) Seal {
-	if level < feature.PrincipalsInSeals {
-		return Seal{Waiter: s.Waiter}
-	}
-	if level < feature.DeferredRights {
-		s.Granted = nil
-	}
-	return s
-}
-
 // Append appends an encoded commit to dst, followed by the fields of the seal. Pass the CommitInfo that CheckCommit
 // returned for this commit.
 func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {

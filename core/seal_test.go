@@ -141,7 +141,7 @@ func TestSessionServesWhoOpenedIt(t *testing.T) {
 	want(ann, in(session, 3, add("a", "7")), "7: 7@3")
 }
 
-// Nodes of earlier versions seal no edition, and so may lead until all are upgraded.
+// Old entries have no editions.
 func TestEditionsAreNotAskedForBelowTheirLevel(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, ban{})
@@ -155,22 +155,17 @@ func TestEditionsAreNotAskedForBelowTheirLevel(t *testing.T) {
 	}
 }
 
-// Nodes of earlier versions decode what a node seals for them, and an open cluster has no more
-// bytes than theirs.
-func TestSealHasOnlyWhatTheClusterKnows(t *testing.T) {
+func TestOnlyANodeWritesTheFieldsOfASeal(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	c := alone(add("a", "1"))
 	full := core.Seal{Waiter: 7, Principal: "token/ann", Editions: core.Editions{300}, Unseen: true, Refused: []core.Refusal{{}}}
-	if got, want := h.sealAs(full.Within(2), c), h.seal(c); !bytes.Equal(got, want) {
-		t.Errorf("level 2 gets %x, want %x", got, want)
-	}
 	var sealed edriv1.Commit
-	if err := proto.Unmarshal(h.sealAs(full.Within(3), c), &sealed); err != nil {
+	if err := proto.Unmarshal(h.sealAs(full, c), &sealed); err != nil {
 		t.Fatal(err)
 	}
 	if sealed.Waiter != 7 || sealed.Principal != "token/ann" || !bytes.Equal(sealed.Editions, []byte{0xac, 2, 0}) || !sealed.Unseen || len(sealed.Refused) == 0 {
-		t.Errorf("level 3 gets %v", &sealed)
+		t.Errorf("got %v", &sealed)
 	}
 	for _, forged := range []*edriv1.Commit{{Principal: "local"}, {Editions: []byte{1}}, {Unseen: true}, {Refused: []byte{0}}} {
 		b, err := proto.Marshal(forged)

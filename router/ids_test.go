@@ -1,35 +1,19 @@
 package router
 
 import (
-	"cmp"
-	"fmt"
 	"os"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/token"
 )
-
-// useIDs raises the level.
-func (s *stage) useIDs() *stage {
-	s.Apply(core.FeatureCommit(feature.DeliveryIDs, 0))
-	s.run()
-	return s
-}
-
-// joinOlder makes a member that computes ids itself.
-func (s *stage) joinOlder(subscription string, credits int) *seat {
-	s.Helper()
-	return s.rejoin(&seat{stage: s, name: "older", held: map[event.Position]*Delivery{}, computes: true}, subscription, credits)
-}
 
 // key returns the effect id that the member has for a position, without the subscription.
 func (c *seat) key(p event.Position) string {
@@ -39,7 +23,7 @@ func (c *seat) key(p event.Position) string {
 	if d == nil {
 		c.Fatalf("%s does not have %d\n%s", c.name, p, c.dump())
 	}
-	return cmp.Or(d.EffectKey, fmt.Sprintf("%d/%d", d.Generation, p))
+	return d.EffectKey
 }
 
 func isHashed(key string) bool { _, ok := ids.Parse(key); return ok }
@@ -61,45 +45,54 @@ func (s *stage) backUp(t *testing.T) (restore func(event.Epoch)) {
 		if _, _, err := s.Core.BeginLineage(core.Lineage{Epoch: epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
 			t.Fatal(err)
 		}
-		s.Apply(core.FeatureCommit(feature.DeliveryIDs, 0))
 		s.elect()
 	}
 }
 
+// upgradedStage returns a stage whose subscription "s" and first events are from before feature.DeliveryIDs.
+func upgradedStage(t *testing.T, events ...string) (s *stage, generation uint64) {
+	s = stageIn(newHall(t))
+	generation = s.hall.subscribe("s", of("a"))
+	s.append(events...)
+	s.elect()
+	return s, generation
+}
+
+// countIDs stores that a subscription's effect ids are counted, as an earlier release did for an older member.
+func (s *stage) countIDs(generation uint64) {
+	s.Helper()
+	s.lead(ops.SetIDForm, routerop.SetForm{Generation: generation, Span: rows.Span{Form: rows.FormCounted}}.Encode())
+}
+
 func TestATokenFromBeforeARestoreIsStale(t *testing.T) {
-	for _, level := range []uint32{feature.EventBlocks, feature.DeliveryIDs} {
-		s := newStage(t)
-		s.Apply(core.FeatureCommit(level, 0))
-		s.subscribe("s", of("a"))
-		restore := s.backUp(t)
-		ann := s.join("s", "ann", 1)
-		s.append("a")
-		lost := ann.key(1)
-		restore(event.Epoch{15: 2})
-		s.append("a")
-		bob := s.join("s", "bob", 1)
-		if bob.key(1) == lost {
-			t.Errorf("level %d: two events have the key %s", level, lost)
-		}
-		bob.m.Leave(true)
-		s.rejoin(ann, "s", 0).loses("1")
-		ann.refused(1, "stale_token")
-		bob.acks(1)
+	s := newStage(t)
+	s.subscribe("s", of("a"))
+	restore := s.backUp(t)
+	ann := s.join("s", "ann", 1)
+	s.append("a")
+	lost := ann.key(1)
+	restore(event.Epoch{15: 2})
+	s.append("a")
+	bob := s.join("s", "bob", 1)
+	if bob.key(1) == lost {
+		t.Errorf("two events have the key %s", lost)
 	}
+	bob.m.Leave(true)
+	s.rejoin(ann, "s", 0).loses("1")
+	ann.refused(1, "stale_token")
+	bob.acks(1)
 }
 
 func TestAnUpgradeKeepsTheIDsAndTokensOfEarlierEvents(t *testing.T) {
-	s := newStage(t)
-	g := s.subscribe("s", of("a"))
-	s.append("a", "a", "a")
-	c := s.joinOlder("s", 2)
-	s.run()
+	s, g := upgradedStage(t, "a", "a", "a")
+	c := s.join("s", "c", 2)
+	s.wait(2 * adoptionTime)
 	c.says(2, edriv1.Settle_PARK)
-	s.useIDs()
+	c.held[1].Token = c.held[1].Token[:token.Bytes] // An old token has no epoch.
 	c.acks(1)
 	s.append("a")
 	c.credits(3)
-	if backlog, later := c.key(3), c.key(5); backlog != effectid.CountedKey(g, 3) || later == effectid.CountedKey(g, 5) { // 4 announces the dead letter
+	if backlog, later := c.key(3), c.key(5); backlog != effectid.CountedKey(g, 3) || !isHashed(later) { // 4 announces the dead letter
 		t.Errorf("generation %d: got the keys %s and %s", g, backlog, later)
 	}
 	s.Must(seekTo("s", atNow()))
@@ -110,7 +103,7 @@ func TestAnUpgradeKeepsTheIDsAndTokensOfEarlierEvents(t *testing.T) {
 }
 
 func TestNothingIsHandedOutBeforeItsFormIsCommitted(t *testing.T) {
-	s := newStage(t).useIDs()
+	s := newStage(t)
 	s.subscribe("s", of("a"))
 	s.append("a")
 	s.elect() // nobody can have had the event, although it is older than this leader
@@ -120,12 +113,12 @@ func TestNothingIsHandedOutBeforeItsFormIsCommitted(t *testing.T) {
 		}
 		return nil
 	}
-	older := s.joinOlder("s", 1)
+	first := s.join("s", "first", 1)
 	s.wait(2 * adoptionTime)
-	older.gets("")
+	first.gets("")
 	s.refuse = nil
 	s.wait(leaseTick)
-	want := older.key(1)
+	want := first.key(1)
 	if len(s.alarms) > 0 {
 		t.Errorf("alarms: %v", s.alarms)
 	}
@@ -137,59 +130,27 @@ func TestNothingIsHandedOutBeforeItsFormIsCommitted(t *testing.T) {
 	}
 }
 
-func TestIDsAreCountedUntilADayAfterTheLastOlderMember(t *testing.T) {
-	s := newStage(t).useIDs()
-	s.subscribe("s", of("a"))
-	c := s.join("s", "new", 10)
-	next := func(after time.Duration, hashed bool) {
-		t.Helper()
-		s.pass(after)
-		s.run()
-		s.append("a")
-		p := event.Position(s.events)
-		if key := c.key(p); isHashed(key) != hashed {
-			t.Errorf("position %d has the key %s", p, key)
-		}
-		c.acks(p)
-	}
-	next(0, true)
-	s.joinOlder("s", 0)
-	next(0, false)
-	next(2*countedFor, false)
+func TestStoredCountedIDsEndWithTheEventsOfEarlierLeaders(t *testing.T) {
+	s := newStage(t)
+	s.countIDs(s.subscribe("s", of("a")))
+	s.append("a")
 	s.elect()
-	c = s.join("s", "new", 10)
-	next(countedFor-time.Minute, false)
-	next(time.Minute, true)
-}
-
-func TestAHashedEventAtAnOlderMemberIsAnAlarm(t *testing.T) {
-	s := newStage(t).useIDs()
-	s.subscribe("s", of("a"))
-	s.append("a", "a")
-	c := s.join("s", "new", 1)
-	s.run()
-	older := s.joinOlder("s", 2)
-	s.run()
-	older.acks(2)
-	if len(s.alarms) > 0 {
-		t.Errorf("alarms for an event that nobody had begun: %v", s.alarms)
-	}
-	c.m.Leave(true)
-	s.run()
-	older.acks(1)
-	s.wait(checkpointTick)
-	if !strings.Contains(s.alarms[changedAlarm+"s"], "position 1 ") {
-		t.Errorf("alarms: %v", s.alarms)
-	}
-	s.pass(changedFor)
-	s.run()
-	if len(s.alarms) > 0 {
-		t.Errorf("alarms after a day: %v", s.alarms)
+	s.append("a")
+	for range 2 {
+		c := s.join("s", "c", 10)
+		s.wait(2 * adoptionTime)
+		if isHashed(c.key(1)) || !isHashed(c.key(2)) {
+			t.Errorf("got the keys %s and %s, want a counted and a hashed key", c.key(1), c.key(2))
+		}
+		c.m.GiveBack(c.holds())
+		c.m.Leave(true)
+		s.run()
+		s.elect()
 	}
 }
 
 func TestAnEventKeepsItsIDWhenItLeavesTheWindow(t *testing.T) {
-	s := newStage(t).useIDs()
+	s := newStage(t)
 	s.Apply(core.SettingCommit(core.SettingWindow, 1, 0))
 	s.subscribe("s", of("a"))
 	s.append("a")
@@ -205,7 +166,7 @@ func TestAnEventKeepsItsIDWhenItLeavesTheWindow(t *testing.T) {
 }
 
 func TestOwnEventsHaveOtherIDsInEachRestoredCopy(t *testing.T) {
-	s := newStage(t).useIDs()
+	s := newStage(t)
 	s.subscribe("s", of("a"))
 	s.subscribe("dead", of(rows.DeadType))
 	restore := s.backUp(t)
@@ -241,7 +202,7 @@ func TestTheRequestsOfACallShareTheirEffectIDButNotTheIDsOfEvents(t *testing.T) 
 }
 
 func TestAnUnrecordedRequestKeepsItsIDAtTheNextMember(t *testing.T) {
-	s := newStage(t).useIDs()
+	s := newStage(t)
 	s.subscribe("s", of("a"))
 	first := s.answering("first", 2)
 	p, other := s.mustAsk("a").record.Position, s.mustAsk("a").record.Position

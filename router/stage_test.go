@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
 )
@@ -115,6 +116,7 @@ func (s *stage) elect() {
 	}
 	s.Term++
 	s.Apply(core.LeadCommit("n1", s.Epoch, 0))
+	s.Apply(core.FeatureCommit(feature.Floor, 0))
 	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{}, &s.router.changing)
 	s.router.leading.Store(s.d)
 	if err := s.d.load(); err != nil {
@@ -218,8 +220,6 @@ type seat struct {
 	held   map[event.Position]*Delivery
 	got    []string // deliveries since the last call of gets: "position" or "position#attempt"
 	events []event.Position
-	// computes is Join.ComputesIDs.
-	computes bool
 }
 
 // join makes a member with credits.
@@ -230,7 +230,7 @@ func (s *stage) join(subscription, name string, credits int) *seat {
 
 func (s *stage) rejoin(c *seat, subscription string, credits int) *seat {
 	s.Helper()
-	m, err := s.router.Join(Join{Subscription: subscription, Name: c.name, Held: c.holds(), ComputesIDs: c.computes, Encode: c.encode})
+	m, err := s.router.Join(Join{Subscription: subscription, Name: c.name, Held: c.holds(), Encode: c.encode})
 	if err != nil {
 		s.Fatalf("join: %v", err)
 	}

@@ -58,6 +58,8 @@ type line struct {
 	http   *http.Client
 	at     atomic.Uint32 // the index of the current address, modulo the number of addresses
 	cfg    *Config
+	// peerChecked is true once checkPeerLevel has passed. A feature level never goes down.
+	peerChecked atomic.Bool
 }
 
 // transport is an *http.Transport, except in tests.

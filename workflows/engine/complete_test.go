@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 )
@@ -26,8 +25,6 @@ func given(id string, seq uint64) *edriv1.Op {
 func TestAPersonsResultIsAnEntry(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
-	machine := p.engine.StateMachine()
-	equal(t, "feature level", machine.Level(ops.CompleteStep, nil), 3)
 	p.Apply(core.FeatureCommit(3, 0))
 	equal(t, "no run", p.Code(given("o-1", 1)), "not_found")
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})

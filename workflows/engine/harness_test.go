@@ -17,7 +17,6 @@ import (
 	"github.com/edri-io/edri/core/coretest"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/router"
@@ -319,10 +318,4 @@ func equal[T comparable](t machinetest.T, what string, got, want T) {
 func checkOp(e *Engine, op uint32, body []byte) error {
 	s := e.StateMachine()
 	return s.Check(op, body)
-}
-
-// levelOf is the feature level that an advance needs.
-func levelOf(e *Engine, advance []byte) uint32 {
-	s := e.StateMachine()
-	return s.Level(ops.AdvanceRun, advance)
 }

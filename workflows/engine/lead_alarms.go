@@ -66,9 +66,6 @@ type pausedRun struct {
 type failingStep struct {
 	attempts uint64
 	since    int64 // when this leader first saw the step fail
-	// These are the step's name and error, for the alarm. They are needed at old feature levels, which do not store the
-	// failure (see ungroupedTroubles).
-	name, error string
 }
 
 // lasts reports whether the step has failed often enough, or for long enough, to raise an alarm.
@@ -119,7 +116,7 @@ func (t *troubles) step(n note.Step, now int64) {
 	if !known {
 		f.since = now
 	}
-	f.attempts, f.name, f.error = n.Attempt, n.Name, n.Error
+	f.attempts = n.Attempt
 	steps[n.Seq] = f
 }
 
@@ -197,7 +194,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 	}
 	v := d.node.View()
 	defer v.Close()
-	if err := errors.Join(d.failureTroubles(v, now, add), d.ungroupedTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
+	if err := errors.Join(d.failureTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
 		return err
 	}
 	if err := d.logPauses(v); err != nil {

@@ -122,25 +122,6 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.expectAlarm()
 }
 
-func TestAFailingStepWithoutARowIsAnAlarm(t *testing.T) {
-	t.Parallel()
-	o := setupOffice(t) // below feature.RetryNow
-	o.join("w", 10)
-	for _, id := range []string{"o-1", "o-2"} {
-		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
-		o.mustStep(id, failRecordOf(1, 1))
-	}
-	o.expectAlarm()
-	o.pass(failedLong)
-	o.expectAlarm("workflow order: step charge has failed 1 time in run o-1/", `(2 steps affected); last error: refused: no "card"`)
-	equal(t, "alarms", len(o.alarms), 1)
-	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
-	o.Must(terminateRun("o-1", ""))
-	o.expectAlarm("in run o-2/")
-	o.Must(terminateRun("o-2", ""))
-	o.expectAlarm()
-}
-
 func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)

@@ -14,7 +14,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 )
@@ -98,19 +97,6 @@ func TestABulkRepairTakesOnlyThePreviewedRuns(t *testing.T) {
 			equal(t, "the stored cut-off", o.unresolved().Repairs[0].Cutoff, p.Cutoff)
 		})
 	}
-}
-
-func TestACutoffIsRefusedAndNotOfferedBeforeItsLevel(t *testing.T) {
-	t.Parallel()
-	o := setupKeptFailures(t)
-	o.failRun("order", "o", "down")
-	p := o.previewBulk(workflows.BulkRepair{Workflow: "order"})
-	equal(t, "previewed runs", p.Runs, 1)
-	equal(t, "cut-off", p.Cutoff, workflows.BulkCutoff{})
-	machine := o.engine.StateMachine()
-	body, err := proto.Marshal(cutoffOp(false, workflows.BulkCutoff{Stamp: *o.now}).GetStartBulkRepair())
-	equal(t, "error", err, nil)
-	equal(t, "the level of a cut-off", machine.Level(ops.StartBulkRepair, body), feature.BulkCutoffs)
 }
 
 func TestAnEmptyCutoffIsRefused(t *testing.T) {

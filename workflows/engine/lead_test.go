@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -28,7 +29,14 @@ type office struct {
 
 func setupOffice(t *testing.T) *office {
 	t.Helper()
+	return setupOfficeAt(t, feature.Floor)
+}
+
+// setupOfficeAt is for tests of how the entries of an older feature level are applied.
+func setupOfficeAt(t *testing.T, level uint32) *office {
+	t.Helper()
 	p, now := setup(t)
+	p.Apply(core.FeatureCommit(level, 0))
 	o := &office{plant: p, now: now}
 	o.elect()
 	return o

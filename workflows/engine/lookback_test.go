@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -233,26 +231,5 @@ func TestWaitsForEventsOfACategory(t *testing.T) {
 		}
 		add("account/2", "late")
 		equal(t, "it has", o.got(), "found")
-	}
-	p, _ := setup(t)
-	wait := awaitAfter(1, "", 7)
-	wait.GetAwaitEvent().StreamPrefix = "a"
-	b, err := proto.Marshal(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{wait}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	equal(t, "level", levelOf(p.engine, b), 3)
-}
-
-// A cluster with nodes that do not know it refuses it where it enters.
-func TestWaitsForEventsFromBeforeNeedLevel2(t *testing.T) {
-	t.Parallel()
-	p, _ := setup(t)
-	for after, want := range map[uint64]uint32{0: 1, 7: 2} {
-		b, err := proto.Marshal(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{awaitAfter(1, "", after)}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		equal(t, fmt.Sprint("level of after ", after), levelOf(p.engine, b), want)
 	}
 }

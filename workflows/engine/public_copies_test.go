@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/repair"
@@ -22,9 +21,6 @@ func TestPublicCopiesHaveEveryField(t *testing.T) {
 		Summary: repair.Summary{StartsOver: true}, Op: &runop.Reset{}, Refusal: errors.New("refused"),
 	}
 	checkFieldsCopied(t, plan, publicPlan(plan))
-
-	info := repair.RetryInfo{ResetInfo: repair.ResetInfo{Number: 1}, Revision: 2, Failures: []event.Revision{3}}
-	checkFieldsCopied(t, info, publicRetryInfo(info))
 
 	failure := failures.Unresolved{
 		ID: "a", Number: 1, Workflow: "order", State: workflows.FailurePaused, Error: "declined", Step: "charge",

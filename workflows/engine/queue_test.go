@@ -344,27 +344,8 @@ func TestWorkIsRefusedInAQueueWhosePermitAnAncestorHolds(t *testing.T) {
 	equal(t, "the inherited priority", permits[0].Priority, 2)
 }
 
-func TestQueuesAndSendsNeedTheFeatureLevel(t *testing.T) {
+func TestInvalidQueuesAreRefused(t *testing.T) {
 	p, _ := queued(t, nil)
-	send := ownRecord(workflows.KindSignalSent, `{"seq":1}`)
-	send.Do = &edriv1.RunRecord_Send{Send: &edriv1.RunSend{Seq: 1, Op: &edriv1.RunSend_SignalRun{
-		SignalRun: &edriv1.SignalRun{Id: "o", Signal: &edriv1.RunSignal{Name: "s"}},
-	}}}
-	next := continuesRecord()
-	next.GetEnd().Next.Priority = 1
-	all := []*edriv1.Op{
-		setImports(nil), pauseQueueOf("imports", true), deleteQueueOf("imports"), startRunOp(importOf("a", 1)),
-		defineOp(&edriv1.DefineWorkflow{Name: "import", Version: 1, Queue: &edriv1.DeclaredQueue{}}),
-	}
-	for _, r := range []*edriv1.RunRecord{askRecord(1, &edriv1.DeclaredQueue{Name: "bank"}, "", 0), childRecord(1, importOf("a", 1), 0), send, next} {
-		all = append(all, advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{r}}))
-	}
-	for _, op := range all {
-		b, info, err := p.Check(op)
-		if level := p.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.Queues {
-			t.Errorf("%v needs level %d: %v", op, level, err)
-		}
-	}
 	for _, op := range []*edriv1.Op{
 		setImports(&queueLimits{Per: new(int64(-1))}), setImports(&queueLimits{Rate: new(uint32(1 << 31))}), startRunOp(importOf("a", 6)),
 		setQueueOp(&edriv1.SetQueue{Name: "q", Key: "k"}), setQueueOp(&edriv1.SetQueue{Name: "q", Key: "\x00", KeyLimits: &edriv1.KeyLimits{Rate: n32(1)}}),

@@ -81,8 +81,7 @@ func TestARunThatFailedAtLevel4IsRetried(t *testing.T) {
 	child.Data = `{"seq":1,"id":"c","type":"report","on_close":"abandon"}`
 	p.mustStep("r", child)
 	p.failByStep("r")
-	equal(t, "plan below the level", len(p.plannedRetry("r").GetResetRun().Retry), 0)
-	p.Apply(core.FeatureCommit(feature.RetryContinues, 0))
+	p.Apply(core.FeatureCommit(feature.Floor, 0))
 
 	stale := p.plannedRetry("r")
 	p.mustStep("c", completeRecord("7"))

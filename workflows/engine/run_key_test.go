@@ -19,26 +19,6 @@ func (p *plant) startKey(id string) string {
 	return string(jsonread.Member(p.events(workflows.HistoryStream(id))[0].Data, "key").Raw)
 }
 
-func TestCausesAndHashesNeedTheFeatureLevel(t *testing.T) {
-	t.Parallel()
-	p, _ := setup(t)
-	start := &edriv1.StartRun{Id: "b", Type: "order", Cause: "c"}
-	spawn := ownRecord(workflows.KindRunStarted, `{"seq":1}`)
-	spawn.Do = &edriv1.RunRecord_Send{Send: &edriv1.RunSend{Seq: 1, Op: &edriv1.RunSend_StartRun{StartRun: start}}}
-	all := []*edriv1.Op{startRunOp(start), advanceRunOp(&edriv1.AdvanceRun{Id: "a", Advance: 1, Rules: replayrules.HashedIDs})}
-	for _, r := range []*edriv1.RunRecord{
-		spawn, childRecord(1, start, 0), ownRecord(workflows.KindIDsRecorded, "{}"), {Entry: 1, CallIds: ids.FormatCalls([]ids.RecordedCall{{Seq: 1}})},
-	} {
-		all = append(all, advanceRunOp(&edriv1.AdvanceRun{Id: "a", Advance: 1, Tracestate: "a=b", Records: []*edriv1.RunRecord{r}}))
-	}
-	for _, op := range all {
-		b, info, err := p.Check(op)
-		if level := p.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.RunKeys {
-			t.Errorf("%v needs level %d: %v", op, level, err)
-		}
-	}
-}
-
 func TestInvalidCausesAndHashesAreRefused(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)

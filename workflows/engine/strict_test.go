@@ -77,20 +77,6 @@ func TestRunsKeepTheirRules(t *testing.T) {
 	}
 }
 
-func TestRulesNeedALevel(t *testing.T) {
-	t.Parallel()
-	p, _ := setup(t)
-	for want, a := range map[uint32][]*edriv1.AdvanceRun{1: {{}}, 2: {{Rules: 2}, {Strict: true}}} {
-		for _, advance := range a {
-			b, err := proto.Marshal(advance)
-			if err != nil {
-				t.Fatal(err)
-			}
-			equal(t, fmt.Sprint(advance), levelOf(p.engine, b), want)
-		}
-	}
-}
-
 // A worker that asks has all entries, also those that it was not sent yet.
 func TestAWorkerAsksForEntries(t *testing.T) {
 	t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
@@ -357,22 +358,19 @@ func (o *office) versionOfNewRuns() rows.NewRuns {
 }
 
 // Below feature level 2 nodes do not know the operations, and runs wait as they did.
-func TestVersionsBelowTheirFeatureLevel(t *testing.T) {
+func TestOnlyAPersonMovesRunsFromBeforeWorkflowVersions(t *testing.T) {
 	t.Parallel()
-	o := setupOffice(t)
-	o.define("order", 2)
+	p, now := setup(t)
+	p.define("order", 2)
+	p.begin(&edriv1.StartRun{Id: "old", Type: "order"})
+	p.begin(&edriv1.StartRun{Id: "a", Type: "order"})
+	p.Apply(core.FeatureCommit(feature.Floor, 0))
+	o := &office{plant: p, now: now}
+	o.elect()
 	one := o.serve(1)
-	o.begin(&edriv1.StartRun{Id: "old", Type: "order"})
-	o.live(2*withdrawnAfter, one)
-	equal(t, "new runs", o.started("a"), 2)
-	equal(t, "version 1 has", o.told(one), "")
-	equal(t, "row", o.versionOfNewRuns(), rows.NewRuns{})
-	_, err := o.engine.MoveRuns(t.Context(), "order", 2, 1)
-	equal(t, "move", event.CodeOf(err), event.CodeInvalid)
-	o.Apply(core.FeatureCommit(2, 0))
-	o.live(withdrawnAfter+moveEvery, one)
-	equal(t, "from the level on", o.started("b"), 1)
-	equal(t, "version 1 has then", o.told(one), "assign b@0 []+1")
+	o.live(2*withdrawnAfter+moveEvery, one)
+	equal(t, "new runs", o.started("b"), 1)
+	equal(t, "version 1 has", o.told(one), "assign b@0 []+1")
 	// Runs of before do not say whether somebody asked for their version: a person moves them.
 	if moved, err := o.engine.MoveRuns(t.Context(), "order", 2, 1); moved != 2 || err != nil {
 		t.Errorf("%d runs are moved: %v", moved, err)

@@ -16,7 +16,7 @@ import (
 const (
 	// maxPartBytes bounds a frame of several deliveries or results. It is the default limit of gRPC's clients.
 	maxPartBytes = 4 << 20
-	// A page of a list ends once it has FullPageBytes. Go clients before 0.6.0 accept twice as much.
+	// A page of a list ends once it has FullPageBytes.
 	FullPageBytes = 8 << 20
 )
 

@@ -15,6 +15,9 @@ package feature
 const (
 	// First is the level of a new state, and of all that has no name below.
 	First = 1
+	// Floor is the lowest level at which a cluster works. A new leader raises a lower level to it in its first entry.
+	// So only apply and the decoders of stored data meet the levels below it.
+	Floor = 7
 	// Newest is the highest level that this binary supports.
 	Newest = 8
 )

@@ -19,8 +19,8 @@ const JoinHeader = "Edri-Tell-Join"
 // InstanceHeader, on a Deliver stream, differs between two starts of a member's program.
 const InstanceHeader = "Edri-Instance"
 
-// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. Only a leader
-// of edri 0.7.0 needs it, in a rolling upgrade.
+// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. A leader of edri 0.7.0
+// sends the key only to such a member. Later leaders send it to all members, but refuse a Go SDK without this header.
 const EffectKeysHeader = "Edri-Effect-Keys"
 
 // Worker is a connection to an SDK. Its methods are safe for concurrent use.

@@ -25,7 +25,7 @@ import (
 //	31 answer      1 position of a request, 2 id of the subscription that gave it up, 3 the
 //	                 error response
 //	32 forget      1 id, 2 position: deletes the oldest dead letters up to it whose events
-//	                 retention has deleted; from feature level 2 on
+//	                 retention has deleted
 
 // MaxSweep is how many obsolete rows one sweep operation deletes.
 const MaxSweep = 1000

@@ -63,18 +63,10 @@ func begin(ctx context.Context, s *backend.Service, r *connect.Request[readFrame
 	if err != nil || begun.Search == nil {
 		return begun, err
 	}
-	strict := r.Header().Get(filter.StrictHeader)
-	if strict == "true" || strict == "" && !tail && readsLikeAnExport(request) {
+	if r.Header().Get(filter.StrictHeader) == "true" {
 		begun.Search.Where = begun.Search.Where.Strict()
 	}
 	return begun, nil
-}
-
-// readsLikeAnExport recognizes the reads of an export by an older command line. That export cannot ask
-// for a strict where, but its filter must keep its meaning.
-func readsLikeAnExport(r *edriv1.ReadRequest) bool {
-	return r.Progress && r.From != 0 && len(r.Epoch) > 0 && r.Limit == 0 && !r.Reverse &&
-		r.Consistency == edriv1.Consistency_CONSISTENCY_LINEARIZABLE
 }
 
 // copyEvents sends the events that the scan finds, as ReadResponses, until it is over.

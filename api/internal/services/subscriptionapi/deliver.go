@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -60,6 +61,9 @@ func deliver(ctx context.Context, s *backend.Service, stream *connect.BidiStream
 	if err := first.Decode(frame); err != nil {
 		return apierror.Invalid(err)
 	}
+	if err := checkSDK(stream.RequestHeader()); err != nil {
+		return err
+	}
 	if err := s.Config.Node.Paused(); err != nil {
 		return err
 	}
@@ -81,6 +85,15 @@ func deliver(ctx context.Context, s *backend.Service, stream *connect.BidiStream
 		}
 	}
 	return rpc.ServeDuplex(ctx, s, stream, rpc.ServedStream{InFlight: d.inFlight, Handle: d.handle, Flush: d.flush, Pushed: d.member.Ready(), Leave: d.member.Leave})
+}
+
+// checkSDK refuses a Go SDK that ignores effect keys, and would give its handlers other effect ids. Only the Go SDK sends
+// abort.Header. Other callers, such as curl, need no header.
+func checkSDK(header http.Header) error {
+	if header.Get(abort.Header) != "" && header.Get(foreign.EffectKeysHeader) == "" {
+		return event.Errorf(event.CodeInvalid, "the consumer's SDK is older than edri 0.7.0, and computes its own effect ids: upgrade the SDK")
+	}
+	return nil
 }
 
 func joinOf(r *wire.DeliverRequest, header http.Header) router.Join {

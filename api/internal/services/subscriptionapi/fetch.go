@@ -51,10 +51,7 @@ func fetch(ctx context.Context, s *backend.Service, r *edriv1.FetchRequest) (*fe
 	}
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
-	fetch := router.Fetch{
-		Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait,
-		Encode: appendDelivery,
-	}
+	fetch := router.Fetch{Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait, Encode: appendDelivery}
 	deliveries, err := ofSubscription(ctx, s, func() ([]byte, error) { return s.Config.Router.Fetch(ctx, fetch) })
 	if err != nil {
 		return nil, s.WhyEnded(err)

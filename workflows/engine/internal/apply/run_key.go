@@ -114,3 +114,17 @@ func callsAttribute(o *runop.Record) []byte {
 	}
 	return history.AppendTextAttribute(make([]byte, 0, len(o.Calls)+32), ids.CallsAttribute, o.Calls)
 }
+
+// setRules gives replay rules to those of the runs that have none yet.
+func (x *execution) setRules(o runop.SetRules) ([]byte, error) {
+	for _, number := range o.Runs {
+		r, err := x.Run(number)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil && r.Undecided() {
+			r.SetRules(o.Rules)
+		}
+	}
+	return nil, nil
+}

@@ -79,7 +79,8 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.DeleteQueue, "delete_queue", runop.DecodePauseQueue, runop.CheckDeleteQueue, execute(m, inQueues((*queues.Permits).DeleteQueue))).Spares().
 			Audits(func(o runop.PauseQueue) core.Act { return actOnQueue("deleted", o.Name) }).
 			Needs(func(o runop.PauseQueue) []core.Right { return rights.OnQueue(core.Define, o.Name) }),
-		core.Op(ops.DismissForgottenFailures, "dismiss_forgotten_failures", runop.DecodeDismissForgotten, runop.CheckDismissForgotten, execute(m, inTx(failures.DismissForgotten))).Needs(func(o runop.DismissForgotten) []core.Right { return rights.On(core.Control, o.Type) }).
+		core.Op(ops.DismissForgottenFailures, "dismiss_forgotten_failures", runop.DecodeDismissForgotten, runop.CheckDismissForgotten, execute(m, inTx(failures.DismissForgotten))).
+			Needs(func(o runop.DismissForgotten) []core.Right { return rights.On(core.Control, o.Type) }).
 			Audits(func(o runop.DismissForgotten) core.Act {
 				return core.Act{Done: "dismissed", Kind: "workflow", Name: string(o.Type)}
 			}),

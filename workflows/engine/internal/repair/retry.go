@@ -102,10 +102,9 @@ func (p *planner) checkRetry(r *rows.Run) error {
 		return err
 	}
 	switch {
-	case r.Next == 0 && last.Number == r.Number:
 	case r.Next != 0:
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
-	default:
+	case last.Number != r.Number:
 		p.older = true
 		p.require(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
 		if last.Status == rows.StatusRunning {
@@ -196,9 +195,6 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	}
 	if open.canceling {
 		plan.Flags |= runop.PlanCanceling
-	}
-	if r.Rules() != 0 && !r.Marked(rows.MarkHashed) {
-		p.repeats("the open steps of workflow %s with new effect ids, if a Go worker of an earlier release takes the run", r.Type)
 	}
 	plan.Entries = open.later
 	slices.SortStableFunc(plan.Entries, func(a, b rows.Entry) int { return cmp.Compare(a.Time, b.Time) })

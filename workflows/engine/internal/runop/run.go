@@ -85,6 +85,12 @@ type Reset struct {
 	Accept workflows.Risks
 }
 
+// Repairs reports whether the reset discards failures or passes results to the new run. The new run then needs a worker
+// that knows replayrules.Repaired.
+func (o *Reset) Repairs() bool {
+	return len(o.Failures) > 0 || len(o.Children) > 0 || o.Retry != nil && len(o.Retry.Entries) > 0
+}
+
 // DecodeStart decodes an edri.v1.StartRun.
 func DecodeStart(b []byte) (Start, error) {
 	var o Start

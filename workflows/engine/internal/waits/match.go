@@ -170,7 +170,7 @@ func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []b
 		if err != nil {
 			return false, err
 		}
-		if ok, err := a.wants(e, h, m.tx.Feature()); err != nil {
+		if ok, err := a.wants(e, h, m.tx.Feature() >= feature.PlainNumbers); err != nil {
 			return false, err
 		} else if !ok {
 			continue

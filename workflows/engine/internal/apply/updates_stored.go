@@ -3,7 +3,6 @@ package apply
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // countUpdates counts the updates of a run whose row does not say how many there are.
@@ -20,17 +19,4 @@ func countUpdates(tx *core.Tx, r *rows.Run) error {
 		r.Answers += u.Size()
 	}
 	return it.Err()
-}
-
-func (x *execution) setRules(o runop.SetRules) ([]byte, error) {
-	for _, number := range o.Runs {
-		r, err := x.Run(number)
-		if err != nil {
-			return nil, err
-		}
-		if r != nil && r.Undecided() {
-			r.SetRules(o.Rules)
-		}
-	}
-	return nil, nil
 }

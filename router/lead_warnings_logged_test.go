@@ -6,9 +6,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/ids"
 )
 
 // countLogged returns a function that counts how often the leader has logged a text.
@@ -18,29 +15,9 @@ func (s *stage) countLogged(text string) func() int {
 	return func() int { return strings.Count(logged.String(), text) }
 }
 
-func TestARepeatedRequestWithANewEffectIDLogsAWarning(t *testing.T) {
-	t.Parallel()
-	for computesIDs, wants := range map[bool][]int{true: {0, 1, 1}, false: {0, 0, 0}} {
-		s := newCallStage(t)
-		warnings := s.countLogged("has a new effect id")
-		s.subscribe("clerks", patientClerks())
-		c := s.join("clerks", "c", 10)
-		c.m.computesIDs = computesIDs
-		for attempt, want := range wants {
-			p := s.attempt(ids.Hash{1})
-			s.settle(c.settlement(p, edriv1.Settle_ACK), func(string) {}, problem(p))
-			s.run()
-			if got := warnings(); got != want {
-				t.Errorf("computes ids %t, attempt %d: got %d warnings, want %d", computesIDs, attempt+1, got, want)
-			}
-		}
-	}
-}
-
 func TestRemovingAPushsHeadersLogsAWarning(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t)
-	s.Apply(core.FeatureCommit(feature.PushHeaders, 0))
 	warnings := s.countLogged("removed a push's custom headers")
 	config := &edriv1.SubscriptionConfig{Target: &edriv1.SubscriptionTarget{Push: "http://127.0.0.1/hook"}}
 	s.subscribe("bills", config)
