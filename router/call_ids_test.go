@@ -18,7 +18,7 @@ func afterAnOlderMember(s *stage) *seat {
 
 func TestAttemptsComeOneAtATimeWhileIDsAreCounted(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	c := afterAnOlderMember(s)
 	s.attempt(ids.Hash{1})
 	s.attempt(ids.Hash{1})
@@ -27,7 +27,7 @@ func TestAttemptsComeOneAtATimeWhileIDsAreCounted(t *testing.T) {
 
 func TestACallKeepsItsIDWhenIDsBecomeHashed(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	c := afterAnOlderMember(s)
 	first := s.attempt(ids.Hash{1})
 	want := c.key(first)

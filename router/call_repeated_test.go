@@ -11,7 +11,7 @@ import (
 
 func TestEffectsOfARetryWithoutAResponseAreAnAlarm(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.subscribe("clerks", patientClerks())
 	c := s.join("clerks", "c", 10)
 	for i, attempt := range []struct{ effect, responds, alarm bool }{

@@ -16,12 +16,6 @@ import (
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
-func newCallStage(t *testing.T, links ...string) *stage {
-	s := newLinkedStage(t, links...)
-	s.Apply(core.FeatureCommit(feature.Calls, 0))
-	return s
-}
-
 // attempt brings one more attempt of a call from another cluster. All attempts have the same event.
 func (s *stage) attempt(hash ids.Hash) event.Position {
 	s.Helper()
@@ -73,7 +67,7 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		s := newCallStage(t)
+		s := newLinkedStage(t)
 		s.subscribe("clerks", patientClerks())
 		c := s.join("clerks", "c", 100)
 		var working []event.Position
@@ -117,7 +111,7 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 
 func TestAttemptsWithCountedIDsAreDeliveredOneAtATime(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.countIDs(s.subscribe("clerks", patientClerks()))
 	first := s.attempt(ids.Hash{1})
 	s.attempt(ids.Hash{1})
@@ -136,7 +130,7 @@ func TestAttemptsWithCountedIDsAreDeliveredOneAtATime(t *testing.T) {
 
 func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.Must(ask("q1", "key", "", 0))
 	s.pass(2 * time.Minute)
 	s.Must(problem(1))
@@ -148,8 +142,7 @@ func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 func TestARepeatedKeyGetsALateRefusal(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{feature.Calls: "expired[]", feature.LateProblems: "answered[2]"} {
-		s := newLinkedStage(t)
-		s.Apply(core.FeatureCommit(level, 0))
+		s := newStageAt(t, level)
 		s.subscribe("clerks", patientClerks())
 		clerk := s.join("clerks", "c", 1)
 		s.Must(ask("q1", "key", "", 0))
@@ -163,7 +156,7 @@ func TestARepeatedKeyGetsALateRefusal(t *testing.T) {
 
 func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	hash := func(id, key, digest string) ids.Hash {
 		s.pass(2 * time.Hour) // the keys are forgotten
 		return s.request(event.Position(s.Must(ask(id, key, digest, 0)).GetRequestSent().Position)).Call
@@ -176,7 +169,7 @@ func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
 
 func TestAllAttemptsGoToTheClusterThatBeganTheCall(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	a := s.carrierTo(shared, siteA, 10)
 	first := s.attempt(ids.Hash{1})
 	a.gets("1")
@@ -194,7 +187,7 @@ func TestAllAttemptsGoToTheClusterThatBeganTheCall(t *testing.T) {
 
 func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	a := s.carrierTo(shared, siteA, 10)
 	s.Must(ask("q", "key", "", 0))
 	s.run()
@@ -214,7 +207,7 @@ func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 
 func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	s.subscribe("clerks", patientClerks())
 	link, clerk := s.carrierTo(shared, siteA, 10), s.join("clerks", "c", 2)
 	handled, observed, unseen := s.ask("1", time.Minute), s.ask("2", time.Minute), s.ask("3", time.Minute)
@@ -248,7 +241,7 @@ func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 
 func TestAMemberGetsOnlyRequestsOfItsStreams(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	public := s.join(shared, forward.WithStreams(forward.Member(siteA, "n1"), "public/"), 10)
 	s.expectResponse(s.ask("1", time.Minute), forward.NoResponderType)
 	all := s.join(shared, forward.WithStreams(forward.Member(siteB, "n1"), "quest"), 10)
@@ -258,7 +251,7 @@ func TestAMemberGetsOnlyRequestsOfItsStreams(t *testing.T) {
 
 func TestAPurgeTakesOldAndFutureResponses(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.subscribe("clerks", patientClerks())
 	c := s.join("clerks", "c", 10)
 	c.says(s.ask("forgotten", time.Minute), edriv1.Settle_PARK) // its dead letter is 2, its response 3

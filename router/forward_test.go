@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
@@ -34,7 +33,6 @@ func newLinkedStage(t testing.TB, subscriptions ...string) *stage {
 
 func (s *stage) link(subscriptions ...string) {
 	s.Helper()
-	s.Apply(core.FeatureCommit(feature.ForwardedRequests, 0))
 	for _, name := range subscriptions {
 		s.Must(createLinked(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}}))
 		s.run()

@@ -190,7 +190,7 @@ func TestOwnEventsHaveOtherIDsInEachRestoredCopy(t *testing.T) {
 }
 
 func TestTheRequestsOfACallShareTheirEffectIDButNotTheIDsOfEvents(t *testing.T) {
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.subscribe("clerks", patientClerks())
 	c := s.join("clerks", "c", 3)
 	first := s.attempt(ids.Hash{1})

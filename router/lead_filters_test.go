@@ -22,7 +22,6 @@ type deploy struct{ *stage }
 func newDeploy(t *testing.T) deploy {
 	t.Helper()
 	s := newStage(t)
-	s.Apply(core.FeatureCommit(feature.FilterLosses, 0))
 	s.subscribe("s", paidOrRefunded)
 	return deploy{s}
 }

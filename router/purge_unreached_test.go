@@ -12,7 +12,7 @@ import (
 
 func TestAPurgeReachesOrNamesOldResponses(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.subscribe("clerks", patientClerks())
 	c := s.join("clerks", "c", 10)
 	for _, typ := range []string{"test.response", "own"} { // neither has its request's correlation

@@ -12,7 +12,7 @@ import (
 
 func TestAHandlersLateResponseAnswersARequestWithoutAKey(t *testing.T) {
 	t.Parallel()
-	for want, s := range map[string]*stage{"answered[3]": newCallStage(t), "expired[]": newLinkedStage(t)} {
+	for want, s := range map[string]*stage{"answered[3]": newLinkedStage(t), "expired[]": newLinkedStage(t)} {
 		s.subscribe("clerks", patientClerks())
 		c := s.join("clerks", "c", 10)
 		p := s.ask("q", time.Minute)
@@ -26,7 +26,7 @@ func TestAHandlersLateResponseAnswersARequestWithoutAKey(t *testing.T) {
 
 func TestTheKeyOfAGatherCrossesALink(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	s.carrierTo(shared, siteA, 10)
 	op := ask("q", "key", "", time.Hour)
 	op.GetSendRequest().Gather = 2
@@ -50,7 +50,7 @@ func TestTheKeyOfAGatherCrossesALink(t *testing.T) {
 func TestAFailingObserverOnlyDelaysALink(t *testing.T) {
 	t.Parallel()
 	for timeout, delay := range map[time.Duration]time.Duration{time.Hour: localRetryWait, 6 * time.Second: 3 * time.Second} {
-		s := newCallStage(t, shared)
+		s := newLinkedStage(t, shared)
 		s.subscribe("clerks", patientClerks())
 		link, clerk := s.carrierTo(shared, siteA, 10), s.join("clerks", "c", 1)
 		p := s.ask("1", timeout)
@@ -65,7 +65,7 @@ func TestAFailingObserverOnlyDelaysALink(t *testing.T) {
 
 func TestALinkLooksForALateResponseWhileTheOutcomeIsKnown(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	link := s.carrierTo(shared, siteA, 10)
 	p := s.ask("1", time.Second)
 	link.gets("1")

@@ -32,6 +32,8 @@ type stage struct {
 	// afterView is run once, when the dispatcher has taken a view.
 	afterView func()
 	alarms    map[string]string // by subject
+	// level is the feature level to which each new leader raises the state.
+	level uint32
 }
 
 var _ Node = (*stage)(nil)
@@ -45,13 +47,20 @@ type entry struct {
 
 func newStage(t testing.TB) *stage {
 	t.Helper()
+	return newStageAt(t, feature.Floor)
+}
+
+// newStageAt is for tests of how the entries of an older feature level are applied.
+func newStageAt(t testing.TB, level uint32) *stage {
+	t.Helper()
 	s := stageIn(newHall(t))
+	s.level = level
 	s.elect()
 	return s
 }
 
 func stageIn(h *hall) *stage {
-	s := &stage{hall: h, alarms: map[string]string{}}
+	s := &stage{hall: h, alarms: map[string]string{}, level: feature.Floor}
 	s.router = &Router{Machine: h.witness.Machine, logger: slog.New(slog.DiscardHandler)}
 	h.witness.first, h.witness.also = s.router.StateMachine().Foresee, s.router.observe
 	return s
@@ -116,7 +125,7 @@ func (s *stage) elect() {
 	}
 	s.Term++
 	s.Apply(core.LeadCommit("n1", s.Epoch, 0))
-	s.Apply(core.FeatureCommit(feature.Floor, 0))
+	s.Apply(core.FeatureCommit(s.level, 0))
 	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{}, &s.router.changing)
 	s.router.leading.Store(s.d)
 	if err := s.d.load(); err != nil {

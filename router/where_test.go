@@ -27,8 +27,7 @@ func (s deploy) wantWarning(text string) {
 func TestAStoredWhereKeepsItsMeaningAndWarns(t *testing.T) {
 	t.Parallel()
 	const where = `time > "1960-01-01"`
-	s := deploy{newStage(t)}
-	s.Apply(core.FeatureCommit(feature.Where, 0))
+	s := deploy{newStageAt(t, feature.Where)}
 	s.subscribe("s", &edriv1.SubscriptionConfig{Where: where})
 	s.Apply(core.FeatureCommit(feature.WhereConverts, 0))
 	s.subscribe("new", &edriv1.SubscriptionConfig{Where: where})
@@ -61,7 +60,6 @@ func TestAStoredWhereKeepsItsMeaningAndWarns(t *testing.T) {
 func TestFindingsOutlastALeaderAndCountEachEventOnce(t *testing.T) {
 	t.Parallel()
 	s := deploy{newStage(t)}
-	s.Apply(core.FeatureCommit(feature.WhereFindings, 0))
 	s.subscribe("s", &edriv1.SubscriptionConfig{Filter: of("paid").Filter, Where: `ext.partitionkey < "2020-01-01"`})
 	s.wantWarning("")
 	s.append("paid", "other/x")

@@ -58,7 +58,7 @@ type line struct {
 	http   *http.Client
 	at     atomic.Uint32 // the index of the current address, modulo the number of addresses
 	cfg    *Config
-	// peerChecked is true once checkPeerLevel has passed. A feature level never goes down.
+	// peerChecked is true if checkPeerLevel need not ask again. A feature level never goes down.
 	peerChecked atomic.Bool
 }
 

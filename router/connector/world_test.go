@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -31,6 +32,8 @@ type world struct {
 	cut      atomic.Bool
 	epochs   atomic.Int32
 	ids      atomic.Int32
+	// levelsBehind is how far the feature level in each status is below feature.Floor.
+	levelsBehind atomic.Uint32
 	// commit executes each commit of a connector by apply, or does something else.
 	commit func(apply func() []byte) ([]byte, *event.Error)
 }
@@ -136,6 +139,10 @@ func handlerOf(c *Connector, procedure string) http.Handler {
 		return connect.NewUnaryHandlerSimple(procedure, func(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkWelcome, error) {
 			welcome, err := c.Greet(ctx, anyone, g)
 			return welcome, callError(err)
+		})
+	case rpcnames.ClusterStatusProcedure:
+		return connect.NewUnaryHandlerSimple(procedure, func(context.Context, *edriv1.StatusRequest) (*edriv1.StatusResponse, error) {
+			return &edriv1.StatusResponse{FeatureLevel: feature.Floor - c.cfg.Node.(*cluster).world.levelsBehind.Load()}, nil
 		})
 	case rpcnames.LinksPullProcedure:
 		return connect.NewServerStreamHandlerSimple(procedure, func(ctx context.Context, r *edriv1.LinkPull, s *connect.ServerStream[edriv1.LinkBatch]) error {

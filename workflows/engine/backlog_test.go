@@ -15,8 +15,7 @@ import (
 // setupLedger returns a run that waits for the first of three events, which a rule is to delete.
 func setupLedger(t *testing.T, level uint32) *lookbackScene {
 	t.Helper()
-	o := setupLookbackScene(t, "a", "b", "c")
-	o.Apply(core.FeatureCommit(level, 0))
+	o := setupLookbackSceneAt(t, level, "a", "b", "c")
 	o.Apply(core.SetRuleCommit(core.Rule{StreamPrefix: "s", Age: time.Second}, 0))
 	return o
 }

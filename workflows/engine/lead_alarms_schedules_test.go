@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 )
 
 func TestAPausedRunThatHoldsUpItsScheduleIsAnAlarm(t *testing.T) {
@@ -16,7 +15,6 @@ func TestAPausedRunThatHoldsUpItsScheduleIsAnAlarm(t *testing.T) {
 		t.Run(overlap.String(), func(t *testing.T) {
 			t.Parallel()
 			o := setupOffice(t)
-			o.Apply(core.FeatureCommit(3, 0))
 			o.join("w", 10)
 			trigger := o.scheduled(overlap, &edriv1.StartRun{Type: "order"})
 			id := "nightly/" + trigger().Id

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -91,7 +89,6 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o := setupOffice(t)
 	o.join("w", 10)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
 	entries := uint64(0)
 	fail := func(attempt int) {
 		o.mustStep("o-1", failRecordOf(1, attempt))
@@ -140,7 +137,6 @@ func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 func TestTheAlarmAsksForANewerWorkerOnlyIfAnOlderOneIsThere(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.ReplayRules, 0))
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: 2, Busy: true}))
 	o.expectAlarm()

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -27,8 +26,7 @@ func (o *office) auditedEnds() string {
 func TestTheAuditHasTheGroupAndTheCountsOfABulkRepair(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint32{feature.AuditedBulkEnds - 1, feature.AuditedBulkEnds} {
-		o := setupOffice(t)
-		o.Apply(core.FeatureCommit(level, 0))
+		o := setupOfficeAt(t, level)
 		o.failRun("order", "a", "down")
 		o.failRun("order", "b", "down")
 		group := o.unresolved().Groups[0].ID

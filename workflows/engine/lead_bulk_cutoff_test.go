@@ -11,16 +11,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 )
 
 func setupCutoffs(t *testing.T) *office {
 	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.BulkCutoffs, 0))
 	return o
 }
 

@@ -8,9 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
@@ -27,7 +25,6 @@ type crowdedOffice struct {
 func setupCrowdedOffice(t *testing.T) *crowdedOffice {
 	t.Helper()
 	o := &crowdedOffice{office: setupOffice(t)}
-	o.Apply(core.FeatureCommit(feature.ReadyStamps, 0))
 	o.elect()
 	for range 60 {
 		o.startNext(0)

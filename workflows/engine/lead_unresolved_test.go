@@ -25,9 +25,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-func setupIncident(t *testing.T) *office {
-	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.ResolveFailures, 0))
+func setupIncident(t *testing.T) *office { return setupIncidentAt(t, feature.Floor) }
+
+func setupIncidentAt(t *testing.T, level uint32) *office {
+	o := setupOfficeAt(t, level)
 	return o
 }
 
@@ -134,7 +135,6 @@ func TestARunIsNotBlamedForALaterRunWithItsID(t *testing.T) {
 func TestALossBeforeTheLastOneIsReadIsNotNoted(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.SuspectSteps, 0))
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for range 2 {
 		o.Apply(machinetest.LeaderCommit(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: 0}})))
@@ -194,8 +194,7 @@ func TestExceptionsAreGroupedByTheirTexts(t *testing.T) {
 func TestAFailedChildCountsOnlyIfItsParentHasEnded(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint32{feature.RetryNow, feature.ResolveFailures} {
-		o := setupOffice(t)
-		o.Apply(core.FeatureCommit(level, 0))
+		o := setupOfficeAt(t, level)
 		o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 		for i, id := range []string{"early", "late"} {
 			r := ownRecord(workflows.KindChildStarted, `{}`)

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
@@ -24,8 +25,12 @@ type lookbackScene struct {
 
 func setupLookbackScene(t *testing.T, before ...string) *lookbackScene {
 	t.Helper()
-	o := &lookbackScene{office: setupOffice(t)}
-	o.Apply(core.FeatureCommit(2, 0))
+	return setupLookbackSceneAt(t, feature.Floor, before...)
+}
+
+func setupLookbackSceneAt(t *testing.T, level uint32, before ...string) *lookbackScene {
+	t.Helper()
+	o := &lookbackScene{office: setupOfficeAt(t, level)}
 	o.news("too early")
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.start = uint64(o.run("o-1").History[0].Since)
@@ -213,7 +218,6 @@ func TestWaitsForEventsOfACategory(t *testing.T) {
 	t.Parallel()
 	for _, before := range []bool{true, false} {
 		o := &lookbackScene{office: setupOffice(t)}
-		o.Apply(core.FeatureCommit(3, 0))
 		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		add := func(stream, id string) { o.Must(appendEvent(stream, cloudEvent(id, "news", "", ""))) }
 		wait := awaitRecord(1, "news", "", "")

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
@@ -24,8 +23,7 @@ func TestPlainNumbers(t *testing.T) {
 func TestANumberMatchesHoweverTheEventWritesIt(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{feature.PlainNumbers - 1: "integer", feature.PlainNumbers: "float"} {
-		o := &lookbackScene{office: setupOffice(t)}
-		o.Apply(core.FeatureCommit(level, 0))
+		o := &lookbackScene{office: setupOfficeAt(t, level)}
 		for _, id := range []string{"before", "as written", "after"} {
 			o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		}

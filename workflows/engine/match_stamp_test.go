@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -21,8 +20,7 @@ func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	for _, level := range []uint32{feature.AwaitedStamps - 1, feature.AwaitedStamps} {
-		o := setupLookbackScene(t)
-		o.Apply(core.FeatureCommit(level, 0))
+		o := setupLookbackSceneAt(t, level)
 		ids := []string{"o-1"}
 		for i := range waits.MaxMatchedBytes>>19 + 2 {
 			id := fmt.Sprint("waits-", i)
@@ -45,10 +43,12 @@ func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
 		o.looks()
 
 		var want workflows.EventReceived
+		checked := []string{ids[1], ids[len(ids)-1]}
 		if level >= feature.AwaitedStamps {
 			want.Revision, want.Stamp = read.Revision, time.Unix(0, read.Stamp)
+			checked = append(checked, ids[0]) // No leader searches at a lower level.
 		}
-		for _, id := range []string{ids[0], ids[1], ids[len(ids)-1]} {
+		for _, id := range checked {
 			var got workflows.EventReceived
 			err := json.Unmarshal([]byte(strings.TrimPrefix(o.inbox(id), "1 event.received ")), &got)
 			if err != nil || got.Revision != want.Revision || !got.Stamp.Equal(want.Stamp) {

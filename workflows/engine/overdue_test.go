@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -114,7 +112,6 @@ func TestAResetThatStaysCanceledMayCarryTheResultOfAChild(t *testing.T) {
 // setupTimedFamily starts a run "parent" that has a timeout of a minute, and its child "child".
 func setupTimedFamily(t *testing.T, policy edriv1.StartChildRun_OnClose) *office {
 	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.Defaults07, 0))
 	o.begin(&edriv1.StartRun{Id: "parent", Type: "order", Timeout: int64(time.Minute)})
 	o.Must(advanceRunOp(&edriv1.AdvanceRun{
 		Id: "parent", Advance: 1, Nonce: 1, Rules: replayrules.Defaults07, GracePeriod: int64(time.Hour),

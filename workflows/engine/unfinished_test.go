@@ -29,7 +29,6 @@ func (c *census) unfinished(r *rows.Run) {
 
 func setupKeptFailures(t *testing.T) *office {
 	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.KeepFailures, 0))
 	return o
 }
 
@@ -61,7 +60,7 @@ func startChildRecord(onClose edriv1.StartChildRun_OnClose) *edriv1.RunRecord {
 
 func TestOnlyAStartIfFailedResolvesTheLastFailureOfItsID(t *testing.T) {
 	t.Parallel()
-	o := setupIncident(t)
+	o := setupIncidentAt(t, feature.ResolveFailures)
 	o.failRun("order", "ann", "superseded before the upgrade")
 	o.failRun("order", "ann", "down")
 	o.Apply(core.FeatureCommit(feature.KeepFailures, 0))

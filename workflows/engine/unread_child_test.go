@@ -4,8 +4,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -86,7 +84,6 @@ func TestAResetDropsAnUnreadFailureWithoutTheNewestDefaults(t *testing.T) {
 // setupUnreadFailure makes a run "child" that has completed without reading the failure of its own child.
 func setupUnreadFailure(t *testing.T, rules uint32) *office {
 	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.Defaults07, 0))
 	o.beginFamily(runop.CloseCancel)
 	o.endChild(edriv1.RunStatus_COMPLETED, rules, unreadPayout())
 	o.expectCounts("[{order unfinished 1 0}]")

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
@@ -44,8 +43,7 @@ func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
 		"has the signal as input":   {level, "1", completeLeaving(3), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := setupOffice(t)
-			o.Apply(core.FeatureCommit(c.level, 0))
+			o := setupOfficeAt(t, c.level)
 			start := &edriv1.StartRun{
 				Id: "o-1", Type: "order", Input: c.input, Conflict: edriv1.StartRun_USE,
 				Signal: &edriv1.RunSignal{Name: "edit", Input: "1"}, PassSignal: true,
@@ -97,8 +95,7 @@ func TestAPlainStartDoesNotStrandTheSignalsOfAFailedRun(t *testing.T) {
 		"unrelated run":    {level, &edriv1.StartRun{Type: "order"}, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := setupOffice(t)
-			o.Apply(core.FeatureCommit(c.level, 0))
+			o := setupOfficeAt(t, c.level)
 			o.define("other", 1)
 			o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 			o.begin(&edriv1.StartRun{

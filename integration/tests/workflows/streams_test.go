@@ -28,6 +28,7 @@ import (
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -122,6 +123,7 @@ func (s rawStreams) open(ctx context.Context, procedure string, body io.Reader) 
 	if s.resets {
 		sender = abort.Client{Next: s.http}
 		request.Header.Set(abort.Header, "true")
+		request.Header.Set(foreign.EffectKeysHeader, "true")
 	}
 	response, err := sender.Do(request)
 	if err != nil {
