@@ -182,7 +182,7 @@ func (n *fakeNode) View() *core.View { return n.core.View() }
 func (n *fakeNode) Status() (consensus.Status, error) {
 	m := n.core.Meta()
 	s := consensus.Status{
-		ServerID: "n1-1", Role: "leader", Epoch: m.Epoch, LastPosition: m.Mark.Last, LastStamp: m.Stamp,
+		ServerID: "n1-1", Role: "leader", Epoch: m.Epoch, LastPosition: m.Mark.Last, LastStamp: m.Stamp, FeatureLevel: m.Feature,
 		Members: []consensus.MemberStatus{{ServerID: "n1-1", RaftAddress: "127.0.0.1:1", Voter: true, Leader: true}},
 	}
 	if err := n.Ready(); err != nil {

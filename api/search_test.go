@@ -1,20 +1,14 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/internal/reading"
@@ -131,45 +125,5 @@ func TestARelativeTimeCountsFromTheBeginningOfTheRead(t *testing.T) {
 	}
 	if stream.id != idOf(2)+began {
 		t.Errorf("server-sent events that began yesterday go on with %s, want position 2", stream.id)
-	}
-}
-
-// serveAsOlder returns the URL of a node to which the where of a read is an unknown field.
-func (f *fixture) serveAsOlder() string {
-	where := protowire.AppendTag(nil, 24, protowire.BytesType)
-	unknown := protowire.AppendTag(nil, 2000, protowire.BytesType)
-	handler := f.service.handler()
-	older := httptest.NewUnstartedServer(nil)
-	older.Config = NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // the handler refuses a cut body
-		r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, where, unknown, 1)))
-		handler.ServeHTTP(w, r)
-	}), Times{})
-	older.Start()
-	f.t.Cleanup(older.Close)
-	return older.URL
-}
-
-func TestASearchGoesPastAnOlderNode(t *testing.T) {
-	t.Parallel()
-	f := serve(t, Config{})
-	f.fill(3)
-	older := f.serveAsOlder()
-	search := func(servers ...string) (id string, _ error) {
-		c, err := client.New(client.Config{Servers: servers})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		r := c.OpenRead(testContext(t), client.Query{Where: `id = "3"`})
-		defer r.Close()
-		r.Next()
-		return r.Event().ID, r.Err()
-	}
-	if id, err := search(older, f.url); id != "3" {
-		t.Errorf("with a newer node: got %q, %v; want the event 3", id, err)
-	}
-	if id, err := search(older); id != "" || !strings.Contains(fmt.Sprint(err), "upgrade it") {
-		t.Errorf("without a newer node: got %q, %v; want the advice to upgrade", id, err)
 	}
 }

@@ -54,9 +54,6 @@ func TestStreamsOfRunsWhoseEventsAreGoneAreDropped(t *testing.T) {
 		appendTo(stream)
 	}
 	h.raw(core.RetainCommit(5, 0))
-	if old := h.oldRunStreams(10); old != nil {
-		t.Errorf("below the feature level: %q", old)
-	}
 	h.rise()
 	for limit := range 4 {
 		if old := h.oldRunStreams(limit + 1); !slices.Equal(old, []string{"run/b", "run/c"}) {

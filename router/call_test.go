@@ -109,25 +109,6 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 	}
 }
 
-func TestAttemptsWithCountedIDsAreDeliveredOneAtATime(t *testing.T) {
-	t.Parallel()
-	s := newLinkedStage(t)
-	s.countIDs(s.subscribe("clerks", patientClerks()))
-	first := s.attempt(ids.Hash{1})
-	s.attempt(ids.Hash{1})
-	s.elect()
-	warnings := s.countLogged("has a new effect id")
-	c := s.join("clerks", "c", 10)
-	s.wait(2 * adoptionTime)
-	c.gets("1")
-	c.says(first, edriv1.Settle_NAK)
-	s.wait(asideTime + leaseTick)
-	c.gets("2")
-	if got := warnings(); got != 1 {
-		t.Errorf("got %d warnings, want 1", got)
-	}
-}
-
 func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t)

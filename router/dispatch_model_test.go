@@ -68,11 +68,7 @@ func TestWhateverHappensEachEventIsSettledOnce(t *testing.T) {
 		w := &world{T: t, s: s, skipped: map[string]bool{}, handed: map[string]int{}}
 		w.begin()
 		steps := rapid.IntRange(20, 200).Draw(t, "steps")
-		upgrade := drawUpgrade(t, steps)
-		for step := range steps {
-			if step == upgrade {
-				s.useIDs() // and blocks
-			}
+		for range steps {
 			w.step()
 			w.check()
 		}

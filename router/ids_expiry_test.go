@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheEffectIDOfAnExpiryFollowsFromItsHashedID(t *testing.T) {
-	v := newStage(t).useIDs().View()
+	v := newStage(t).View()
 	defer v.Close()
 	keys, err := effectid.NewKeys(v)
 	if err != nil {

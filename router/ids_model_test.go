@@ -39,7 +39,6 @@ type idModel struct {
 	t       *testing.T
 	random  *rand.Rand
 	site    byte
-	older   bool
 	restore func()
 	keys    map[work]string
 	works   map[string]work
@@ -51,7 +50,7 @@ func TestTheSameWorkHasTheSameIDAndOtherWorkAnother(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			keys, works := map[work]string{}, map[string]work{}
 			for site := range byte(2) { // both do the same
-				m := &idModel{t: t, random: rand.New(rand.NewPCG(seed, 0)), site: site, older: seed%3 == 0, keys: keys, works: works}
+				m := &idModel{t: t, random: rand.New(rand.NewPCG(seed, 0)), site: site, keys: keys, works: works}
 				m.play(80)
 			}
 			if len(works) < 20 {
@@ -66,7 +65,6 @@ func (m *idModel) play(steps int) {
 	defer func() { _ = m.Core.Close() }()
 	m.history = history{causes: map[event.Position]string{}, parked: map[event.Position]work{}}
 	m.elect()
-	m.useIDs()
 	m.Apply(core.SettingCommit(core.SettingWindow, 1, 0)) // so that equal events come again
 	m.keep()                                              // before the subscription exists
 	config := of("a")
@@ -145,14 +143,11 @@ func (m *idModel) place(step int) {
 	m.Must(appends("b", 1000+step))
 	p := event.Position(m.Must(op).GetAppended().GetPosition())
 	m.causes[p] = fmt.Sprint("variant ", variant)
-	if m.older { // counted ids take every append for other work
-		m.causes[p] = fmt.Sprint("step ", step)
-	}
 }
 
 // deliver lets a member take all events, and acknowledge, park or return each.
 func (m *idModel) deliver() {
-	c := m.rejoin(&seat{stage: m.stage, held: map[event.Position]*Delivery{}, computes: m.older}, "s", 1000)
+	c := m.rejoin(&seat{stage: m.stage, held: map[event.Position]*Delivery{}}, "s", 1000)
 	m.pass(adoptionTime)
 	m.run()
 	for _, p := range slices.Sorted(maps.Keys(c.held)) {

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -83,6 +84,7 @@ func (o *office) join(name string, credits int, held ...workflows.Held) *Session
 	o.Helper()
 	s, err := o.engine.Join(workflows.Worker{
 		Name: name, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: credits, Held: held,
+		Rules: replayrules.Defaults07,
 	})
 	if err != nil {
 		o.Fatalf("join: %v", err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
@@ -33,8 +34,9 @@ func TestANumberMatchesHoweverTheEventWritesIt(t *testing.T) {
 			o.Must(appendEvent("s", cloudEvent(e[0], "news", "", `{"order":`+e[1]+`}`)))
 		}
 		o.mustStep("after", awaitAfter(1, `{"/order":"4711"}`, uint64(o.run("after").History[0].Since)))
+		o.Apply(core.FeatureCommit(feature.Floor, 0))
 		o.looks()
-		for id, want := range map[string]string{"before": want, "after": want, "as written": "float"} {
+		for id, want := range map[string]string{"before": want, "after": "float", "as written": "float"} {
 			if got := o.inbox(id); !strings.Contains(got, fmt.Sprintf(`"id":%q`, want)) {
 				t.Errorf("level %d: run %q has %s, want the event %s", level, id, got, want)
 			}

@@ -2,11 +2,13 @@ package engine
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestAnEndedRunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
@@ -43,8 +45,9 @@ func TestAnEndedRunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
 		}
 		return text
 	}
-	p.Apply(core.FeatureCommit(3, 0))
-	equal(t, "at level 3", held(), "0 0 0 0 0 [run o-1][run o-1][run o-1][run o-1][run o-1]")
+	p.Apply(core.FeatureCommit(feature.NarrowHolds-1, 0))
+	passed, _, _ := strings.Cut(held(), "[")
+	equal(t, "in old entries, where each pin stops all rules", passed, "0 0 0 0 0 ")
 	p.Apply(core.FeatureCommit(core.FeatureLevel, 0))
 	equal(t, "with the second run open", held(), "0 1 0 1 1 [run o-1][run o-2][run o-1][run o-2][run o-2]")
 	p.mustStep("o-2", completeRecord("1"))

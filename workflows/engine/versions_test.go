@@ -375,7 +375,7 @@ func TestOnlyAPersonMovesRunsFromBeforeWorkflowVersions(t *testing.T) {
 	if moved, err := o.engine.MoveRuns(t.Context(), "order", 2, 1); moved != 2 || err != nil {
 		t.Errorf("%d runs are moved: %v", moved, err)
 	}
-	equal(t, "version 1 has at last", o.told(one), "assign old@0 []+0, assign a@0 []+0")
+	equal(t, "version 1 has at last", o.told(one), "assign old@0 [1:worker.lost]+0, assign a@0 [1:worker.lost]+0")
 }
 
 // Children and runs of schedules begin as all do; a run that continues or is reset keeps its
