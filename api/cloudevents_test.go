@@ -106,7 +106,7 @@ func TestPostBinary(t *testing.T) {
 		t.Errorf("got %+v", e)
 	}
 	// The same in structured mode is the same event.
-	_, body = f.postEvent(cloudevents.MediaEvent, "", `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"café",`+
+	_, body = f.postEvent(cloudevents.MediaEvent, "?stream=s", `{"specversion":"1.0","id":"1","source":"/s","type":"t","subject":"café",`+
 		`"correlationid":"c","datacontenttype":"text/plain","data":"hello"}`)
 	if got := decodeJSON[cloudevents.PostedResult](t, body); len(got.Events) != 1 || !got.Events[0].Duplicate {
 		t.Errorf("got %s", body)

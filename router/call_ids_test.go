@@ -2,6 +2,7 @@ package router
 
 import (
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/ids"
@@ -13,7 +14,7 @@ func countedAttempts(t *testing.T, n int) *stage {
 	s := newStage(t)
 	s.countIDs(s.subscribe("clerks", patientClerks()))
 	for range n {
-		s.attempt(ids.Hash{1})
+		s.attemptWithin(ids.Hash{1}, time.Minute)
 	}
 	s.elect()
 	return s

@@ -19,12 +19,17 @@ import (
 // attempt brings one more attempt of a call from another cluster. All attempts have the same event.
 func (s *stage) attempt(hash ids.Hash) event.Position {
 	s.Helper()
+	return s.attemptWithin(hash, 1500*time.Millisecond)
+}
+
+func (s *stage) attemptWithin(hash ids.Hash, timeout time.Duration) event.Position {
+	s.Helper()
 	v := s.Core.View()
 	unique := event.Event{ID: v.Journal().Last().String()}
 	v.Close()
 	op := forwarded("q", siteC)
 	op.GetSendRequest().Once.Key = forward.Key(string(routeOf(siteC)), &unique, forward.Call(hash, requests.CallKept))
-	op.GetSendRequest().Timeout = int64(1500 * time.Millisecond)
+	op.GetSendRequest().Timeout = int64(timeout)
 	p := s.Must(op).GetRequestSent().GetPosition()
 	s.run()
 	return event.Position(p)

@@ -189,6 +189,7 @@ func TestAdvancesDoNotMultiply(t *testing.T) {
 	s := newStage(t)
 	s.subscribe("s", of("a"))
 	m := s.join("s", "m", 1000)
+	s.run()
 	refused := 0
 	s.refuse = func(op uint32) *event.Error {
 		if op == ops.Advance && refused == 0 {

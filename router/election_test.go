@@ -95,8 +95,9 @@ func TestASettlementWithoutAMemberIsComeTo(t *testing.T) {
 	s.elect()
 	m.refused(2, "unavailable")
 	m.acks(2)
-	s.append("a")                                                                                                                                  // beyond the events of the leader before
-	m.held[5] = &Delivery{Token: token.Token{Generation: m.held[1].Generation, Attempt: 1, Position: 5, Term: s.Term - 1, Lease: 9}.AppendTo(nil)} // made up
+	s.append("a") // beyond the events of the leader before
+	madeUp := token.Token{Generation: m.held[1].Generation, Attempt: 1, Position: 5, Term: s.Term - 1, Lease: 9}
+	m.held[5] = &Delivery{Token: s.d.encodeToken(madeUp)}
 	m.refused(5, "invalid")
 	s.wait(adoptionTime + checkpointTick)
 	s.expectState("s", "cursor 3; 1;")
@@ -220,8 +221,9 @@ func TestALateAdvanceIsTakenUp(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
 	s.subscribe("s", leasing())
-	s.append("a", "a")
 	m := s.join("s", "m", 2)
+	s.run()
+	s.append("a", "a")
 	s.step()
 	results := []string{}
 	m.settle(m.settlement(1, edriv1.Settle_ACK), func(code string) { results = append(results, code) })

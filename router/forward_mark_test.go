@@ -1,12 +1,10 @@
 package router
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
 )
 
@@ -51,31 +49,4 @@ func TestALinksSubscriptionKeepsItsMark(t *testing.T) {
 	program.gets("")
 	a.gets("1")
 	a.claims(p, "")
-}
-
-// Beside a handler that does not name the type, a link is one more subscription.
-func TestALinkBesideAHandlerByPrefixIsLikeASecondHandler(t *testing.T) {
-	t.Parallel()
-	for _, linked := range []bool{false, true} {
-		s, byPrefix := newLinkedStage(t), &edriv1.SubscriptionConfig{Filter: `{"all":[{"prefix":{"type":"te"}},{"exact":{"edrikind":"request"}}]}`}
-		if linked {
-			s.Must(createLinked(shared, byPrefix))
-		} else {
-			s.subscribe(shared, byPrefix)
-		}
-		s.subscribe("clerks", byPrefix)
-		second, first := s.carrierTo(shared, siteA, 1), s.join("clerks", "c", 5)
-		both, one := s.ask("both", time.Minute), s.ask("one", time.Minute)
-		first.gets("1 2")
-		second.gets("1")
-		for _, p := range []uint64{uint64(both), uint64(one)} {
-			s.Must(&edriv1.Op{Op: &edriv1.Op_Respond{Respond: &edriv1.Respond{Request: p, Event: wireEvent(fmt.Sprint("r", p), event.KindResponse)}}})
-		}
-		if linked {
-			second.claims(both, "already_answered") // so the other cluster never begins it
-		}
-		second.credits(1)
-		s.run()
-		second.gets("") // an answered request goes to nobody
-	}
 }

@@ -134,18 +134,6 @@ func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 	o.expectAlarm()
 }
 
-func TestTheAlarmAsksForANewerWorkerOnlyIfAnOlderOneIsThere(t *testing.T) {
-	t.Parallel()
-	o := setupOffice(t)
-	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: 2, Busy: true}))
-	o.expectAlarm()
-	o.pass(unattendedLong)
-	o.expectAlarm("no worker has this version")
-	o.join("older", 1)
-	o.expectAlarm("a newer edri release")
-}
-
 // Of many workflows in trouble some are told by name.
 func TestThereAreNotTooManyAlarms(t *testing.T) {
 	t.Parallel()

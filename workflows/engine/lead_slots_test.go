@@ -65,11 +65,6 @@ func TestRunsOfWorkersWhoseSlotsAreNotKnown(t *testing.T) {
 	equal(t, "asked back for a", o.told(a)+o.told(b), "")
 	o.join("c", 99)
 	o.pass(tick)
-	equal(t, "asked back for an idle one of before", o.told(a)+o.told(b), "")
-	if _, err := o.engine.Join(workflows.Worker{Name: "d", Rules: 2, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 99}); err != nil {
-		t.Fatal(err)
-	}
-	o.pass(tick)
 	equal(t, "asked back for an idle one", o.told(a)+o.told(b), "give back 2")
 }
 

@@ -650,19 +650,20 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: replayrules.Defaults07, Busy: true}))
 	o.elect()
 	node := &slowNode{plant: o.plant}
 	o.d.node = node
 	b := o.join("b", 9)
 	o.pass(adoptionTime)
-	a := o.join("a", 0, workflows.Held{Number: number})
+	a := o.join("a", 0, workflows.Held{Number: number, Advance: 1})
 	equal(t, "adopted", o.told(a), "")
 	a.Leave(false)
 	node.pending[0]()
 	equal(t, "when the first loss is noted", o.told(b), "")
 	o.pass(adoptionTime)
 	node.pending[1]()
-	equal(t, "when the second is", o.told(b), "assign o-1@0 [1:worker.lost 2:worker.lost]+1")
+	equal(t, "when the second is", o.told(b), "assign o-1@1 [1:worker.lost]+1")
 	equal(t, "losses", len(node.pending), 2)
 }
 
