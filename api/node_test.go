@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // fakeNode is a cluster of one without Raft: commits go straight into a core.
@@ -72,7 +73,10 @@ func newFakeNode(t *testing.T) *fakeNode {
 }
 
 // lead applies the commit of the cluster's first leader.
-func (n *fakeNode) lead() { n.apply(core.LeadCommit("n1-1", testEpoch, 0)) }
+func (n *fakeNode) lead() {
+	n.apply(core.LeadCommit("n1-1", testEpoch, 0))
+	n.apply(core.FeatureCommit(feature.Floor, 0))
+}
 
 func newStatelessNode(t *testing.T) *fakeNode {
 	t.Helper()
@@ -178,7 +182,7 @@ func (n *fakeNode) View() *core.View { return n.core.View() }
 func (n *fakeNode) Status() (consensus.Status, error) {
 	m := n.core.Meta()
 	s := consensus.Status{
-		ServerID: "n1-1", Role: "leader", Epoch: m.Epoch, LastPosition: m.Mark.Last, LastStamp: m.Stamp,
+		ServerID: "n1-1", Role: "leader", Epoch: m.Epoch, LastPosition: m.Mark.Last, LastStamp: m.Stamp, FeatureLevel: m.Feature,
 		Members: []consensus.MemberStatus{{ServerID: "n1-1", RaftAddress: "127.0.0.1:1", Voter: true, Leader: true}},
 	}
 	if err := n.Ready(); err != nil {

@@ -16,21 +16,20 @@ import (
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
-func newCallStage(t *testing.T, links ...string) *stage {
-	s := newLinkedStage(t, links...)
-	s.Apply(core.FeatureCommit(feature.Calls, 0))
-	return s
-}
-
 // attempt brings one more attempt of a call from another cluster. All attempts have the same event.
 func (s *stage) attempt(hash ids.Hash) event.Position {
+	s.Helper()
+	return s.attemptWithin(hash, 1500*time.Millisecond)
+}
+
+func (s *stage) attemptWithin(hash ids.Hash, timeout time.Duration) event.Position {
 	s.Helper()
 	v := s.Core.View()
 	unique := event.Event{ID: v.Journal().Last().String()}
 	v.Close()
 	op := forwarded("q", siteC)
 	op.GetSendRequest().Once.Key = forward.Key(string(routeOf(siteC)), &unique, forward.Call(hash, requests.CallKept))
-	op.GetSendRequest().Timeout = int64(1500 * time.Millisecond)
+	op.GetSendRequest().Timeout = int64(timeout)
 	p := s.Must(op).GetRequestSent().GetPosition()
 	s.run()
 	return event.Position(p)
@@ -73,7 +72,7 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		s := newCallStage(t)
+		s := newLinkedStage(t)
 		s.subscribe("clerks", patientClerks())
 		c := s.join("clerks", "c", 100)
 		var working []event.Position
@@ -115,23 +114,9 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 	}
 }
 
-func TestAMemberThatComputesIDsGetsOneAttemptAtATime(t *testing.T) {
-	t.Parallel()
-	s := newCallStage(t)
-	s.subscribe("clerks", patientClerks())
-	c := s.join("clerks", "c", 10)
-	first := s.attempt(ids.Hash{1})
-	c.m.computesIDs = true
-	s.attempt(ids.Hash{1})
-	c.gets("1")
-	c.says(first, edriv1.Settle_NAK)
-	s.wait(asideTime + leaseTick)
-	c.gets("2")
-}
-
 func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.Must(ask("q1", "key", "", 0))
 	s.pass(2 * time.Minute)
 	s.Must(problem(1))
@@ -143,8 +128,7 @@ func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 func TestARepeatedKeyGetsALateRefusal(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{feature.Calls: "expired[]", feature.LateProblems: "answered[2]"} {
-		s := newLinkedStage(t)
-		s.Apply(core.FeatureCommit(level, 0))
+		s := newStageAt(t, level)
 		s.subscribe("clerks", patientClerks())
 		clerk := s.join("clerks", "c", 1)
 		s.Must(ask("q1", "key", "", 0))
@@ -158,7 +142,7 @@ func TestARepeatedKeyGetsALateRefusal(t *testing.T) {
 
 func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	hash := func(id, key, digest string) ids.Hash {
 		s.pass(2 * time.Hour) // the keys are forgotten
 		return s.request(event.Position(s.Must(ask(id, key, digest, 0)).GetRequestSent().Position)).Call
@@ -171,7 +155,7 @@ func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
 
 func TestAllAttemptsGoToTheClusterThatBeganTheCall(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	a := s.carrierTo(shared, siteA, 10)
 	first := s.attempt(ids.Hash{1})
 	a.gets("1")
@@ -189,7 +173,7 @@ func TestAllAttemptsGoToTheClusterThatBeganTheCall(t *testing.T) {
 
 func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	a := s.carrierTo(shared, siteA, 10)
 	s.Must(ask("q", "key", "", 0))
 	s.run()
@@ -209,7 +193,7 @@ func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 
 func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	s.subscribe("clerks", patientClerks())
 	link, clerk := s.carrierTo(shared, siteA, 10), s.join("clerks", "c", 2)
 	handled, observed, unseen := s.ask("1", time.Minute), s.ask("2", time.Minute), s.ask("3", time.Minute)
@@ -243,7 +227,7 @@ func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 
 func TestAMemberGetsOnlyRequestsOfItsStreams(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t, shared)
+	s := newLinkedStage(t, shared)
 	public := s.join(shared, forward.WithStreams(forward.Member(siteA, "n1"), "public/"), 10)
 	s.expectResponse(s.ask("1", time.Minute), forward.NoResponderType)
 	all := s.join(shared, forward.WithStreams(forward.Member(siteB, "n1"), "quest"), 10)
@@ -253,7 +237,7 @@ func TestAMemberGetsOnlyRequestsOfItsStreams(t *testing.T) {
 
 func TestAPurgeTakesOldAndFutureResponses(t *testing.T) {
 	t.Parallel()
-	s := newCallStage(t)
+	s := newLinkedStage(t)
 	s.subscribe("clerks", patientClerks())
 	c := s.join("clerks", "c", 10)
 	c.says(s.ask("forgotten", time.Minute), edriv1.Settle_PARK) // its dead letter is 2, its response 3

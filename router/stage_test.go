@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/node/machinetest"
 )
@@ -31,6 +32,8 @@ type stage struct {
 	// afterView is run once, when the dispatcher has taken a view.
 	afterView func()
 	alarms    map[string]string // by subject
+	// level is the feature level to which each new leader raises the state.
+	level uint32
 }
 
 var _ Node = (*stage)(nil)
@@ -44,13 +47,20 @@ type entry struct {
 
 func newStage(t testing.TB) *stage {
 	t.Helper()
+	return newStageAt(t, feature.Floor)
+}
+
+// newStageAt is for tests of how the entries of an older feature level are applied.
+func newStageAt(t testing.TB, level uint32) *stage {
+	t.Helper()
 	s := stageIn(newHall(t))
+	s.level = level
 	s.elect()
 	return s
 }
 
 func stageIn(h *hall) *stage {
-	s := &stage{hall: h, alarms: map[string]string{}}
+	s := &stage{hall: h, alarms: map[string]string{}, level: feature.Floor}
 	s.router = &Router{Machine: h.witness.Machine, logger: slog.New(slog.DiscardHandler)}
 	h.witness.first, h.witness.also = s.router.StateMachine().Foresee, s.router.observe
 	return s
@@ -115,6 +125,7 @@ func (s *stage) elect() {
 	}
 	s.Term++
 	s.Apply(core.LeadCommit("n1", s.Epoch, 0))
+	s.Apply(core.FeatureCommit(s.level, 0))
 	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{}, &s.router.changing)
 	s.router.leading.Store(s.d)
 	if err := s.d.load(); err != nil {
@@ -218,8 +229,6 @@ type seat struct {
 	held   map[event.Position]*Delivery
 	got    []string // deliveries since the last call of gets: "position" or "position#attempt"
 	events []event.Position
-	// computes is Join.ComputesIDs.
-	computes bool
 }
 
 // join makes a member with credits.
@@ -230,7 +239,7 @@ func (s *stage) join(subscription, name string, credits int) *seat {
 
 func (s *stage) rejoin(c *seat, subscription string, credits int) *seat {
 	s.Helper()
-	m, err := s.router.Join(Join{Subscription: subscription, Name: c.name, Held: c.holds(), ComputesIDs: c.computes, Encode: c.encode})
+	m, err := s.router.Join(Join{Subscription: subscription, Name: c.name, Held: c.holds(), Encode: c.encode})
 	if err != nil {
 		s.Fatalf("join: %v", err)
 	}

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -91,7 +89,6 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o := setupOffice(t)
 	o.join("w", 10)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
 	entries := uint64(0)
 	fail := func(attempt int) {
 		o.mustStep("o-1", failRecordOf(1, attempt))
@@ -119,25 +116,6 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.pass(failedLong)
 	o.expectAlarm("1 run has a failing step")
 	o.Must(terminateRun("o-1", ""))
-	o.expectAlarm()
-}
-
-func TestAFailingStepWithoutARowIsAnAlarm(t *testing.T) {
-	t.Parallel()
-	o := setupOffice(t) // below feature.RetryNow
-	o.join("w", 10)
-	for _, id := range []string{"o-1", "o-2"} {
-		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
-		o.mustStep(id, failRecordOf(1, 1))
-	}
-	o.expectAlarm()
-	o.pass(failedLong)
-	o.expectAlarm("workflow order: step charge has failed 1 time in run o-1/", `(2 steps affected); last error: refused: no "card"`)
-	equal(t, "alarms", len(o.alarms), 1)
-	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
-	o.Must(terminateRun("o-1", ""))
-	o.expectAlarm("in run o-2/")
-	o.Must(terminateRun("o-2", ""))
 	o.expectAlarm()
 }
 

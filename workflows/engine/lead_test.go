@@ -14,6 +14,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -28,7 +30,14 @@ type office struct {
 
 func setupOffice(t *testing.T) *office {
 	t.Helper()
+	return setupOfficeAt(t, feature.Floor)
+}
+
+// setupOfficeAt is for tests of how the entries of an older feature level are applied.
+func setupOfficeAt(t *testing.T, level uint32) *office {
+	t.Helper()
 	p, now := setup(t)
+	p.Apply(core.FeatureCommit(level, 0))
 	o := &office{plant: p, now: now}
 	o.elect()
 	return o
@@ -75,6 +84,7 @@ func (o *office) join(name string, credits int, held ...workflows.Held) *Session
 	o.Helper()
 	s, err := o.engine.joinCurrent(workflows.Worker{
 		Name: name, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: credits, Held: held,
+		Rules: replayrules.Defaults07,
 	})
 	if err != nil {
 		o.Fatalf("join: %v", err)
@@ -640,19 +650,20 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: replayrules.Defaults07, Busy: true}))
 	o.elect()
 	node := &slowNode{plant: o.plant}
 	o.d.node = node
 	b := o.join("b", 9)
 	o.pass(adoptionTime)
-	a := o.join("a", 0, workflows.Held{Number: number})
+	a := o.join("a", 0, workflows.Held{Number: number, Advance: 1})
 	equal(t, "adopted", o.told(a), "")
 	a.Leave(false)
 	node.pending[0]()
 	equal(t, "when the first loss is noted", o.told(b), "")
 	o.pass(adoptionTime)
 	node.pending[1]()
-	equal(t, "when the second is", o.told(b), "assign o-1@0 [1:worker.lost 2:worker.lost]+1")
+	equal(t, "when the second is", o.told(b), "assign o-1@1 [1:worker.lost]+1")
 	equal(t, "losses", len(node.pending), 2)
 }
 

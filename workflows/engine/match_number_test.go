@@ -24,8 +24,7 @@ func TestPlainNumbers(t *testing.T) {
 func TestANumberMatchesHoweverTheEventWritesIt(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{feature.PlainNumbers - 1: "integer", feature.PlainNumbers: "float"} {
-		o := &lookbackScene{office: setupOffice(t)}
-		o.Apply(core.FeatureCommit(level, 0))
+		o := &lookbackScene{office: setupOfficeAt(t, level)}
 		for _, id := range []string{"before", "as written", "after"} {
 			o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		}
@@ -35,8 +34,9 @@ func TestANumberMatchesHoweverTheEventWritesIt(t *testing.T) {
 			o.Must(appendEvent("s", cloudEvent(e[0], "news", "", `{"order":`+e[1]+`}`)))
 		}
 		o.mustStep("after", awaitAfter(1, `{"/order":"4711"}`, uint64(o.run("after").History[0].Since)))
+		o.Apply(core.FeatureCommit(feature.Floor, 0))
 		o.looks()
-		for id, want := range map[string]string{"before": want, "after": want, "as written": "float"} {
+		for id, want := range map[string]string{"before": want, "after": "float", "as written": "float"} {
 			if got := o.inbox(id); !strings.Contains(got, fmt.Sprintf(`"id":%q`, want)) {
 				t.Errorf("level %d: run %q has %s, want the event %s", level, id, got, want)
 			}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
@@ -31,9 +30,6 @@ func (p *planner) planRetry() error {
 	}
 	if err := p.checkRetry(r); err != nil {
 		return err
-	}
-	if p.v.Feature < feature.RetryContinues {
-		return p.planRestart(r)
 	}
 	n, err := p.ending(r, 0)
 	if err != nil {
@@ -106,10 +102,9 @@ func (p *planner) checkRetry(r *rows.Run) error {
 		return err
 	}
 	switch {
-	case r.Next == 0 && last.Number == r.Number:
-	case r.Next != 0 || p.v.Feature < feature.RepairRisks:
+	case r.Next != 0:
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
-	default:
+	case last.Number != r.Number:
 		p.older = true
 		p.require(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
 		if last.Status == rows.StatusRunning {
@@ -200,9 +195,6 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	}
 	if open.canceling {
 		plan.Flags |= runop.PlanCanceling
-	}
-	if r.Rules() != 0 && !r.Marked(rows.MarkHashed) {
-		p.repeats("the open steps of workflow %s with new effect ids, if a Go worker of an earlier release takes the run", r.Type)
 	}
 	plan.Entries = open.later
 	slices.SortStableFunc(plan.Entries, func(a, b rows.Entry) int { return cmp.Compare(a.Time, b.Time) })
@@ -304,7 +296,7 @@ func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop
 	after, end := cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position)), uint64(p.v.Journal().Last())
 	for after < end && !p.ask.Preview && typ != "" {
 		found := waits.Finding{Number: r.Number, Through: end}
-		query, selects, err := found.SearchFor(typ, &a, event.Position(after), p.v.Feature)
+		query, selects, err := found.SearchFor(typ, &a, event.Position(after))
 		if err == nil {
 			err = found.Find(p.v, query, selects)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -62,7 +63,7 @@ func (m *Matcher) Appended(e core.Appended, h event.Header) error {
 		name := string(key[len(prefix):])
 		want, plain, ok := "", "", true
 		if name != "" {
-			want, plain, ok = valueOf(&e, &h, name, m.tx.Feature())
+			want, plain, ok = valueOf(&e, &h, name, m.tx.Feature() >= feature.PlainNumbers)
 		}
 		if !ok {
 			continue
@@ -169,7 +170,7 @@ func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []b
 		if err != nil {
 			return false, err
 		}
-		if ok, err := a.wants(e, h, m.tx.Feature()); err != nil {
+		if ok, err := a.wants(e, h, m.tx.Feature() >= feature.PlainNumbers); err != nil {
 			return false, err
 		} else if !ok {
 			continue
