@@ -44,12 +44,13 @@ type Status struct {
 	Alarms []string
 	// FeatureLevel is the cluster's feature level. It decides which commands may be in the Raft log.
 	FeatureLevel uint32
+	// FeatureLevelHeldBy has the server ids of the members whose setting hold-feature-level keeps the level from rising.
+	FeatureLevelHeldBy []string
 	// Diverged is true if some member's state differs from this node's state.
 	Diverged bool
 	// Paused is true if the cluster was restored, and starts no work automatically until ResumeCluster is called.
 	Paused bool
-	// Lineage has the cluster's epochs, and the position of each restore. It is empty if the node is
-	// too old to report it.
+	// Lineage has the cluster's epochs, and the position of each restore.
 	Lineage origin.Lineage
 	// RoundTrips has the network's round-trip times between the members, as far as they are measured.
 	RoundTrips []RoundTrip
@@ -146,7 +147,7 @@ func (c *Client) statusOf(ctx context.Context, n *nodes.Server) (Status, error) 
 		CommitIndex: m.CommitIndex, AppliedIndex: m.AppliedIndex, DurableIndex: m.DurableIndex,
 		FirstPosition: event.Position(m.FirstPosition), LastPosition: event.Position(m.LastPosition),
 		Ready: m.Ready, Reason: m.Reason, Alarms: m.Alarms, Warnings: m.Warnings,
-		FeatureLevel: m.FeatureLevel, Diverged: m.Diverged, Paused: m.Paused,
+		FeatureLevel: m.FeatureLevel, FeatureLevelHeldBy: m.FeatureLevelHeldBy, Diverged: m.Diverged, Paused: m.Paused,
 	}
 	copy(status.Epoch[:], m.Epoch)
 	if m.LastStamp != 0 {

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/datadir"
-	"github.com/edri-io/edri/core"
 )
 
 // discoverInterval is how often a node asks its peers again while it has not found its cluster.
@@ -25,8 +24,11 @@ var ErrNotMember = errors.New("the cluster does not know this node")
 
 func (ms *members) findCluster() error {
 	empty, err := ms.isEmpty()
-	if err != nil || !empty {
+	if err != nil {
 		return err
+	}
+	if !empty {
+		return ms.refuseOldMembers()
 	}
 	told := ""
 	for {
@@ -99,8 +101,8 @@ func (ms *members) decide() (d decision, why string, err error) {
 		if datadir.NodeName(raft.ServerID(in.ServerID)) != p.Name {
 			return keepWaiting, "", fmt.Errorf("%s is node %q, not %q", p.Address, datadir.NodeName(raft.ServerID(in.ServerID)), p.Name)
 		}
-		if in.Feature > ms.self.level {
-			return keepWaiting, "", core.TooOld(in.Feature, ms.self.level)
+		if err := ms.checkLevels(in); err != nil {
+			return keepWaiting, "", err
 		}
 		if !in.Empty && len(in.Members) > 0 {
 			return ms.decideAmong(in)

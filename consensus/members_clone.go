@@ -51,13 +51,12 @@ func (ms *members) hasTwinAt(address string, process Introduction) bool {
 	ctx, cancel := context.WithTimeout(ms.env.Lifetime, probeFor)
 	defer cancel()
 	in, err := ms.peers.Introduce(ctx, address, Introduction{ServerID: string(ms.env.ServerID)})
-	// Earlier versions send no Process, but one process has only one address.
-	return err == nil && in.ServerID == process.ServerID && (in.Process != process.Process || in.Address != process.Address)
+	return err == nil && in.ServerID == process.ServerID && in.Process != process.Process
 }
 
 // ownTwinAt is hasTwinAt for this process.
 func (ms *members) ownTwinAt(address string) bool {
-	return ms.hasTwinAt(address, Introduction{ServerID: string(ms.env.ServerID), Address: ms.self.address, Process: ms.self.process})
+	return ms.hasTwinAt(address, Introduction{ServerID: string(ms.env.ServerID), Process: ms.self.process})
 }
 
 // refuseClone returns ErrClone if another process answers as this node at its committed address. That may be the

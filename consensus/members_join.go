@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/peercall"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
@@ -34,8 +33,8 @@ func (ms *members) requestJoin() (why string, err error) {
 		if err != nil || in.ServerID == string(ms.env.ServerID) {
 			continue
 		}
-		if in.Feature > ms.self.level {
-			return "", core.TooOld(in.Feature, ms.self.level)
+		if err := ms.checkLevels(in); err != nil {
+			return "", err
 		}
 		if in.Removed {
 			return "", fmt.Errorf("%w: %s reports the removal of %s; to join as a new node, empty the data directory", ErrRemoved, in.ServerID, ms.env.ServerID)

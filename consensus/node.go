@@ -86,11 +86,12 @@ func newNode(cfg Config) *Node {
 	n.members = newMembers(env, cfg, peers, n.files, n.writes, n.succession)
 
 	space := disk.New(cfg.DiskSpace, cfg.DiskReserve, env.Alarms)
-	n.health = health.New(env, peers, cfg.FeatureLevel, space, n.files, n.reads.Tailed,
+	support := health.Support{Level: cfg.FeatureLevel, Holds: cfg.HoldFeatureLevel}
+	n.health = health.New(env, peers, support, space, n.files, n.reads.Tailed,
 		health.Writes{SubmitInternal: n.writes.submitInternal, RefuseStoring: n.writes.refuseStoring}, n.succession)
 	n.succession.StoppedAt = n.health.Reports.StoppedAt
 	n.members.losesSpace = n.health.LosesSpace
-	n.writes.comingLevel = n.health.ComingLevel
+	n.writes.levels = n.health
 
 	n.repair = newRepair(env, cfg, n.files, n.reads, n.members, space)
 	env.MarkDamaged = n.repair.markDamaged

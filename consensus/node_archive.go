@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // ArchiveStatus is the leader's report on the archive.
@@ -51,10 +50,6 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 		s.Problems = append(s.Problems, err.Error())
 	}
 	s.Problems = append(s.Problems, s.Faults...)
-	if !brief && s.PreviousKeep > 0 && n.env.Core.Load().FeatureLevel() < feature.ArchiveKeepUndo {
-		s.Warnings = append(s.Warnings, "a node with an older version applies the shorter --keep as soon as it becomes the leader; "+
-			"set the previous value again until all nodes are upgraded")
-	}
 	return s, nil
 }
 
@@ -97,7 +92,7 @@ func (n *Node) checkArchiveKeep(ctx context.Context, keep time.Duration) error {
 	if keep < time.Second || uint64(keep) > core.MostOf(core.SettingArchiveKeep) {
 		return event.Errorf(event.CodeInvalid, "keep %v: must be between a second and 100 years", keep)
 	}
-	return n.awaitArchiveLevel(ctx)
+	return n.reads.Await(ctx, true, 0)
 }
 
 func (n *Node) commitArchiveUndo(ctx context.Context, undo []byte) error {
@@ -115,7 +110,7 @@ func (n *Node) ResumeArchive(ctx context.Context) error {
 	if n.uploads == nil {
 		return event.Errorf(event.CodeNotFound, "the leader has no archive; give all nodes the setting 'archive'")
 	}
-	if err := n.awaitArchiveLevel(ctx); err != nil {
+	if err := n.reads.Await(ctx, true, 0); err != nil {
 		return err
 	}
 	err := n.uploads.Resume(ctx, func(earlier []event.Epoch) error {
@@ -135,16 +130,4 @@ func (n *Node) ResumeArchive(ctx context.Context) error {
 		return event.Errorf(event.CodeUnavailable, "take the archive over: %v", err)
 	}
 	return err
-}
-
-// awaitArchiveLevel waits until this node has caught up with the leader. It then returns an error if the cluster's
-// feature level is too low for the archive.
-func (n *Node) awaitArchiveLevel(ctx context.Context) error {
-	if err := n.reads.Await(ctx, true, 0); err != nil {
-		return err
-	}
-	if n.env.Core.Load().FeatureLevel() < feature.Archive {
-		return event.Errorf(event.CodeUnavailable, "some nodes run a version without the archive; upgrade all nodes first")
-	}
-	return nil
 }

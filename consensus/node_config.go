@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // Peer is one of the initial members of a cluster.
@@ -71,8 +72,12 @@ type Config struct {
 	// replaced in about one second. LeaseTimeout defaults to HeartbeatTimeout.
 	HeartbeatTimeout, ElectionTimeout, LeaseTimeout time.Duration
 
-	// First holds the initial commits of a new cluster, built with core.InternalCommit. Every member must support
-	// their operations, regardless of the feature level.
+	// HoldFeatureLevel keeps the cluster's feature level from rising above feature.Floor, or above the level that the
+	// cluster already has. One member with it is enough.
+	HoldFeatureLevel bool
+
+	// First holds the initial commits of a new cluster, built with core.InternalCommit. They are applied before the
+	// feature level rises, so they leave no audit events.
 	First [][]byte
 
 	Machines *core.Mux // the state machines for operations that core does not handle itself; may be nil
@@ -91,7 +96,7 @@ type Config struct {
 	Seam       fault.Seam   // injects faults in tests
 
 	// FeatureLevel and HashInterval are for tests. They set the highest feature level that the node supports, and how
-	// often it records a hash of its state. See core.Config.
+	// often it records a hash of its state. See core.Config. A level below feature.Floor serves to write old data.
 	FeatureLevel uint32
 	HashInterval uint64
 
@@ -243,5 +248,5 @@ func (c Config) filesConfig() files.Config {
 }
 
 func (c Config) env() shared.Env {
-	return shared.New(datadir.Directory{Dir: c.Dir, Seam: c.Seam}, c.APIURL, c.Clock, c.Logger, c.Fatal)
+	return shared.New(datadir.Directory{Dir: c.Dir, Seam: c.Seam}, c.APIURL, min(feature.Floor, c.FeatureLevel), c.Clock, c.Logger, c.Fatal)
 }

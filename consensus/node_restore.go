@@ -64,6 +64,8 @@ type RestoreConfig struct {
 	Paused bool
 	// NewSite gives the restored cluster a new cluster id, so that linked clusters treat it as a different cluster.
 	NewSite bool
+	// HoldFeatureLevel raises the feature level only to feature.Floor, instead of this binary's level.
+	HoldFeatureLevel bool
 	// Inspect is a callback that checks the restored state. If it returns an *event.Error with the code check_failed,
 	// the restore is undone, and the directory can be used for another restore.
 	Inspect func(*core.View) error
@@ -84,8 +86,9 @@ type Restored struct {
 	Before      event.Epoch // the epoch of the cluster that was backed up
 	Index       uint64
 	First, Last event.Position
-	Sessions    int // number of client sessions that the restore ended
-	Producers   int // number of named producers (permanent sessions) that the restore kept
+	Sessions    int    // number of client sessions that the restore ended
+	Producers   int    // number of named producers (permanent sessions) that the restore kept
+	Level       uint32 // the restored cluster's feature level
 }
 
 // Restore creates the data directory of a one-node cluster from a backup. The cluster gets the backup's journal and
@@ -214,6 +217,7 @@ func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored
 	if r.Sessions, r.Producers, err = state.BeginLineage(lineage); err != nil {
 		return r, 0, err
 	}
+	r.Level = state.FeatureLevel()
 	if err := state.Freeze().Run(); err != nil || cfg.Inspect == nil {
 		return r, before.Term, err
 	}
@@ -230,7 +234,7 @@ func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lin
 		return core.Lineage{}, err
 	}
 	l := core.Lineage{
-		Self: core.Member{ServerID: string(id), RaftAddress: cfg.RaftAddress}, Paused: cfg.Paused,
+		Self: core.Member{ServerID: string(id), RaftAddress: cfg.RaftAddress}, Paused: cfg.Paused, HoldLevel: cfg.HoldFeatureLevel,
 		Configuration: raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{
 			Suffrage: raft.Voter, ID: id, Address: raft.ServerAddress(id), // the transport maps this id to host:port
 		}}}),

@@ -148,9 +148,6 @@ func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	if err != nil {
 		return 0, err
 	}
-	if n.env.Core.Load().FeatureLevel() < core.ErasesSince {
-		return 0, event.Errorf(event.CodeUnavailable, "some nodes run a version that cannot erase events; upgrade all nodes first")
-	}
 	err = n.writes.execute(ctx, func(waiter uint64) []byte { return core.EraseCommit(id.String(), waiter) })
 	if err != nil {
 		return 0, err

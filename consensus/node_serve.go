@@ -18,7 +18,7 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		reply(peercall.ErrorReply(event.Errorf(event.CodeUnavailable, "the node is starting or stopping")))
 		return
 	}
-	if kind == peercall.KindReadIndex || kind == peercall.KindCommits || kind == peercall.KindBoundCommits {
+	if kind == peercall.KindReadIndex || kind == peercall.KindCommits {
 		reply = n.withCommitNotice(reply)
 	}
 	switch kind { // requests that may block get their own goroutine
@@ -43,15 +43,15 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		return
 	}
 	defer n.env.Tasks.Done()
-	if (kind == peercall.KindCommits || kind == peercall.KindBoundCommits) && from != "" && !n.members.has(from) {
+	if kind == peercall.KindCommits && from != "" && !n.members.has(from) {
 		// The sender may not know yet that it was removed. Its clients must try another node.
 		reply(peercall.ErrorReply(event.Errorf(event.CodeUnavailable, "%s is not a member of the cluster, so it cannot forward commits", from)))
 		return
 	}
 	switch kind {
+	case peercall.KindCommitsWithoutTerm:
+		reply(peercall.ErrorReply(event.Errorf(event.CodeUnavailable, "the node that forwards the commit is still catching up")))
 	case peercall.KindCommits:
-		n.writes.serve(0, payload, reply)
-	case peercall.KindBoundCommits:
 		term, size := binary.Uvarint(payload)
 		if size <= 0 || term == 0 {
 			reply(peercall.ErrorReply(event.Errorf(event.CodeInvalid, "forwarded commits without a term")))

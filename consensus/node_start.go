@@ -28,7 +28,7 @@ func (n *Node) start() {
 }
 
 // prepare runs before Raft starts. It refuses a clone, replaces a damaged state with another node's copy, and finds the
-// cluster.
+// cluster. It fails if another member is too old to run beside this node.
 func (n *Node) prepare() error {
 	if err := n.members.refuseClone(); err != nil {
 		return err

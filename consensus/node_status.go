@@ -46,6 +46,9 @@ type Status struct {
 	RoundTrips []RoundTrip
 	// Warnings describe settings that do not suit this cluster. Unlike alarms, they report no fault.
 	Warnings []string
+	// LevelHeldBy has the server ids of the members that keep the feature level from rising; see
+	// Config.HoldFeatureLevel.
+	LevelHeldBy []string
 }
 
 // MemberStatus is one member of the cluster.
@@ -93,6 +96,7 @@ func (n *Node) Status() (Status, error) {
 	s.AppliedIndex, _ = n.env.Progress.Get()
 	s.Alarms, s.PrivateAlarms = n.env.Alarms.List()
 	s.FeatureLevel, s.Diverged, s.Paused = meta.Feature, n.health.Diverged.Load(), n.Paused() != nil
+	s.LevelHeldBy = n.health.LevelHolders()
 	if s.Paused {
 		s.Alarms = append(s.Alarms, errPaused.Message)
 	}
@@ -182,6 +186,9 @@ var ErrNoVote = event.Errorf(event.CodeUnavailable, "this node has no vote: it i
 // another node.
 func (n *Node) Ready() error {
 	if err := n.env.InTouch(); err != nil {
+		return err
+	}
+	if err := n.env.BelowFloor(); err != nil {
 		return err
 	}
 	term := n.env.LeadsIn()

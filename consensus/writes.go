@@ -26,11 +26,16 @@ type writes struct {
 	catchUp func(context.Context) error
 	// whenApplied calls its argument once this node has applied all entries committed so far; see Node.WhenApplied.
 	whenApplied func(do func())
-	// comingLevel is the feature level that the cluster is likely to have within seconds.
-	comingLevel func() uint32
+	levels      levels
 
 	noSpace   atomic.Pointer[event.Error] // if not nil, commits that store data are refused with this error
 	lastStamp atomic.Int64
+}
+
+// levels says whether the cluster's feature level will rise. Package health implements it.
+type levels interface {
+	ComingLevel() uint32
+	LevelHolders() []string
 }
 
 func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
@@ -67,7 +72,7 @@ func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(resu
 func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) error {
 	answer := make(chan error, 1)
 	asked := func(waiter uint64) []byte {
-		return core.AskedBy(askerOf(ctx), build(waiter), w.env.Core.Load().FeatureLevel())
+		return core.AskedBy(askerOf(ctx), build(waiter), w.env.Floor)
 	}
 	w.submitInternal(asked, func(result []byte, refused *event.Error) {
 		if refused != nil {

@@ -36,7 +36,6 @@ type Grants interface {
 type permit struct {
 	caller   Caller
 	seal     core.Seal
-	level    uint32                            // the cluster's feature level
 	grants   Grants                            // nil: everything is allowed
 	fits     func(encoded []byte) *event.Error // validates an event against its type; nil accepts all events
 	view     *core.View                        // nil if neither permissions nor events need a check
@@ -51,7 +50,7 @@ type permit struct {
 // permit after use.
 func (w *writes) permitOf(caller Caller) permit {
 	meta := w.env.Core.Load().Meta()
-	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
+	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, machines: w.machines}
 	if rules, ok := w.machines.EventRules(); ok {
 		p.seal.Editions[core.Types], p.fits = rules.Edition, rules.Check
 	}
@@ -182,8 +181,7 @@ func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 // the checks, and the id of the call that waits for the result.
 func (p *permit) appendTo(dst, commit []byte, info core.CommitInfo, waiter uint64) []byte {
 	p.seal.Waiter = waiter
-	seal := p.seal.Within(p.level)
-	return seal.Append(dst, commit, info)
+	return p.seal.Append(dst, commit, info)
 }
 
 // outdated is a commit that was not executed, because permissions were revoked after it was checked. The commit has no

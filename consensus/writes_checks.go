@@ -3,7 +3,11 @@ package consensus
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/consensus/internal/datadir"
 	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/event"
 )
@@ -74,10 +78,14 @@ func (w *writes) withSpace(items []proposer.Queued) []proposer.Queued {
 	return admitted
 }
 
-// withinLevel refuses the commits that need a higher feature level than the cluster has, and returns the rest. The node
-// that received the commits does this check, because the leader's binary may be too old to know them. Usually the
-// cluster has this binary's level, and the check costs one comparison.
+// withinLevel refuses the commits that need a higher feature level than the cluster has, and returns the rest. Below the
+// floor it refuses all commits. The node that received the commits does this check, because the leader's binary may be
+// too old to know them. Usually the cluster has this binary's level, and the check costs two comparisons.
 func (w *writes) withinLevel(items []proposer.Queued) []proposer.Queued {
+	if err := w.env.BelowFloor(); err != nil {
+		proposer.RefuseAll(items, cmp.Or(w.outOfTouch(), err))
+		return nil
+	}
 	level := w.env.Core.Load().FeatureLevel()
 	if level >= w.level {
 		return items
@@ -93,12 +101,31 @@ func (w *writes) withinLevel(items []proposer.Queued) []proposer.Queued {
 	return admitted
 }
 
-// levelTooLow returns the error for a commit that needs a higher feature level than the cluster has. If the level is
-// about to rise, as in a new cluster, the error tells the client to retry.
+// outOfTouch returns an error with the code unavailable if this node may lag behind the cluster's feature level.
+func (w *writes) outOfTouch() *event.Error {
+	if err := w.env.InTouch(); err != nil {
+		return event.AsError(err)
+	}
+	return nil
+}
+
+// levelTooLow returns the error for a commit that needs a higher feature level than this node has applied. If the level
+// is about to rise, or may have risen already, the error tells the client to retry.
 func (w *writes) levelTooLow(needed, level uint32) *event.Error {
-	if w.comingLevel() >= needed {
+	if w.levels.ComingLevel() >= needed {
 		return event.Errorf(event.CodeUnavailable, "the commit needs feature level %d, which the cluster is about to reach; try again", needed)
 	}
-	return event.Errorf(event.CodeInvalid,
-		"the commit needs feature level %d and the cluster has %d, until every node runs a version that knows more", needed, level)
+	if err := w.outOfTouch(); err != nil {
+		return err
+	}
+	var holders []string
+	for _, id := range w.levels.LevelHolders() {
+		holders = append(holders, datadir.NodeName(raft.ServerID(id)))
+	}
+	if len(holders) > 0 {
+		return event.Errorf(event.CodeInvalid, "the commit needs feature level %d, but the cluster is held at level %d: remove the setting hold-feature-level from %s",
+			needed, level, strings.Join(holders, ", "))
+	}
+	return event.Errorf(event.CodeInvalid, "the commit needs feature level %d and the cluster has %d, until every node runs a version that supports it, "+
+		"without the setting hold-feature-level", needed, level)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // forward sends commits to the leader, in order after the commits sent earlier. The leader replies once it has passed
@@ -22,15 +21,11 @@ import (
 // outcome_unknown at once. The other commits wait until the next leader's first entry decides their outcome (see
 // waiters).
 func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items []proposer.Queued) *event.Error {
-	bound := w.env.Core.Load().FeatureLevel() >= feature.BoundCommits
-	if !s.handTo(term, bound, items) {
+	if !s.handTo(term, items) {
 		return shared.ErrNotReadyToLead()
 	}
-	kind, payload := peercall.KindCommits, []byte(nil)
-	if bound {
-		kind, payload = peercall.KindBoundCommits, binary.AppendUvarint(nil, term)
-	}
-	w.peers.Go(leader, kind, proposer.AppendCommits(payload, items), func(reply []byte, err error) {
+	payload := proposer.AppendCommits(binary.AppendUvarint(nil, term), items)
+	w.peers.Go(leader, peercall.KindCommits, payload, func(reply []byte, err error) {
 		w.forwarded(items, reply, err)
 	})
 	return nil
@@ -66,8 +61,7 @@ func giveUp(items []proposer.Queued) {
 	}
 }
 
-// serve proposes the commits that another node forwarded. It proposes them only in the given Raft term. A term of 0
-// allows any term.
+// serve proposes the commits that another node forwarded. It proposes them only in the given Raft term.
 func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 	commits, err := proposer.ParseCommits(payload)
 	if err != nil {

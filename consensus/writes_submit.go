@@ -110,14 +110,14 @@ func (w *writes) passToLeader(s *submission, items []proposer.Queued) ([]propose
 // propose queues commits that were submitted on this node, which must be the leader. On an error, it also returns the
 // commits that the caller must refuse.
 func (w *writes) propose(s *submission, items []proposer.Queued, term uint64) ([]proposer.Queued, *event.Error) {
-	if !s.handTo(term, true, items) {
+	if !s.handTo(term, items) {
 		return items, shared.ErrNotReadyToLead()
 	}
 	return w.enqueue(items, term)
 }
 
 // enqueue checks the disk space, and lets the state machines refuse commits. It queues the accepted commits for the
-// given term (0 means any term). This node must be the leader. On an error, it also returns the commits that the caller
+// given term. This node must be the leader. On an error, it also returns the commits that the caller
 // must refuse.
 func (w *writes) enqueue(items []proposer.Queued, term uint64) ([]proposer.Queued, *event.Error) {
 	if items = w.withSpace(items); len(items) == 0 {

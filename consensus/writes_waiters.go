@@ -31,7 +31,6 @@ type submission struct {
 	commits [][]byte
 
 	term    uint64 // the term in which the commits were passed to the leader; 0 until then
-	bound   bool   // the commits can enter the log only in that term
 	skipped uint64 // how many snapshots this node had installed when the commits were passed on
 }
 
@@ -57,9 +56,9 @@ func (s *submission) Refused(i int, err *event.Error) { s.waiters.refuse(s, i, e
 // A commit is answered when this node applies its entry. So the answer arrives even if the leader dies, and never
 // before the commit's effects are visible on this node.
 //
-// Lost commits are detected by the entries' terms, which never decrease in a log. Suppose that a commit may be proposed
-// only in one term, and this node applies an entry of a later term without having seen the commit. Then the commit is
-// not in the log. It is refused, and its caller may send it again.
+// Lost commits are detected by the entries' terms, which never decrease in a log. A commit may be proposed only in one
+// term. If this node applies an entry of a later term without having seen the commit, then the commit is not in the
+// log. It is refused, and its caller may send it again.
 type waiters struct {
 	mu      sync.Mutex
 	next    uint64
@@ -105,16 +104,16 @@ func (w *waiters) enter(s *submission, n int) *submission {
 	return s
 }
 
-// handTo records that commits are about to be passed to the leader of a term. The flag is true if the leader will
-// propose them only in that term. handTo returns false if this node has already seen a later term.
-func (s *submission) handTo(term uint64, bound bool, items []proposer.Queued) bool {
+// handTo records that commits are about to be passed to the leader of a term, who proposes them only in that term.
+// handTo returns false if this node has already seen a later term.
+func (s *submission) handTo(term uint64, items []proposer.Queued) bool {
 	w := s.waiters
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if term < w.term {
 		return false
 	}
-	s.term, s.bound, s.skipped = term, bound, w.skipped
+	s.term, s.skipped = term, w.skipped
 	for _, q := range items {
 		if q.Repeatable && s.open[q.Index] == owesAnswer {
 			s.open[q.Index] = owesRepeatable
@@ -191,8 +190,8 @@ func answerOf(s *submission, i int, o core.Outcome) answer {
 	return answer{sub: s, index: i, result: o.Result}
 }
 
-// endTermsLocked fails the commits that were passed to the leader of an earlier term, if this node no longer expects
-// their results. It appends an answer with an error for each such commit.
+// endTermsLocked fails the commits that were passed to the leader of an earlier term. It appends an answer with an
+// error for each such commit.
 func (w *waiters) endTermsLocked(answers []answer) []answer {
 	for _, s := range w.queue {
 		if s.left == 0 || s.term == 0 || s.term >= w.term {
@@ -209,18 +208,15 @@ func (w *waiters) endTermsLocked(answers []answer) []answer {
 }
 
 // lost returns the error for commit i if the leader's term has ended and this node has not applied the commit. It
-// returns nil if the commit is already answered, or may still appear in a later entry.
+// returns nil if the commit is already answered.
 func (s *submission) lost(i int) *event.Error {
-	owed, whole := s.open[i], s.skipped == s.waiters.skipped
 	switch {
-	case owed == owesNothing:
+	case s.open[i] == owesNothing:
 		return nil
-	case s.bound && whole:
-		return event.Errorf(event.CodeUnavailable, "the leader was lost before it had stored the commit, which was not executed; send it again")
-	case owed == owesRepeatable || !whole:
-		return proposer.ErrOutcomeUnknown(owed == owesRepeatable)
+	case s.skipped != s.waiters.skipped: // a snapshot may contain the commit
+		return proposer.ErrOutcomeUnknown(s.open[i] == owesRepeatable)
 	}
-	return nil
+	return event.Errorf(event.CodeUnavailable, "the leader was lost before it had stored the commit, which was not executed; send it again")
 }
 
 // Skip records that a snapshot was installed. This node never sees the outcomes of the entries that the snapshot

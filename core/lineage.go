@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/store"
 )
@@ -25,6 +26,8 @@ type Lineage struct {
 	// Site is a new id for the cluster, which then forgets its earlier epochs. If Site is zero, the cluster keeps its
 	// id and its list of epochs.
 	Site event.Epoch
+	// HoldLevel raises the feature level only to feature.Floor, instead of the binary's level.
+	HoldLevel bool
 }
 
 // BeginLineage turns a restored state into the state of a new cluster, as of the last applied Raft entry. It returns
@@ -63,7 +66,11 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	c.meta.Epoch, c.meta.Leader = l.Epoch, ""
 	c.meta.Incarnation += incarnationGap
 	// Raise the feature level now. At an older level, new work would reuse the ids of work that the restore has lost.
-	if err := c.raiseFeature(uint64(c.featureLevel)); err != nil {
+	level := c.featureLevel
+	if l.HoldLevel {
+		level = feature.Floor
+	}
+	if err := c.raiseFeature(uint64(level)); err != nil {
 		return 0, 0, err
 	}
 	if err := c.runRestoreHooks(); err != nil {

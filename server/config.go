@@ -43,6 +43,8 @@ type Config struct {
 
 	PushMemory int64 // bytes for the requests of each node's pushes
 
+	HoldFeatureLevel bool // the cluster's feature level does not rise above feature.Floor
+
 	LogLevel  slog.Level // the lowest level that is logged
 	LogFormat string     // "text" or "json"
 

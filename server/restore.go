@@ -35,6 +35,9 @@ type RestoreOptions struct {
 	// NewSite gives the cluster an id of its own, so that its work has other ids than the original's,
 	// and the two can be linked. A backup with open runs is refused with check_failed.
 	NewSite bool
+	// HoldFeatureLevel raises the data only to the lowest feature level at which this version works, so that the
+	// previous release can open it. The hold is not stored: the nodes need Config.HoldFeatureLevel to keep the level.
+	HoldFeatureLevel bool
 	// Archive takes the place of Path.
 	Archive ArchiveOptions
 	// AtTime or AtPosition ends a restore from an archive with the last whole commit at or before it.
@@ -60,6 +63,8 @@ type RestoreInfo struct {
 	Producers int            `json:"producers"`
 	Paused    bool           `json:"paused"`
 	NewSite   bool           `json:"new_site"`
+	// FeatureLevel is the level of the restored data.
+	FeatureLevel uint32 `json:"feature_level"`
 	// Waiting is nil if no push and no link waits.
 	Waiting *RestoreWaiting `json:"waiting,omitempty"`
 	// Archive is nil after a restore from a backup.
@@ -127,7 +132,7 @@ func (o *RestoreOptions) restore(ctx context.Context, fill func(context.Context,
 	var waiting *RestoreWaiting
 	r, err := consensus.Restore(ctx, consensus.RestoreConfig{
 		Dir: o.DataDir, Name: o.NodeID, RaftAddress: o.RaftAdvertise, Paused: o.Paused, Machines: mux, Seam: o.Seam, Logger: o.Logger,
-		NewSite: o.NewSite,
+		NewSite: o.NewSite, HoldFeatureLevel: o.HoldFeatureLevel,
 		Inspect: func(v *core.View) (err error) {
 			waiting, err = waitingAfterRestore(v)
 			if err == nil && o.NewSite {
@@ -143,7 +148,7 @@ func (o *RestoreOptions) restore(ctx context.Context, fill func(context.Context,
 	return RestoreInfo{
 		DataDir: o.DataDir, ServerID: r.ServerID, Before: r.Before.String(), Epoch: r.Epoch.String(),
 		Index: r.Index, First: r.First, Last: r.Last, Sessions: r.Sessions, Producers: r.Producers, Paused: o.Paused,
-		NewSite: o.NewSite, Waiting: waiting,
+		NewSite: o.NewSite, FeatureLevel: r.Level, Waiting: waiting,
 	}, nil
 }
 

@@ -224,6 +224,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 		CatchupRate: c.CatchupRate,
 		ScrubRate:   c.ScrubRate, ScrubInterval: c.ScrubInterval,
 		DiskReserve:      uint64(c.DiskReserve),
+		HoldFeatureLevel: c.HoldFeatureLevel,
 		HeartbeatTimeout: c.HeartbeatTimeout, ElectionTimeout: c.ElectionTimeout, LeaseTimeout: c.LeaseTimeout,
 		Fatal:      func(code int, err error) { s.fatal(opts, code, err) },
 		Logger:     s.logger,

@@ -56,9 +56,6 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 		if err := cmp.Or(t.checkKey(known.Key), t.checkKey(newest.Key), t.checkKeys(ctx)); err != nil {
 			return err
 		}
-		if err := t.putBarrier(ctx); err != nil {
-			return err
-		}
 		var w archive.EntriesWriter
 		for t.chain.last().Index < meta.Index {
 			file, err := t.putEntries(ctx, &w, t.chain.last(), meta.Index, endOf(meta))

@@ -120,7 +120,7 @@ func (a *Archiver) mayWrite() bool {
 	var idle Phase
 	var alarm string
 	switch {
-	case v.Feature < feature.Archive:
+	case v.Feature < feature.Floor:
 		idle = Waiting
 	case !settings.Owner.IsZero() && settings.Owner != v.Epoch:
 		idle = Restored

@@ -15,7 +15,7 @@ type Phase string
 // These are the values of Phase.
 const (
 	Off      Phase = "off"      // the node has no archive
-	Waiting  Phase = "waiting"  // the feature level is too low, or there is no base backup yet
+	Waiting  Phase = "waiting"  // there is no base backup yet
 	Writing  Phase = "writing"  // uploads are running or being retried
 	Restored Phase = "restored" // the cluster only reads until a person resumes the archive
 	Stopped  Phase = "stopped"  // another cluster has taken over

@@ -126,9 +126,6 @@ func (t *Term) begin(ctx context.Context) error {
 	if err := t.findChain(ctx); err != nil {
 		return err
 	}
-	if err := t.putBarrier(ctx); err != nil {
-		return err
-	}
 	t.publish()
 	return nil
 }

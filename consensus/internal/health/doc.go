@@ -12,7 +12,8 @@
 //     only the leader lacks space, it transfers the leadership.
 //   - The round-trip times to the members decide how many entries and read rounds are in flight, and how long
 //     the node waits for answers (distances.go).
-//   - The cluster's feature level rises when every member's binary supports a higher level (feature.go).
+//   - The cluster's feature level rises when every member's binary supports a higher level, and no member holds it
+//     (feature.go).
 //   - The hashes of the state at every 10,000th entry (core/statehash.go) are compared:
 //     a node that differs from a majority stops (agreement.go).
 //   - The leader raises an alarm if a member answers heartbeats but its log makes no progress for 10 s. Raft sends

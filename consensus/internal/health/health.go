@@ -22,7 +22,7 @@ import (
 type Health struct {
 	shared.Env
 	peers   Network
-	level   uint32 // highest feature level that this binary supports
+	support Support
 	Disk    *disk.Disk
 	Reports *Reports
 
@@ -74,10 +74,10 @@ type Handover interface {
 	OfferSoon(to []raft.Server)
 }
 
-// New returns the health checks of a node whose binary supports the given feature level. Set Archive before Run.
-func New(s shared.Env, peers Network, level uint32, space *disk.Disk, f *files.Files, tailed func() bool, writes Writes, handover Handover) *Health {
+// New returns the health checks of a node. Set Archive before Run.
+func New(s shared.Env, peers Network, support Support, space *disk.Disk, f *files.Files, tailed func() bool, writes Writes, handover Handover) *Health {
 	return &Health{
-		Env: s, peers: peers, level: level, Reports: newReports(),
+		Env: s, peers: peers, support: support, Reports: newReports(),
 		Disk:     space,
 		stalled:  func() time.Duration { return f.Log.Stalled() }, // a closure, since the log is not open yet
 		logHeld:  f.LogHeld,
@@ -234,7 +234,7 @@ func (h *Health) pulse() Pulse {
 		clock:    h.Clocks.Own().UnixNano(),
 		stalled:  h.stalled() > stalledAfter,
 		disk:     *h.Disk.Latest.Load(),
-		feature:  h.level,
+		support:  h.support,
 
 		checkpoint: state.Meta().Checkpoint,
 		erased:     state.Erased(),
@@ -270,7 +270,7 @@ func (h *Health) PulseOf(member raft.ServerID, reports map[raft.ServerID]Report,
 	}
 	p := Member{Known: last.ServerID != "", Stalled: last.stalled,
 		DiskFree: last.disk.Free, DiskTotal: last.disk.Total, DiskReserve: last.disk.Reserve,
-		FeatureLevel: last.feature, Checkpoint: last.checkpoint, Erased: last.erased}
+		FeatureLevel: last.support.Level, Checkpoint: last.checkpoint, Erased: last.erased}
 	if p.Known {
 		p.Age = age
 	}

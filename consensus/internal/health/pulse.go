@@ -24,13 +24,13 @@ import (
 //	12 the last erasure that the node has carried out   13 readers wait for new events
 //	14 the archive's progress, if the node has an archive
 //	15 repeated: a message with 1 a member's server id and 2 the round-trip time to it in nanoseconds
-//	16 the node stops gracefully
+//	16 the node stops gracefully   17 the node holds the feature level
 type Pulse struct {
 	ServerID string
 	clock    int64 // the node's clock when it answered, nanoseconds since 1970
 	stalled  bool  // a write to the node's Raft log is taking too long
 	disk     disk.Space
-	feature  uint32 // highest feature level that the node's binary supports
+	support  Support
 
 	checkpoint core.Checkpoint // the node's newest state hash
 	erased     event.Position  // the position of the last erasure that the node has completed
@@ -57,7 +57,7 @@ func (p *Pulse) append(dst []byte) []byte {
 	dst = wire.AppendUint(dst, 5, p.disk.Free)
 	dst = wire.AppendUint(dst, 6, p.disk.Total)
 	dst = wire.AppendUint(dst, 7, p.disk.Reserve)
-	dst = wire.AppendUint(dst, 8, uint64(p.feature))
+	dst = wire.AppendUint(dst, 8, uint64(p.support.Level))
 	dst = wire.AppendUint(dst, 9, p.checkpoint.Index)
 	dst = wire.AppendUint(dst, 10, p.checkpoint.Hash)
 	dst = wire.AppendBool(dst, 11, p.disk.Tight)
@@ -69,7 +69,8 @@ func (p *Pulse) append(dst []byte) []byte {
 	for member, trip := range p.roundTrips {
 		dst = wire.AppendMessage(dst, 15, wire.AppendUint(wire.AppendBytes(nil, 1, string(member)), 2, uint64(trip)))
 	}
-	return wire.AppendBool(dst, 16, p.stopping)
+	dst = wire.AppendBool(dst, 16, p.stopping)
+	return wire.AppendBool(dst, 17, p.support.Holds)
 }
 
 func decodePulse(b []byte) (Pulse, error) {
@@ -93,7 +94,7 @@ func decodePulse(b []byte) (Pulse, error) {
 		case f.Number == 7 && f.Varint:
 			p.disk.Reserve = f.Value
 		case f.Number == 8 && f.Varint:
-			p.feature = uint32(f.Value)
+			p.support.Level = uint32(f.Value)
 		case f.Number == 9 && f.Varint:
 			p.checkpoint.Index = f.Value
 		case f.Number == 10 && f.Varint:
@@ -116,6 +117,8 @@ func decodePulse(b []byte) (Pulse, error) {
 			}
 		case f.Number == 16 && f.Varint:
 			p.stopping = f.Value != 0
+		case f.Number == 17 && f.Varint:
+			p.support.Holds = f.Value != 0
 		}
 	}
 	if err := f.Err(); err != nil {

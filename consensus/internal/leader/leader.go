@@ -42,7 +42,7 @@ func New(s shared.Env, sessionTTL time.Duration, settings [][]byte, writes Write
 type Health interface {
 	Now() int64
 	AwaitClocks(r *raft.Raft)
-	FirstLevel(r *raft.Raft) []byte
+	FirstLevel(r *raft.Raft) uint32
 }
 
 // Writes lets the leader propose its own commits.
@@ -106,18 +106,11 @@ func (l *Leader) establish(r *raft.Raft) bool {
 	l.health.AwaitClocks(r)
 	began := time.Now()
 	for r.State() == raft.Leader {
-		header, commits := l.writes.Stamp(), [][]byte{core.LeadCommit(string(l.ServerID), l.Epoch, 0)}
-		if header.Epoch.IsZero() {
-			// The cluster's first leader also commits the initial settings. If another leader's epoch was committed
-			// first, these commits have the wrong epoch and are refused.
-			header.Epoch = l.Epoch
-			commits = append(commits, l.settings...)
-			if level := l.health.FirstLevel(r); level != nil {
-				commits = append(commits, level)
-			}
-		}
 		term := r.CurrentTerm()
-		err := shared.Await(r.ApplyLog(proposer.InTerm(core.EncodeEntry(header, commits), term), proposer.EnqueueTimeout), l.RaftStopped)
+		err := shared.Await(r.ApplyLog(proposer.InTerm(l.firstEntry(r), term), proposer.EnqueueTimeout), l.RaftStopped)
+		if err == nil && l.BelowFloor() != nil {
+			continue // the entry had the wrong epoch, because this node had not applied the cluster's first entry yet
+		}
 		if err == nil {
 			l.writes.ProposeIn(term)
 			return true
@@ -134,6 +127,25 @@ func (l *Leader) establish(r *raft.Raft) bool {
 		}
 	}
 	return false
+}
+
+// firstEntry returns the first entry of a term. It raises the feature level to the floor without waiting for the other
+// members' reports, because a member may be down for good.
+func (l *Leader) firstEntry(r *raft.Raft) []byte {
+	header := l.writes.Stamp()
+	commits := [][]byte{core.LeadCommit(string(l.ServerID), l.Epoch, 0)}
+	level := l.Floor
+	if header.Epoch.IsZero() {
+		// The cluster's first leader also commits the initial settings. If another leader's epoch was committed first,
+		// these commits have the wrong epoch and are refused.
+		header.Epoch = l.Epoch
+		commits = append(commits, l.settings...)
+		level = max(level, l.health.FirstLevel(r))
+	}
+	if level > header.Feature {
+		commits = append(commits, core.FeatureCommit(level, 0))
+	}
+	return core.EncodeEntry(header, commits)
 }
 
 // ExpireSessions ends the client sessions that have been idle for sessionTTL. When the commit is applied, each session

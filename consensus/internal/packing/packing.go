@@ -94,10 +94,10 @@ func (p *Packing) summarizeOne(ctx context.Context) (more bool, err error) {
 // node. Other errors are harmless, and the call may be retried.
 func (p *Packing) packOne(ctx context.Context) (more bool, err error) {
 	state := p.Core.Load()
-	// Use the feature level that is already on disk. An older binary cannot read compressed segments. After a crash,
-	// only the level on disk keeps such a binary from starting.
+	// Wait until the floor is on disk. Until then the data's old release may be started again, and it may be unable to
+	// read compressed segments.
 	durable := state.Durable()
-	if durable.Feature < feature.PackedSegments || !p.hasRoom() {
+	if durable.Feature < feature.Floor || !p.hasRoom() {
 		return false, nil
 	}
 	pace := p.Pace(state, packRateOf(state))

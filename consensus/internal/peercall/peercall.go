@@ -11,16 +11,18 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// These are the kinds of requests that nodes send to each other. The first two kinds go only to the leader.
+// These are the kinds of requests that nodes send to each other. Commits and read indexes go only to the leader.
 const (
-	KindCommits   byte = 1 // payload: commits, each with its length; reply: refusals
+	// KindCommitsWithoutTerm comes from a node of 0.7.0 whose state still has the first feature level. It is refused.
+	KindCommitsWithoutTerm byte = 1
+
 	KindReadIndex byte = 2 // payload: none; reply: uvarint index, or an error
 	KindPulse     byte = 3 // payload: none, or the sender's health report if it diverged or stops; reply: a report
 	KindMembers   byte = 4 // payload: a memberRequest; reply: a memberReply, or an error
 	KindTerm      byte = 5 // payload: none; reply: the node's current term as a uvarint, or an error
-	// KindBoundCommits is like KindCommits, but the payload begins with a uvarint term. The leader proposes the commits
-	// only in that term.
-	KindBoundCommits byte = 6
+	// KindCommits forwards commits. The payload is a uvarint term, and the commits, each with its length. The leader
+	// proposes them only in that term, and replies with its refusals.
+	KindCommits byte = 6
 	// KindPreVote asks whether the receiver would vote for the sender. The payload is the sender's last log index as a
 	// uvarint, and the id of the stopped leader. The reply is ReplyOK alone, or an error.
 	KindPreVote byte = 7

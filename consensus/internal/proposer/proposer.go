@@ -93,7 +93,6 @@ func New(r Applier, raftStopped chan struct{}, distances *shared.Distances, head
 }
 
 // Enqueue adds all of the commits in order, or none of them. They are either proposed in the given term or refused.
-// A term of 0 allows any term.
 func (p *Proposer) Enqueue(items []Queued, term uint64) *event.Error {
 	size := 0
 	for i := range items {
@@ -104,7 +103,7 @@ func (p *Proposer) Enqueue(items []Queued, term uint64) *event.Error {
 	switch {
 	case p.closed:
 		return event.Errorf(event.CodeUnavailable, "the node is stopping")
-	case p.term == 0 || term != 0 && term != p.term:
+	case p.term == 0 || term != p.term:
 		return event.Errorf(event.CodeNotLeader, "this node does not lead")
 	case len(p.queue) > 0 && (p.bytes+size > maxQueuedBytes || len(p.queue)+len(items) > maxQueuedCommits):
 		return event.Errorf(event.CodeOverloaded, "%d commits with %d bytes are queued, and the limit is %d bytes; try again later", len(p.queue), p.bytes, maxQueuedBytes)

@@ -53,7 +53,7 @@ type rounds interface {
 // a heartbeat, which passes through Raft on both nodes, and it is equally safe. A voter stores a newer term before
 // it votes in that term. So a voter that still reports the leader's term had not voted for a later leader when the
 // round began. Answers to Raft's own calls in the round count too. The leader falls back to heartbeats if an answer
-// is missing or is an error, for example from an older node that does not support the request.
+// is missing or is an error.
 //
 // Reads that arrive during a round share the next round. If the quorum is distant, that round starts
 // before the earlier rounds have ended.

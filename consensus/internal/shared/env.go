@@ -24,10 +24,12 @@ type Env struct {
 	Logger *slog.Logger
 
 	Distances *Distances
+	// Floor is the lowest feature level at which the node works: feature.Floor, unless a test imitates an older binary.
+	Floor uint32
 }
 
 // New returns the Env of a node. fatal ends the process.
-func New(data datadir.Directory, apiURL string, clock func() time.Time, logger *slog.Logger, fatal func(code int, err error)) Env {
+func New(data datadir.Directory, apiURL string, floor uint32, clock func() time.Time, logger *slog.Logger, fatal func(code int, err error)) Env {
 	return Env{
 		lifecycle: newLifecycle(),
 		failstop:  &failstop{fatal: fatal},
@@ -38,7 +40,33 @@ func New(data datadir.Directory, apiURL string, clock func() time.Time, logger *
 		Alarms:    newAlarms(logger),
 		Logger:    logger,
 		Distances: &Distances{},
+		Floor:     floor,
 	}
+}
+
+// BelowFloor returns an error while this node's state has a lower feature level than Floor. That is so for a new state,
+// and for the data of an old release, until the node has applied the entry that raises the level.
+func (s Env) BelowFloor() *event.Error {
+	if level := s.Core.Load().FeatureLevel(); level < s.Floor {
+		return event.Errorf(event.CodeUnavailable, "the data has feature level %d, and this node waits until the leader has raised it to %d", level, s.Floor)
+	}
+	return nil
+}
+
+// Leads reports whether LeadsIn returns a term. All work that only the leader does depends on it.
+func (s Env) Leads() bool { return s.LeadsIn() != 0 }
+
+// LeadsIn returns the current term if this node leads, has applied a command of that term, and has raised the feature
+// level to Floor. Otherwise it returns 0.
+func (s Env) LeadsIn() uint64 {
+	r := s.Raft.Load()
+	if r == nil || r.State() != raft.Leader {
+		return 0
+	}
+	if term := r.CurrentTerm(); s.Progress.LastTerm() == term && s.Core.Load().FeatureLevel() >= s.Floor {
+		return term
+	}
+	return 0
 }
 
 // Leader returns the leader's server id and API URL, empty when unknown.

@@ -37,21 +37,6 @@ func (o *Role) Reload(change func(*raft.ReloadableConfig)) error {
 	return r.ReloadConfig(settings)
 }
 
-// Leads reports whether this node leads and has applied a command of its term.
-func (o *Role) Leads() bool { return o.LeadsIn() != 0 }
-
-// LeadsIn returns the current term if this node leads and has applied a command of that term. Otherwise it returns 0.
-func (o *Role) LeadsIn() uint64 {
-	r := o.Raft.Load()
-	if r == nil || r.State() != raft.Leader {
-		return 0
-	}
-	if term := r.CurrentTerm(); o.Progress.LastTerm() == term {
-		return term
-	}
-	return 0
-}
-
 // Votes reports whether this node is a voter in the latest Raft configuration that it knows.
 func (o *Role) Votes() bool {
 	for _, s := range o.Raft.Load().GetConfiguration().Configuration().Servers {

@@ -22,8 +22,7 @@ import (
 // A firewall can cause both signs for a single follower. Raft's pre-vote would normally catch that. But an early
 // election must skip it, because voters refuse it until their own timeout expires. So the follower runs its own
 // pre-vote (peercall.KindPreVote). It starts the election only if a majority of the voters have also lost the leader, and their
-// logs are not longer than its own. Members at feature level 3 or below do not support this request, so with them
-// Raft's timeouts apply.
+// logs are not longer than its own.
 //
 // The followers request pre-votes in turn, in the order of their ids. A follower that has granted a pre-vote does not
 // become a candidate, because two candidates could split the vote.

@@ -39,7 +39,7 @@
 //
 // The name of an encrypted file ends with -KEY, the id of its key, before any piece number. Encrypted entries
 // end with -KEY-BYTES. Each object is a separate age file, and all sizes in names are sizes before
-// encryption. Marks have no data, and are never encrypted. See Encrypted and Barrier.
+// encryption. Marks have no data, and are never encrypted. See Encrypted.
 //
 // A writer or reader is for one goroutine. No error of this package is an error of package store.
 package archive

@@ -66,15 +66,9 @@ func NewName(kind Kind, epoch event.Epoch, index, term uint64) Name {
 	return n
 }
 
-// barrierIndex is an index that no cluster reaches.
+// barrierIndex is an index that no cluster reaches. Releases up to 0.7.0 stored an empty object with this index in an
+// encrypted archive, to stop restores by still older releases. ParseName does not accept its name.
 const barrierIndex = 1 << 62
-
-// Barrier returns the name of an empty object that stops restores by releases of feature level 5. These releases ignore
-// encrypted objects, so they would restore an outdated state. They take the barrier for entries after a gap,
-// and refuse. ParseName does not accept the name.
-func Barrier(epoch event.Epoch) string {
-	return Name{Kind: Entries, Epoch: epoch, Index: barrierIndex, First: barrierIndex}.String()
-}
 
 // fields returns pointers to the fields that follow the index in the name's text.
 func (n *Name) fields() []any {

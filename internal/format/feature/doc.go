@@ -1,8 +1,8 @@
 // Package feature names what each feature level of a cluster changes.
 //
 // The level is part of the replicated state. It decides which operations the log may contain,
-// and what effect they have. The leader raises it when the binaries of all members support more.
-// It never goes down, and a binary that does not support it does not start.
+// and what effect they have. The leader raises it when the binaries of all members support more,
+// unless a member holds it. It never goes down, and a binary that does not support it does not start.
 //
 // A level that has been released is closed: its names and their effects never change, because
 // old entries must replay to the same state. To change an effect or to add an operation, add a
@@ -15,6 +15,9 @@ package feature
 const (
 	// First is the level of a new state, and of all that has no name below.
 	First = 1
+	// Floor is the lowest level at which a cluster works. A new leader raises a lower level to it in its first entry.
+	// So only apply and the decoders of stored data meet the levels below it.
+	Floor = 7
 	// Newest is the highest level that this binary supports.
 	Newest = 8
 )

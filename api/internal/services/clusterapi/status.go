@@ -43,7 +43,7 @@ func getStatus(ctx context.Context, s *backend.Service, _ *edriv1.StatusRequest)
 		LastStamp: status.LastStamp,
 		Ready:     status.NotReady == "", Reason: status.NotReady,
 		Alarms: status.Alarms, FeatureLevel: status.FeatureLevel, Diverged: status.Diverged, Paused: status.Paused,
-		Lineage: lineage(s, status.Epoch), Warnings: status.Warnings,
+		Lineage: lineage(s, status.Epoch), Warnings: status.Warnings, FeatureLevelHeldBy: status.LevelHeldBy,
 	}
 	if !status.Epoch.IsZero() {
 		response.Epoch = status.Epoch[:]

@@ -42,6 +42,9 @@ spec:
             {{- with get $settings "archive-secret" }}
             - --archive-secret={{ if ne . "aws" }}{{ required "archive.secret needs the value secrets" $settings.secrets }}/{{ end }}{{ . }}
             {{- end }}
+            {{- if eq (get $settings "hold-feature-level" | toString) "true" }}
+            - --hold-feature-level
+            {{- end }}
             {{- with get $settings "backup-key" }}
             - --key-file={{ required "backup-key needs the value secrets" $settings.secrets }}/{{ . }}
             {{- end }}

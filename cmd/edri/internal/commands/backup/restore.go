@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
 )
@@ -53,8 +54,12 @@ Work that the backup has recorded keeps its idempotency keys (effect ids). Work 
 the backup may be repeated with different keys, so check your external systems for
 duplicates afterwards. To create an independent clone that runs alongside the original
 cluster, use --new-site. With that flag, the backup must contain no unfinished workflow
-runs. The restore upgrades the data to this program's feature level, so the nodes must not
-run a release older than this program.
+runs.
+
+The restore upgrades the data to this program's feature level, so the nodes must not run
+an older release. With --hold-feature-level, edri 0.7.0 can open the data too, unless the
+backup already has a higher level. Start the nodes with the setting hold-feature-level to
+keep it that way.
 
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,
@@ -78,6 +83,7 @@ again.`,
 	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required with FILE, else 127.0.0.1:7421)")
 	flags.BoolVar(&f.options.Paused, "paused", false, "pause schedules, delayed events, subscriptions and workflows until 'edri cluster resume'")
 	flags.BoolVar(&f.options.NewSite, "new-site", false, "give the cluster an id of its own, so that it can run as an independent clone alongside the original")
+	flags.BoolVar(&f.options.HoldFeatureLevel, "hold-feature-level", false, "keep the data at a feature level that edri 0.7.0 can open")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not show progress")
 	return cmd
 }
@@ -101,6 +107,9 @@ func restore(ctx context.Context, a *app.App, f restoreFlags) error {
 			"To restore them, empty the data directory and restore again with %[2]s as the first argument.\n",
 			explain.Printable(f.options.Path), explain.Printable(info.NewerBackup))
 	}
+	if f.options.HoldFeatureLevel {
+		warning += holdNote(info.FeatureLevel)
+	}
 	defer fmt.Fprint(a.Stderr, warning) // last, where a person sees it
 	if a.Output != output.Text {
 		fmt.Fprint(a.Stderr, restoreNotes(info))
@@ -120,4 +129,12 @@ func restore(ctx context.Context, a *app.App, f restoreFlags) error {
 	}
 	_, err = fmt.Fprint(a.Stdout, restoreNotes(info))
 	return output.WrapWrite(err)
+}
+
+// holdNote says whether --hold-feature-level has had an effect, given the level of the restored data.
+func holdNote(level uint32) string {
+	if level > feature.Floor {
+		return fmt.Sprintf("\nWarning: the restored data already had feature level %d, so edri 0.7.0 cannot open it. A level never goes down.\n", level)
+	}
+	return fmt.Sprintf("\nThe data has feature level %d. Start the node with the setting hold-feature-level, or the level rises.\n", level)
 }

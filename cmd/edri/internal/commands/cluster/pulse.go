@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -54,10 +56,31 @@ func diskText(p client.Pulse) string {
 	return fmt.Sprintf("%d MiB", p.DiskFree>>20)
 }
 
-// levelText is the cluster's feature level, and the binary's where that is newer.
+// levelText is the cluster's feature level. It adds that the level is held, or else the binary's level if that is newer.
 func levelText(s client.Status) string {
+	if len(s.FeatureLevelHeldBy) > 0 {
+		return fmt.Sprintf("%d, held", s.FeatureLevel)
+	}
 	if own := explain.OwnPulse(s); own.FeatureLevel > s.FeatureLevel {
 		return fmt.Sprintf("%d, can %d", s.FeatureLevel, own.FeatureLevel)
 	}
 	return fmt.Sprint(s.FeatureLevel)
+}
+
+// holdText returns a line that names the members that hold the feature level, or "". It joins all answers, because a
+// node of 0.7.0 reports no hold, and a node that has just started does not know a member that is down.
+func holdText(answers []explain.Node) string {
+	var names []string
+	var level uint32
+	for _, n := range answers {
+		for _, id := range n.Status.FeatureLevelHeldBy {
+			names = append(names, explain.Printable(id))
+			level = n.Status.FeatureLevel
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("\nThe feature level is held at %d by %s (setting hold-feature-level).\n", level, strings.Join(slices.Compact(names), ", "))
 }

@@ -41,13 +41,13 @@ reason. If no node answers, the exit code is 5.
   LAST POSITION  the last event
   CLOCK          offset from the cluster's time; it should be below 0.5 s
   FREE           free disk space; it should stay well above the reserve
-  LEVEL          the cluster's feature level, and the binary's if that is newer
+  LEVEL          the cluster's feature level, and whether it is held or the binary's is newer
   READY          whether the node should get requests, and why not
   ROUND TRIPS    the network's round-trip times from a member to the others
 
-Below the tables, the command prints the active alarms, and warns if the election timeouts
-are too short for the round trips. It then reports the dead letters and failed workflow
-runs that you have permission to read.
+Below the tables, the command names the members that hold the feature level. It prints the
+active alarms, and warns if the election timeouts are too short for the round trips. It
+then reports the dead letters and failed workflow runs that you have permission to read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
 not ready. Dead letters alone do not fail the check. The check fails if the nodes belong
@@ -117,6 +117,8 @@ type nodeInfo struct {
 	FeatureLevel uint32         `json:"feature_level"`
 	Diverged     bool           `json:"diverged"`
 	Paused       bool           `json:"paused"`
+	// FeatureLevelHeldBy has the server ids of the members with the setting hold-feature-level.
+	FeatureLevelHeldBy []string `json:"feature_level_held_by,omitempty"`
 }
 
 type roundTripInfo struct {
@@ -146,7 +148,7 @@ func newNodeInfo(n explain.Node) nodeInfo {
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, DurableIndex: s.DurableIndex,
 		FirstPosition: s.FirstPosition, LastPosition: s.LastPosition, Ready: s.Ready, Reason: s.Reason,
 		Alarms: s.Alarms, FeatureLevel: s.FeatureLevel, Diverged: s.Diverged, Paused: s.Paused, Replacements: s.Replacements,
-		Warnings: s.Warnings,
+		Warnings: s.Warnings, FeatureLevelHeldBy: s.FeatureLevelHeldBy,
 	}
 	for _, trip := range s.RoundTrips {
 		info.RoundTrips = append(info.RoundTrips, roundTripInfo{trip.From, trip.To, trip.Time.Seconds()})
@@ -207,6 +209,9 @@ func writeStatus(a *app.App, answers []explain.Node, dead []client.SubscriptionI
 	}
 	if err := writeMembers(a, answers); err != nil {
 		return err
+	}
+	if _, err := fmt.Fprint(a.Stdout, holdText(answers)); err != nil {
+		return output.WrapWrite(err)
 	}
 	return writeAlarms(a, answers, dead)
 }
