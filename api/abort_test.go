@@ -67,7 +67,7 @@ func TestAResetSoonAfterTheEndOfARequestIsAnAbort(t *testing.T) {
 
 // callerOfMembers returns a client of a leader that calls leave when a member leaves, or of that leader's follower.
 func callerOfMembers(t *testing.T, viaFollower bool, leave func(graceful bool)) *http.Client {
-	s, err := newService(Config{Node: follower{newFakeNode(t), "http://leader"}, Router: new(router.Router)})
+	s, err := newService(Config{Node: follower{newFakeNode(t), ""}, Router: new(router.Router)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,8 +71,6 @@ var _ Node = (*consensus.Node)(nil)
 type Guide interface {
 	Leader() (serverID, apiURL string)
 	ServerID() string
-	// ReachesAPIs reports whether DialAPI reaches the API of every member; else only their URLs do.
-	ReachesAPIs() bool
 	DialAPI(ctx context.Context, serverID string) (net.Conn, error)
 }
 

@@ -50,8 +50,6 @@ func (n *fakeNode) SubmitAs(_ consensus.Caller, commits [][]byte, done consensus
 	n.Submit(commits, done)
 }
 
-func (n *fakeNode) ReachesAPIs() bool { return false }
-
 func (n *fakeNode) DialAPI(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("this node has no peers")
 }

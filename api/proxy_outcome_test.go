@@ -21,8 +21,6 @@ type dialingFollower struct {
 	dial func() (net.Conn, error)
 }
 
-func (dialingFollower) ReachesAPIs() bool { return true }
-
 func (f dialingFollower) DialAPI(context.Context, string) (net.Conn, error) { return f.dial() }
 
 // Only a change that the leader may have got has an unknown outcome. Clients retry all other calls.

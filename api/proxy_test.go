@@ -32,6 +32,14 @@ type follower struct {
 
 func (f follower) Leader() (serverID, apiURL string) { return "n2-1", f.leader }
 
+func (f follower) DialAPI(context.Context, string) (net.Conn, error) {
+	address, listens := strings.CutPrefix(f.leader, "http://")
+	if !listens {
+		return nil, errors.New("the leader does not listen")
+	}
+	return net.Dial("tcp", address)
+}
+
 // leaderThat serves Deliver as a leader would.
 func leaderThat(t *testing.T, serve func(*connect.BidiStream[edriv1.DeliverRequest, edriv1.DeliverResponse]) error) string {
 	t.Helper()

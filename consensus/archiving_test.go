@@ -14,7 +14,6 @@ import (
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestAWriteIsArchivedWithinTheLagAndIdlenessWritesNothing(t *testing.T) {
@@ -201,23 +200,16 @@ func TestAHangingBaseOfTheArchiveDelaysNoBackupAndNoErasure(t *testing.T) {
 }
 
 // The history has plain segments by then, which the leader packs and uploads in order.
-func TestTheArchiveBeginsWhenTheLastNodeIsUpgraded(t *testing.T) {
+func TestTheArchiveOfOldDataBeginsAfterTheUpgrade(t *testing.T) {
 	slow.Test(t)
 	withArchive(t, 3, func(c *archivedCluster) {
 		c.segmentBytes = 96 << 10
-		levels := map[string]uint32{"n1": feature.PackedSegments - 1, "n2": feature.Archive - 1}
-		c.adjust = func(name string, cfg *consensus.Config) { cfg.FeatureLevel = levels[name] }
+		c.adjust = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = plainLevel }
 		c.startAll()
-		for _, name := range []string{"n2", "n1"} {
-			c.write(150)
-			time.Sleep(3 * simLag)
-			if p := c.leading().ArchiveProgress(); p.Phase != "waiting" || p.HeldBytes > 0 || len(c.objects()) > 0 {
-				c.Fatalf("before the upgrade of %s: %+v, and the objects %v", name, p, c.objects())
-			}
-			c.end(name, false)
-			delete(levels, name)
-			c.start(name)
-		}
+		c.write(300)
+		c.endAll()
+		c.adjust = func(string, *consensus.Config) {}
+		c.startAll()
 		for began := time.Now(); len(c.leading().PackedSegments()) == 0 && time.Since(began) < time.Minute; {
 			time.Sleep(time.Millisecond)
 		}

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -66,7 +67,7 @@ func (n *Node) CloseProposer() { n.proposer.SetTerm(0) }
 // ForwardedRefusals asks the node as another one that forwards commits to it, and
 // returns its refusals.
 func (n *Node) ForwardedRefusals(from raft.ServerID, commits ...[]byte) ([]*event.Error, error) {
-	var payload []byte
+	payload := binary.AppendUvarint(nil, n.env.Raft.Load().CurrentTerm())
 	for _, c := range commits {
 		payload = core.AppendCommit(payload, c)
 	}

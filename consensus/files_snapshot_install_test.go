@@ -22,8 +22,8 @@ import (
 func behind(t *testing.T, l *simLedger) *simCluster {
 	c := newSimCluster(t)
 	c.segmentBytes = 4 << 10 // the copy has sealed segments and an active one
-	// Below level 3 files stay as they are, to be compared.
-	c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = 2 }
+	// The files stay as they are, to be compared.
+	c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = plainLevel }
 	c.startAll()
 	c.eventually("all are ready", c.allReady)
 	session := c.openSession()

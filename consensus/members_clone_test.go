@@ -90,7 +90,6 @@ func TestACloneStopsAndItsOriginalStays(t *testing.T) {
 		"that advertises the original's address": func(c *cloned) {
 			c.adjust = func(_ string, cfg *consensus.Config) { cfg.RaftAdvertise = "n3" }
 		},
-		"among nodes of an earlier version": func(c *cloned) { c.adjust = withEarlierAnswers },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withClone(t, func(c *cloned) {
@@ -120,8 +119,8 @@ func TestACloneStopsAndItsOriginalStays(t *testing.T) {
 // The original's own state still has its address as the committed one.
 func TestAnOriginalThatReturnsAfterItsMoveStops(t *testing.T) {
 	for name, adjust := range map[string]func(string, *consensus.Config){
-		"among nodes of this version": func(string, *consensus.Config) {},
-		"if no answer tells it":       withEarlierAnswers,
+		"if the others tell it": func(string, *consensus.Config) {},
+		"if no answer tells it": withoutHolders,
 	} {
 		t.Run(name, func(t *testing.T) {
 			withClone(t, func(c *cloned) {
@@ -130,7 +129,7 @@ func TestAnOriginalThatReturnsAfterItsMoveStops(t *testing.T) {
 				c.adjust = adjust
 				c.start("n3")
 				if name == "if no answer tells it" {
-					// The others forget the copy's address, as nodes of an earlier version do when the original calls.
+					// The others forget the copy's address.
 					c.net.partition([]string{"copy"}, []string{"n1", "n2"})
 				}
 				c.eventually("n3 stops", func() bool { return len(c.stopped) > 0 })
@@ -182,24 +181,24 @@ func TestACopyOfASingleNodeRunsBesideIt(t *testing.T) {
 	})
 }
 
-// withEarlierAnswers lets a node hear only what the nodes of 0.6.0 say in an Introduction.
-func withEarlierAnswers(_ string, cfg *consensus.Config) {
+// withoutHolders lets a node hear only what the nodes of 0.6.0 say in an Introduction.
+func withoutHolders(_ string, cfg *consensus.Config) {
 	connect := cfg.Network
 	cfg.Network = func(n *consensus.Node) (consensus.Network, error) {
 		port, err := connect(n)
-		return earlierAnswers{port, n}, err
+		return answersWithoutHolder{port, n}, err
 	}
 }
 
-type earlierAnswers struct {
+type answersWithoutHolder struct {
 	consensus.Network
 	node *consensus.Node
 }
 
-func (e earlierAnswers) Introduce(ctx context.Context, address string, own consensus.Introduction) (consensus.Introduction, error) {
+func (e answersWithoutHolder) Introduce(ctx context.Context, address string, own consensus.Introduction) (consensus.Introduction, error) {
 	in, err := e.Network.Introduce(ctx, address, own)
 	if address != e.node.PeerAddress(raftID(e.node)) {
-		in.Process, in.Holder = "", ""
+		in.Holder = ""
 	}
 	return in, err
 }

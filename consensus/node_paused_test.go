@@ -100,21 +100,3 @@ func TestPausedIsNoSettingBelowItsLevel(t *testing.T) {
 		}
 	})
 }
-
-func TestARestoreRaisesTheLevelBeforeANodeRuns(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := newSimCluster(t)
-		c.names = []string{"n1"}
-		c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = 1 }
-		c.start("n1")
-		defer c.endAll()
-		c.eventually("n1 is ready", func() bool { return c.node("n1").Ready() == nil })
-		var level uint32
-		inspect := func(v *core.View) error { level = v.Feature; return nil }
-		_, err := restoreWith(consensus.RestoreConfig{Dir: filepath.Join(simDir(t), "n1"), Inspect: inspect}, c.backUp("a", nil))
-		if err != nil || level != core.FeatureLevel {
-			t.Errorf("got level %d and %v, want %d", level, err, core.FeatureLevel)
-		}
-	})
-}

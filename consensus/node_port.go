@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/transport"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // port implements Network with the Raft port, which is the TCP port for traffic between nodes. Production nodes use it.
@@ -167,12 +166,6 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 		return Introduction{}, fmt.Errorf("the node at %s: %w", address, err)
 	}
 	return in, nil
-}
-
-// ReachesAPIs reports whether all nodes accept API calls on their Raft ports (see DialAPI). Nodes of earlier versions
-// do not, so they must be called at their API URLs.
-func (n *Node) ReachesAPIs() bool {
-	return n.env.Core.Load().FeatureLevel() >= feature.APIOverRaftPort
 }
 
 // DialAPI opens a connection to the API of another node, over its raft port. The connection is closed when this node

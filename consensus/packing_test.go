@@ -33,21 +33,19 @@ func (c *simCluster) packed(name string) (packed, sealed int) {
 	return packed, len(paths) - 1
 }
 
-// While one node reads plain files only, no node packs any. Afterwards each packs what it has,
+// plainLevel is a feature level whose segments stay uncompressed.
+const plainLevel = 2
+
+// The data of an old release has plain files. After the upgrade each node packs what it has,
 // gives it to a node that has lost a segment, and puts it into backups.
-func TestSegmentsArePackedOnceEveryNodeReadsThem(t *testing.T) {
+func TestPlainSegmentsArePackedAfterTheUpgrade(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
 		defer c.endAll()
 		c.segmentBytes = 4 << 10
-		older := "n3"
-		c.tune = func(name string, cfg *consensus.Config) {
-			if name == older {
-				cfg.FeatureLevel = 2
-			}
-		}
+		c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = plainLevel }
 		c.startAll()
 		c.eventually("all are ready", c.allReady)
 		l := &simLedger{acked: map[string]event.Position{}}
@@ -58,12 +56,12 @@ func TestSegmentsArePackedOnceEveryNodeReadsThem(t *testing.T) {
 		time.Sleep(time.Minute) // of the test's own clock, in which each node would have packed all
 		for _, name := range c.names {
 			if packed, _ := c.packed(name); packed != 0 {
-				t.Errorf("%s has packed %d segments, which n3 cannot read", name, packed)
+				t.Errorf("%s has packed %d segments below the floor", name, packed)
 			}
 		}
-		c.end("n3", false)
-		older = ""
-		c.start("n3")
+		c.endAll()
+		c.tune = nil
+		c.startAll()
 		allPacked := func() bool {
 			return !slices.ContainsFunc(c.names, func(name string) bool {
 				packed, sealed := c.packed(name)
@@ -93,7 +91,6 @@ func TestSegmentsArePackedOnceEveryNodeReadsThem(t *testing.T) {
 	})
 }
 
-// Older nodes ignore the folder of the summaries, so no node waits for a feature level.
 func TestEachNodeSummarizesItsSealedSegments(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -101,7 +98,7 @@ func TestEachNodeSummarizesItsSealedSegments(t *testing.T) {
 		c := newSimCluster(t)
 		defer c.endAll()
 		c.segmentBytes = 4 << 10
-		c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = 2 }
+		c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = plainLevel }
 		c.startAll()
 		c.eventually("all are ready", c.allReady)
 		l := &simLedger{acked: map[string]event.Position{}}

@@ -22,7 +22,7 @@ func TestScrubMeetsDamageThatNobodyReads(t *testing.T) {
 		c.segmentBytes = 4 << 10
 		stopped := make(chan error, 1)
 		c.tune = func(name string, cfg *consensus.Config) {
-			cfg.FeatureLevel = 2 // which leaves files plain: the test looks for an event in one
+			cfg.FeatureLevel = plainLevel // the test looks for an event in a file
 			if name == "n3" {
 				cfg.Fatal = func(code int, err error) {
 					if code == consensus.ExitCorruption {

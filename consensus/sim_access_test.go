@@ -32,36 +32,33 @@ func (c *simCluster) withAccess() map[string]*access.Access {
 	return rights
 }
 
-// A cluster can begin without rights for anonymous, also below the feature level at which commits
-// say by which edition of the rights they were checked.
+// A cluster can begin without rights for anonymous.
 func TestAClusterBeginsWithItsFirstCommits(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint32{2, core.FeatureLevel} {
-		synctest.Test(t, func(t *testing.T) {
-			c := newSimCluster(t)
-			defer c.endAll()
-			rights := c.withAccess()
-			tune := c.tune
-			c.tune = func(name string, cfg *consensus.Config) {
-				tune(name, cfg)
-				op, body := access.StartClosed()
-				cfg.First, cfg.FeatureLevel = [][]byte{core.InternalCommit(op, body, 0)}, level
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		rights := c.withAccess()
+		tune := c.tune
+		c.tune = func(name string, cfg *consensus.Config) {
+			tune(name, cfg)
+			op, body := access.StartClosed()
+			cfg.First = [][]byte{core.InternalCommit(op, body, 0)}
+		}
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		for name, a := range rights {
+			if r, edition := a.Of(access.Anonymous); r.Everything() || edition != 1 {
+				t.Errorf("on %s anonymous may do everything: %v, in edition %d", name, r.Everything(), edition)
 			}
-			c.startAll()
-			c.eventually("all are ready", c.allReady)
-			for name, a := range rights {
-				if r, edition := a.Of(access.Anonymous); r.Everything() || edition != 1 {
-					t.Errorf("on %s anonymous may do everything: %v, in edition %d", name, r.Everything(), edition)
-				}
-				if r, _ := a.Of(access.FirstUser); !r.Everything() {
-					t.Errorf("on %s the first user is no administrator", name)
-				}
+			if r, _ := a.Of(access.FirstUser); !r.Everything() {
+				t.Errorf("on %s the first user is no administrator", name)
 			}
-			if _, err := submit(c.node(c.leader()), alone(add("a", "1"))); err != nil {
-				t.Errorf("at level %d a commit got %v", level, err)
-			}
-		})
-	}
+		}
+		if _, err := submit(c.node(c.leader()), alone(add("a", "1"))); err != nil {
+			t.Errorf("a commit got %v", err)
+		}
+	})
 }
 
 // A node refuses the keys that were revoked while it was away, whether it learns of them from

@@ -16,7 +16,6 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
@@ -269,100 +268,5 @@ func TestNodesWithAnotherSegmentSizeDecideTheSame(t *testing.T) {
 			}
 			return true
 		})
-	})
-}
-
-// newerRegisters know operation 17 since feature level 2.
-type newerRegisters struct{ registers }
-
-func (newerRegisters) Level(op uint32, _ []byte) uint32 {
-	if op == 17 {
-		return 2
-	}
-	return 1
-}
-
-// TestTheFeatureLevelRisesWhenEveryNodeIsUpgraded upgrades nodes one by one.
-func TestTheFeatureLevelRisesWhenEveryNodeIsUpgraded(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := newSimCluster(t)
-		defer c.endAll()
-		levels := map[string]uint32{}
-		c.tune = func(name string, cfg *consensus.Config) {
-			mux, err := core.NewMux(coretest.Machine(newerRegisters{}))
-			if err != nil {
-				t.Fatal(err)
-			}
-			cfg.Machines, cfg.FeatureLevel = mux, max(levels[name], 1)
-		}
-		c.startAll()
-		newer := alone(register(17, "x")) // which fails, told to, once it is executed
-		searched := alone(add("a", "1"))
-		searched.Unsearched = 1
-		long := alone(add(strings.Repeat("s", 256), "1"))
-		for _, name := range c.names {
-			c.eventually("all are ready", c.allReady)
-			settle() // A node without the others' reports expects the level to rise, and only asks for a retry.
-			c.end(name, false)
-			levels[name] = 2
-			if name == "n3" { // the last: while it is away the level stays
-				c.eventually("a leader", func() bool { return c.leader() != "" })
-				time.Sleep(10 * time.Second)
-			}
-			for _, node := range c.names {
-				if n := c.node(node); n != nil && levels[node] == 2 { // whoever leads
-					if _, err := submit(n, newer); err == nil || err.Code != event.CodeInvalid || !strings.Contains(err.Message, "feature level 2") {
-						t.Errorf("newer command before the upgrade has ended: %v", err)
-					}
-					if _, err := submit(n, searched); err == nil || err.Code != event.CodeInvalid || !strings.Contains(err.Message, "feature level 2") {
-						t.Errorf("newer field before the upgrade has ended: %v", err)
-					}
-					if _, err := submit(n, alone(deleteProducer("p"))); err == nil || err.Code != event.CodeInvalid || !strings.Contains(err.Message, "feature level 2") {
-						t.Errorf("deletion of a producer before the upgrade has ended: %v", err)
-					}
-					rule := core.Rule{TypePrefix: "t", Age: time.Hour}
-					if err := n.SetRule(t.Context(), rule); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), "feature level 3") {
-						t.Errorf("rule of retention before the upgrade has ended: %v", err)
-					}
-					if _, err := submit(n, long); err == nil || err.Code != event.CodeInvalid || !strings.Contains(err.Message, "feature level 2") {
-						t.Errorf("long name before the upgrade has ended: %v", err)
-					}
-				}
-			}
-			c.start(name)
-		}
-		c.eventually("the level is 2", func() bool {
-			for _, name := range c.names {
-				status, err := c.node(name).Status()
-				if err != nil || status.FeatureLevel != 2 {
-					return false
-				}
-			}
-			return true
-		})
-		c.eventually("the newer command is executed", func() bool {
-			name := c.leader()
-			if name == "" {
-				return false
-			}
-			_, err := submit(c.node(name), newer)
-			return err != nil && err.Code == event.CodeExists
-		})
-
-		// An older binary does not start on this state, nor join with an empty disk.
-		c.end("n3", false)
-		levels["n3"] = 1
-		if err := c.tryStart("n3"); !errors.Is(err, core.ErrUndecodable) || !strings.Contains(err.Error(), "feature level 2") {
-			t.Errorf("the older binary started: %v", err)
-		}
-		dir := c.dir
-		c.dir = simDir(t)
-		for _, name := range []string{"n3", "n4"} {
-			if code, err := c.startToFail(name); code != consensus.ExitUndecodable || !strings.Contains(err.Error(), "feature level 2") {
-				t.Errorf("the older binary with the empty disk of %s stopped with code %d: %v", name, code, err)
-			}
-		}
-		c.dir = dir
 	})
 }

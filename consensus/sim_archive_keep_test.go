@@ -14,7 +14,6 @@ import (
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
 )
 
@@ -256,16 +255,5 @@ func TestAShorterKeepDeletesNothingFromTheArchiveYetUnderAnyLeader(t *testing.T)
 		}
 		c.check(c.leading().SetArchiveKeepNow(c.Context(), 2*time.Second))
 		c.eventually("the first base goes", func() bool { return c.catalog().Bases[0] != first })
-	})
-}
-
-func TestAShorterArchiveKeepIsAWarningDuringAnUpgrade(t *testing.T) {
-	withArchive(t, 1, func(c *archivedCluster) {
-		c.adjust = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = feature.ArchiveKeepUndo - 1 }
-		c.begin()
-		c.check(c.leading().SetArchiveKeep(c.Context(), time.Hour))
-		if warnings := c.archiveStatus().Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "older version") {
-			c.Errorf("the warnings are %q", warnings)
-		}
 	})
 }

@@ -8,13 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
-	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func (c *archivedCluster) newKey() string {
@@ -154,25 +152,5 @@ func TestACopyWithoutTheKeyCannotTakeTheArchiveOver(t *testing.T) {
 		if marks := c.catalog().Marks; event.CodeOf(err) != event.CodeCheckFailed || len(marks) > 0 {
 			c.Errorf("got %v, and the marks %v", err, marks)
 		}
-	})
-}
-
-func TestAnEncryptedArchiveWaitsForTheLastUpgrade(t *testing.T) {
-	slow.Test(t)
-	withArchive(t, 3, func(c *archivedCluster) {
-		levels := map[string]uint32{"n3": feature.EncryptedArchive - 1}
-		c.adjust = func(name string, cfg *consensus.Config) { cfg.FeatureLevel = levels[name] }
-		c.useKeys(c.newKey())
-		c.startAll()
-		c.write(1)
-		time.Sleep(time.Minute) // of the simulated clock
-		c.eventually("there is an alarm", func() bool { return c.alarmed(c.leader(), "cannot read an encrypted archive") })
-		if list := c.objects(); len(list) > 0 {
-			c.Errorf("the archive has %v", list)
-		}
-		c.end("n3", false)
-		clear(levels)
-		c.start("n3")
-		c.expectArchived(0)
 	})
 }

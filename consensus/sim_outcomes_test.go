@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // outcomes are the answers to clients without a session, by event id.
@@ -51,7 +52,7 @@ func judgeOutcomes(t *testing.T, seed uint64) {
 	c.net.trip = tripOf(seed)
 	c.tune = func(name string, cfg *consensus.Config) {
 		if name != "n1" && !upgraded.Load() {
-			cfg.FeatureLevel = 1
+			cfg.FeatureLevel = feature.Floor
 		}
 	}
 	c.startAll()

@@ -81,21 +81,20 @@ func TestALaterTermAnswersWhatItsLeaderCannotHave(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name              string
-		bound, skips      bool
-		plain, repeatable event.Code // empty: it still waits
+		skips             bool
+		plain, repeatable event.Code
 	}{
-		{"bound to the term", true, false, event.CodeUnavailable, event.CodeUnavailable},
-		{"by an old node", false, false, "", event.CodeOutcomeUnknown},
-		{"a snapshot may have it", true, true, event.CodeOutcomeUnknown, event.CodeOutcomeUnknown},
+		{"the log lacks it", false, event.CodeUnavailable, event.CodeUnavailable},
+		{"a snapshot may have it", true, event.CodeOutcomeUnknown, event.CodeOutcomeUnknown},
 	} {
 		w := newWaiters()
 		var list []told
 		s := w.add(4, time.Now().Add(time.Minute), collect(&list))
-		if !s.handTo(3, test.bound, []proposer.Queued{{Index: 0}, {Index: 1, Repeatable: true}, {Index: 2}, {Index: 3}}) {
+		if !s.handTo(3, []proposer.Queued{{Index: 0}, {Index: 1, Repeatable: true}, {Index: 2}, {Index: 3}}) {
 			t.Fatalf("%s: refused", test.name)
 		}
 		later := w.add(1, time.Now().Add(time.Minute), collect(&list))
-		later.handTo(4, true, []proposer.Queued{{Index: 0}})
+		later.handTo(4, []proposer.Queued{{Index: 0}})
 		w.Resolve([]core.Outcome{{Waiter: s.first + 2, Result: []byte("earlier")}}, 3)
 		if test.skips {
 			w.Skip()
@@ -108,7 +107,7 @@ func TestALaterTermAnswersWhatItsLeaderCannotHave(t *testing.T) {
 		if got[0] != test.plain || got[1] != test.repeatable || got[2] != "" || got[3] != "" {
 			t.Errorf("%s: got %v, want %q and %q", test.name, got, test.plain, test.repeatable)
 		}
-		if !later.handTo(4, true, nil) || later.handTo(3, true, nil) {
+		if !later.handTo(4, nil) || later.handTo(3, nil) {
 			t.Errorf("%s: commits may go to the leader of term 4 alone", test.name)
 		}
 	}

@@ -63,7 +63,7 @@ type makerTransport struct {
 func (t *makerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	node := t.server.node
 	id, _ := node.Leader()
-	if id == "" || !node.ReachesAPIs() {
+	if id == "" {
 		id = node.ServerID()
 	}
 	r = toMember(r, id)

@@ -71,7 +71,7 @@ func (x *ArchiveStatusRequest) GetBrief() bool {
 // Durations are nanoseconds. Times are nanoseconds since 1970, and 0 if they are not known.
 type ArchiveStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "off": no archive is set. "waiting": for the feature level, or for the first base. "writing".
+	// "off": no archive is set. "waiting": for the first base. "writing".
 	// "restored": the cluster only reads until Resume. "stopped": another cluster has taken over.
 	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	// The folder or URL.

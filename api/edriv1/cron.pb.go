@@ -981,9 +981,8 @@ type AppendLater struct {
 	Event  *CloudEvent            `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
 	At     int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
 	// Each due time makes another event, which is appended with the id ID@TIME. TIME is in RFC 3339.
-	// It needs feature level 7.
 	IdPerTime bool `protobuf:"varint,4,opt,name=id_per_time,json=idPerTime,proto3" json:"id_per_time,omitempty"`
-	// Replaces at with the cluster's time plus this many nanoseconds. It needs feature level 7.
+	// Replaces at with the cluster's time plus this many nanoseconds.
 	Delay         int64 `protobuf:"varint,5,opt,name=delay,proto3" json:"delay,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1059,7 +1058,7 @@ type CancelLater struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Source string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	Id     string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	// Succeed even if no such event waits. It needs feature level 7.
+	// Succeed even if no such event waits.
 	MissingOk     bool `protobuf:"varint,3,opt,name=missing_ok,json=missingOk,proto3" json:"missing_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -207,7 +207,7 @@ type Commit struct {
 	// refused as compacted and consumes no sequence. 0: no such condition.
 	Unsearched uint64 `protobuf:"varint,9,opt,name=unsearched,proto3" json:"unsearched,omitempty"`
 	// If the session's previous commit has failed, or its result is no longer kept, this commit is refused as
-	// unavailable and consumes no sequence. A repeated idempotency key is no failure. From feature level 7 on.
+	// unavailable and consumes no sequence. A repeated idempotency key is no failure.
 	AfterSuccess bool `protobuf:"varint,10,opt,name=after_success,json=afterSuccess,proto3" json:"after_success,omitempty"`
 	// Set by the node where the commit enters, refused from clients: 24 bytes per
 	// append, in order: SHA-256(source, id) cut to 16, then SHA-256(content) cut to 8.
@@ -1504,7 +1504,7 @@ type Append struct {
 	Expected isAppend_Expected `protobuf_oneof:"expected"`
 	Event    *CloudEvent       `protobuf:"bytes,4,opt,name=event,proto3" json:"event,omitempty"`
 	// A duplicate event fails with exists, so that the commit's other changes do not happen twice. The error has the
-	// position of the first event. From feature level 7 on.
+	// position of the first event.
 	FailIfDuplicate bool `protobuf:"varint,5,opt,name=fail_if_duplicate,json=failIfDuplicate,proto3" json:"fail_if_duplicate,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1605,7 +1605,7 @@ func (*Append_Exists) isAppend_Expected() {}
 func (*Append_Revision) isAppend_Expected() {}
 
 // CheckStream fails with revision_conflict if an append with this condition would. It appends nothing,
-// and sees the earlier operations of its commit. From feature level 5 on.
+// and sees the earlier operations of its commit.
 type CheckStream struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -1699,7 +1699,7 @@ func (*CheckStream_Exists) isCheckStream_Expected() {}
 func (*CheckStream_Revision) isCheckStream_Expected() {}
 
 // Receive stands first in a commit whose appends are copies from another cluster. It moves the link's
-// cursor, and fails with revision_conflict unless the cursor stands at from. From feature level 4 on.
+// cursor, and fails with revision_conflict unless the cursor stands at from.
 type Receive struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Link  string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
@@ -2037,18 +2037,16 @@ type SubscriptionConfig struct {
 	// deliver them, the default, or "hold" to hold them back until the dead letter is redriven and
 	// done, or dismissed.
 	OnDead string `protobuf:"bytes,14,opt,name=on_dead,json=onDead,proto3" json:"on_dead,omitempty"`
-	// Only events of this stream, and only of streams that begin so, beside the filter. From
-	// feature level 3 on.
+	// Only events of this stream, and only of streams that begin so, beside the filter.
 	Stream       string `protobuf:"bytes,15,opt,name=stream,proto3" json:"stream,omitempty"`
 	StreamPrefix string `protobuf:"bytes,16,opt,name=stream_prefix,json=streamPrefix,proto3" json:"stream_prefix,omitempty"`
 	// Makes the nodes handle the events themselves. If it is missing, a stored target stays; an empty
-	// one removes it. From feature level 4 on.
+	// one removes it.
 	Target *SubscriptionTarget `protobuf:"bytes,17,opt,name=target,proto3" json:"target,omitempty"`
-	// A condition as in ReadRequest, beside the filter, and without relative times. From feature level 5 on.
+	// A condition as in ReadRequest, beside the filter, and without relative times.
 	Where string `protobuf:"bytes,18,opt,name=where,proto3" json:"where,omitempty"`
 	// Whether it raises an "alarm" if retention deletes events that the subscription still needs, or whether
 	// that is allowed: "allow". Empty: an alarm if max_hold_age and max_hold_bytes have their defaults.
-	// From feature level 7 on.
 	OnLoss        string `protobuf:"bytes,19,opt,name=on_loss,json=onLoss,proto3" json:"on_loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2235,10 +2233,9 @@ type SubscriptionTarget struct {
 	// The principal who set the target last, with whose current rights the nodes act. It stays if a
 	// request has the stored target unchanged, with this field. Otherwise the caller becomes the maker.
 	Maker string `protobuf:"bytes,7,opt,name=maker,proto3" json:"maker,omitempty"`
-	// The file in each node's secrets directory whose lines are headers of each push. From feature level 5 on.
+	// The file in each node's secrets directory whose lines are headers of each push.
 	Headers string `protobuf:"bytes,8,opt,name=headers,proto3" json:"headers,omitempty"`
 	// With start_workflow and signal: an event fails if an open run of another workflow has its run id.
-	// From feature level 7 on.
 	SameWorkflow  bool `protobuf:"varint,9,opt,name=same_workflow,json=sameWorkflow,proto3" json:"same_workflow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2345,7 +2342,7 @@ type CreateSubscription struct {
 	Start *Start `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
 	// The subscription may be there already; then only its config is changed.
 	Ensure bool `protobuf:"varint,4,opt,name=ensure,proto3" json:"ensure,omitempty"`
-	// Set by links alone, from feature level 4 on: only links get the subscription's events. The mark
+	// Set by links alone: only links get the subscription's events. The mark
 	// never changes, so an existing subscription must have it too.
 	Linked        bool `protobuf:"varint,5,opt,name=linked,proto3" json:"linked,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2862,7 +2859,6 @@ func (x *Dismiss) GetReason() string {
 }
 
 // DismissLosses deletes recorded losses of a subscription or link, which need not exist any more.
-// From feature level 7 on.
 type DismissLosses struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2918,7 +2914,6 @@ func (x *DismissLosses) GetNumbers() []uint64 {
 
 // ChangePending ends the backoff of a pending event, so that it is delivered again at once. It fails
 // with not_found if the event is not pending, and with check_failed if it does not wait for a retry.
-// From feature level 4 on.
 type ChangePending struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Subscription string                 `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
@@ -3148,7 +3143,7 @@ type SendRequest struct {
 	Gather uint32 `protobuf:"varint,5,opt,name=gather,proto3" json:"gather,omitempty"`
 	// If the caller has used the key before, no request is made: the answer is that of the first.
 	Once *Once `protobuf:"bytes,6,opt,name=once,proto3" json:"once,omitempty"`
-	// Set by links alone, from feature level 4 on: the request's first position and the clusters that
+	// Set by links alone: the request's first position and the clusters that
 	// it has passed, as in internal/origin, and the name of the link at this side. Such requests share
 	// their idempotency keys. Without a key, Call does not record one unless its type here says so.
 	Origin        []byte `protobuf:"bytes,7,opt,name=origin,proto3" json:"origin,omitempty"`
@@ -3245,7 +3240,7 @@ func (x *SendRequest) GetLink() string {
 
 // Once stands first in a commit and names it by an idempotency key. If the caller has used the key
 // before, nothing of the commit takes effect: it fails with exists and the position of the first event
-// of the earlier commit, or with id_conflict if the digest differs. From feature level 3 on.
+// of the earlier commit, or with id_conflict if the digest differs.
 type Once struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Chosen by the caller, at most 255 bytes. Other principals' keys are others.
@@ -3377,7 +3372,6 @@ func (x *Respond) GetEvent() *CloudEvent {
 
 // ClaimRequest reserves a request for one cluster, before a link takes it there. It fails with
 // exists if that cluster may not have it, and with already_answered if the request has ended.
-// From feature level 4 on.
 type ClaimRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The link's subscription, which has delivered the request.
@@ -3505,7 +3499,7 @@ func (x *RequestClaimed) GetCall() string {
 }
 
 // WithdrawRequest makes sure that a request from another cluster is never made here, unless it
-// was made already. From feature level 4 on.
+// was made already.
 type WithdrawRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The idempotency key with which the link has sent the request.
@@ -6518,7 +6512,7 @@ type StatusResponse struct {
 	// states.
 	Alarms []string `protobuf:"bytes,20,rep,name=alarms,proto3" json:"alarms,omitempty"`
 	// The cluster's feature level: which commands may be in its log. It rises when
-	// every member's binary applies more.
+	// every member's binary applies more, unless a member holds it.
 	FeatureLevel uint32 `protobuf:"varint,21,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// Some member's state differs from this node's.
 	Diverged bool `protobuf:"varint,22,opt,name=diverged,proto3" json:"diverged,omitempty"`
@@ -6528,14 +6522,16 @@ type StatusResponse struct {
 	Change *MemberChange `protobuf:"bytes,30,opt,name=change,proto3" json:"change,omitempty"`
 	// Members that are to be replaced, when the node of that name comes.
 	Replacements []*Replacement `protobuf:"bytes,31,rep,name=replacements,proto3" json:"replacements,omitempty"`
-	// The cluster's epochs, as in LinkGreeting. An older node leaves it empty.
+	// The cluster's epochs, as in LinkGreeting.
 	Lineage []byte `protobuf:"bytes,32,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	// The network's round-trip times between the members, as far as they are measured.
 	RoundTrips []*RoundTrip `protobuf:"bytes,33,rep,name=round_trips,json=roundTrips,proto3" json:"round_trips,omitempty"`
 	// Settings that do not suit this cluster. Unlike alarms, they report no fault.
-	Warnings      []string `protobuf:"bytes,34,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Warnings []string `protobuf:"bytes,34,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The server ids of the members whose setting hold-feature-level keeps the feature level from rising.
+	FeatureLevelHeldBy []string `protobuf:"bytes,35,rep,name=feature_level_held_by,json=featureLevelHeldBy,proto3" json:"feature_level_held_by,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -6739,6 +6735,13 @@ func (x *StatusResponse) GetRoundTrips() []*RoundTrip {
 func (x *StatusResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetFeatureLevelHeldBy() []string {
+	if x != nil {
+		return x.FeatureLevelHeldBy
 	}
 	return nil
 }
@@ -7809,7 +7812,7 @@ type Subscription struct {
 	BlockingKey string `protobuf:"bytes,16,opt,name=blocking_key,json=blockingKey,proto3" json:"blocking_key,omitempty"`
 	// Why the filter may select nothing, and what to write instead: it is valid, but names
 	// an attribute that hardly any event has. Create and Seek also say if events after the start are deleted.
-	// From feature level 6 on, it has the where_warnings of ReadResponse too.
+	// It has the where_warnings of ReadResponse too.
 	Warnings []string `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Where it was asked for.
 	Backlog *SubscriptionBacklog `protobuf:"bytes,18,opt,name=backlog,proto3" json:"backlog,omitempty"`
@@ -7821,7 +7824,7 @@ type Subscription struct {
 	// its reason, and the position of that event. Only from Get and List, for callers who may read it.
 	LastFailure *Attempt `protobuf:"bytes,21,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
 	LastFailed  uint64   `protobuf:"varint,22,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`
-	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	// The principal who has paused it; empty: nobody with a name.
 	PausedBy      string `protobuf:"bytes,30,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8894,7 +8897,7 @@ type Delivery struct {
 	// This is the last attempt: a failure moves the event to the dead letters.
 	Last bool `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
 	// The effect id is SUBSCRIPTION/EFFECT_KEY. A member asks for the key with the header
-	// "Edri-Effect-Keys: true", and gets it from feature level 5 on. Without a key, the effect id is
+	// "Edri-Effect-Keys: true". Without a key, the effect id is
 	// SUBSCRIPTION/GENERATION/POSITION, and generation may differ from the subscription's.
 	EffectKey string `protobuf:"bytes,8,opt,name=effect_key,json=effectKey,proto3" json:"effect_key,omitempty"`
 	// The default ids of the handler's events begin with this key; empty: with effect_key. All requests
@@ -10125,7 +10128,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\fEraseRequest\"+\n" +
 	"\rEraseResponse\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\"\x0f\n" +
-	"\rStatusRequest\"\xb3\x06\n" +
+	"\rStatusRequest\"\xe6\x06\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
@@ -10155,7 +10158,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\alineage\x18  \x01(\fR\alineage\x123\n" +
 	"\vround_trips\x18! \x03(\v2\x12.edri.v1.RoundTripR\n" +
 	"roundTrips\x12\x1a\n" +
-	"\bwarnings\x18\" \x03(\tR\bwarnings\"Q\n" +
+	"\bwarnings\x18\" \x03(\tR\bwarnings\x121\n" +
+	"\x15feature_level_held_by\x18# \x03(\tR\x12featureLevelHeldBy\"Q\n" +
 	"\tRoundTrip\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12 \n" +

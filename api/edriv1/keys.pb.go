@@ -715,7 +715,7 @@ type ListKeysResponse struct {
 	// The list is as it was when this position was the last: a watch that begins at the
 	// next misses nothing.
 	Position uint64 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
-	// The list is in reverse order. An older node ignores the request's `reverse`, and leaves this false.
+	// The list is in reverse order.
 	Reverse       bool `protobuf:"varint,4,opt,name=reverse,proto3" json:"reverse,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

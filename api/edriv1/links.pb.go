@@ -631,7 +631,7 @@ type Link struct {
 	// From this side to the other, and back.
 	Sent     *LinkFlow `protobuf:"bytes,11,opt,name=sent,proto3" json:"sent,omitempty"`
 	Received *LinkFlow `protobuf:"bytes,12,opt,name=received,proto3" json:"received,omitempty"`
-	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	// The principal who has paused it; empty: nobody with a name.
 	PausedBy      string `protobuf:"bytes,20,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -208,9 +208,9 @@ type Queue struct {
 	// Since when the oldest work waits, in nanoseconds since 1970; 0: none does.
 	Oldest int64       `protobuf:"varint,8,opt,name=oldest,proto3" json:"oldest,omitempty"`
 	Keys   []*QueueKey `protobuf:"bytes,9,rep,name=keys,proto3" json:"keys,omitempty"`
-	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	// The principal who has paused it; empty: nobody with a name.
 	PausedBy string `protobuf:"bytes,15,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
-	// The fields of limits that an operator has set, and that the code does not change. From feature level 7 on.
+	// The fields of limits that an operator has set, and that the code does not change.
 	Overridden    []string `protobuf:"bytes,16,rep,name=overridden,proto3" json:"overridden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

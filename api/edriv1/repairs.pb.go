@@ -217,7 +217,7 @@ type BulkPreview struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The runs that it selects.
 	Runs uint64 `protobuf:"varint,1,opt,name=runs,proto3" json:"runs,omitempty"`
-	// Limits the repair to these runs. Absent if the cluster's feature level allows no cut-off.
+	// Limits the repair to these runs.
 	Cutoff *BulkCutoff `protobuf:"bytes,2,opt,name=cutoff,proto3" json:"cutoff,omitempty"`
 	// Only of a dismissal: the work that the runs have left undone. Each count is a number of runs.
 	Unfinished []*UnfinishedWork `protobuf:"bytes,3,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
@@ -660,7 +660,7 @@ type ListFailuresResponse struct {
 	Complete bool `protobuf:"varint,3,opt,name=complete,proto3" json:"complete,omitempty"`
 	// Those under way and the latest others, the newest first.
 	Repairs []*BulkRepair `protobuf:"bytes,4,rep,name=repairs,proto3" json:"repairs,omitempty"`
-	// The cluster's feature level allows StartBulkRepair and DismissRun.
+	// Always true: the cluster allows StartBulkRepair and DismissRun.
 	RepairsInBulk bool `protobuf:"varint,5,opt,name=repairs_in_bulk,json=repairsInBulk,proto3" json:"repairs_in_bulk,omitempty"`
 	// By workflow.
 	Forgotten     []*ForgottenFailures `protobuf:"bytes,10,rep,name=forgotten,proto3" json:"forgotten,omitempty"`

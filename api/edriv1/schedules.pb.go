@@ -301,7 +301,7 @@ type Schedule struct {
 	Backfills []*Backfill `protobuf:"bytes,20,rep,name=backfills,proto3" json:"backfills,omitempty"`
 	// The principal who has given it its spec; empty: nobody with a name.
 	Actor string `protobuf:"bytes,21,opt,name=actor,proto3" json:"actor,omitempty"`
-	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	// The principal who has paused it; empty: nobody with a name.
 	PausedBy      string `protobuf:"bytes,22,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

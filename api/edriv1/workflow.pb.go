@@ -305,7 +305,7 @@ const (
 	StartChildRun_TERMINATE StartChildRun_OnClose = 0
 	StartChildRun_CANCEL    StartChildRun_OnClose = 1
 	StartChildRun_ABANDON   StartChildRun_OnClose = 2
-	// TERMINATE if the parent is terminated without a reset, and otherwise CANCEL. From feature level 7 on.
+	// TERMINATE if the parent is terminated without a reset, and otherwise CANCEL.
 	StartChildRun_DEFAULT StartChildRun_OnClose = 3
 )
 
@@ -366,7 +366,7 @@ type DefineWorkflow struct {
 	RetentionAge int64 `protobuf:"varint,5,opt,name=retention_age,json=retentionAge,proto3" json:"retention_age,omitempty"`
 	// How many ended runs are known, 0: no limit.
 	RetentionCount uint64 `protobuf:"varint,6,opt,name=retention_count,json=retentionCount,proto3" json:"retention_count,omitempty"`
-	// The queue in which its runs wait for a permit. Absent: as before. Without a name: none. From feature level 4 on.
+	// The queue in which its runs wait for a permit. Absent: as before. Without a name: none.
 	Queue *DeclaredQueue `protobuf:"bytes,7,opt,name=queue,proto3" json:"queue,omitempty"`
 	// The attribute whose value is a run's key in the queue. It goes with queue.
 	KeyAttribute  string `protobuf:"bytes,8,opt,name=key_attribute,json=keyAttribute,proto3" json:"key_attribute,omitempty"`
@@ -513,7 +513,7 @@ func (x *WorkflowAttribute) GetType() WorkflowAttribute_Type {
 }
 
 // SetWorkflowVersion says with which version new runs of a workflow begin, where their start names
-// none. From feature level 2 on. The result is the version.
+// none. The result is the version.
 type SetWorkflowVersion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -568,7 +568,7 @@ func (x *SetWorkflowVersion) GetVersion() uint32 {
 }
 
 // AnswerChanges says how the runs of a workflow treat unfinished calls that new code changes, renames or drops.
-// A run that is already paused needs a retry too. From feature level 7 on. The result is the highest version.
+// A run that is already paused needs a retry too. The result is the highest version.
 type AnswerChanges struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
@@ -716,18 +716,18 @@ type StartRun struct {
 	Correlation string `protobuf:"bytes,11,opt,name=correlation,proto3" json:"correlation,omitempty"`
 	// Received first, also by the run that is there already.
 	Signal *RunSignal `protobuf:"bytes,12,opt,name=signal,proto3" json:"signal,omitempty"`
-	// In queues, for the run, its steps and its children: 1, the highest, to 5; default 3. From feature level 4 on.
+	// In queues, for the run, its steps and its children: 1, the highest, to 5; default 3.
 	Priority uint32 `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
-	// The run's trace, as in W3C Trace Context; its first event has them as attributes. From feature level 4 on.
+	// The run's trace, as in W3C Trace Context; its first event has them as attributes.
 	Traceparent string `protobuf:"bytes,14,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	Tracestate  string `protobuf:"bytes,15,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	// Why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same cause, workflow
-	// and input give their steps the same effect ids. Empty: the run is new work. From feature level 5 on.
+	// and input give their steps the same effect ids. Empty: the run is new work.
 	Cause string `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
-	// With the conflict policy USE, a run of another workflow that is under way gives exists. From feature level 7 on.
+	// With the conflict policy USE, a run of another workflow that is under way gives exists.
 	SameWorkflow bool `protobuf:"varint,17,opt,name=same_workflow,json=sameWorkflow,proto3" json:"same_workflow,omitempty"`
 	// If a run that is under way gets the signal and ends without reading it, this start is executed again.
-	// Subscriptions that start and signal runs set it. From feature level 5 on.
+	// Subscriptions that start and signal runs set it.
 	PassSignal    bool `protobuf:"varint,30,opt,name=pass_signal,json=passSignal,proto3" json:"pass_signal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -950,7 +950,7 @@ type SignalRun struct {
 	Number uint64     `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	Signal *RunSignal `protobuf:"bytes,3,opt,name=signal,proto3" json:"signal,omitempty"`
 	// If another run has taken over from the run with this number, as after continue-as-new, act on
-	// the last such run. Needs feature level 7.
+	// the last such run.
 	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1025,9 +1025,9 @@ type UpdateRun struct {
 	Name     string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
 	Input    string `protobuf:"bytes,5,opt,name=input,proto3" json:"input,omitempty"`
 	// If another run has taken over from the run with this number, as after continue-as-new, act on
-	// the last such run. Needs feature level 7.
+	// the last such run.
 	Follow bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
-	// Fail with id_conflict if update_id belongs to an update with another name. It needs feature level 7.
+	// Fail with id_conflict if update_id belongs to an update with another name.
 	SameName      bool `protobuf:"varint,20,opt,name=same_name,json=sameName,proto3" json:"same_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1119,7 +1119,7 @@ type CancelRun struct {
 	Number uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	Reason string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// If another run has taken over from the run with this number, as after continue-as-new, act on
-	// the last such run. Needs feature level 7.
+	// the last such run.
 	Follow        bool `protobuf:"varint,15,opt,name=follow,proto3" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1323,7 +1323,7 @@ type RetryRun struct {
 	// Only of Workflows.Retry: which step of a failed run has its attempts again; empty: all whose
 	// failures ended it.
 	Step string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
-	// Only of Workflows.Retry, from feature level 5 on. These name work with an unknown outcome: by a step's
+	// Only of Workflows.Retry. These name work with an unknown outcome: by a step's
 	// name, a child's id, or RUN#SEQ. Work in repeat runs again. Work in results does not, and has that result.
 	Repeat  []string          `protobuf:"bytes,5,rep,name=repeat,proto3" json:"repeat,omitempty"`
 	Results map[string]string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -1422,7 +1422,7 @@ func (x *RetryRun) GetStrict() bool {
 }
 
 // RetryStep ends the backoff of a failed step, so that its next attempt begins at once. It fails with
-// check_failed if the step does not wait for one. From feature level 4 on.
+// check_failed if the step does not wait for one.
 type RetryStep struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1498,21 +1498,21 @@ type ResetRun struct {
 	Signals []*RunSignal `protobuf:"bytes,6,rep,name=signals,proto3" json:"signals,omitempty"`
 	// Where the history ended when it looked for them, which it adds too.
 	Through uint64 `protobuf:"varint,7,opt,name=through,proto3" json:"through,omitempty"`
-	// Only of the operation, which Workflows.Retry and Reset make. From feature level 3 on.
+	// Only of the operation, which Workflows.Retry and Reset make.
 	//
 	// The revisions up to the one above at which steps failed that are to have their attempts again.
 	Failures []uint64 `protobuf:"varint,8,rep,packed,name=failures,proto3" json:"failures,omitempty"`
 	// The ends of children that are not to be started again, as the history has them.
 	Children []string `protobuf:"bytes,9,rep,name=children,proto3" json:"children,omitempty"`
-	// Only of the operation too, from feature level 5 on.
+	// Only of the operation too.
 	//
 	// The attributes that changed after revision, with their values there.
 	Attributes string `protobuf:"bytes,10,opt,name=attributes,proto3" json:"attributes,omitempty"`
 	// Makes it a retry, and says how the open work goes on. Only nodes know its format.
 	Retry []byte `protobuf:"bytes,11,opt,name=retry,proto3" json:"retry,omitempty"`
-	// Only of the operation: 8 bytes for each spawn that a reset has cut off. From feature level 5 on.
+	// Only of the operation: 8 bytes for each spawn that a reset has cut off.
 	Spawns []byte `protobuf:"bytes,12,opt,name=spawns,proto3" json:"spawns,omitempty"`
-	// Only of the operation, from feature level 6 on: the decisions that the plan has seen, and the updates
+	// Only of the operation: the decisions that the plan has seen, and the updates
 	// that it cuts. Only nodes know its format.
 	Decisions []byte `protobuf:"bytes,13,opt,name=decisions,proto3" json:"decisions,omitempty"`
 	// Only of Workflows.Reset, as in RetryRun. A reset always accepts the risk repeat.
@@ -1658,7 +1658,7 @@ func (x *ResetRun) GetStrict() bool {
 }
 
 // CompleteStep gives a step of a run its result or its error, in the place of the step's function: an
-// attempt that is under way ends, and its result is dropped. From feature level 3 on.
+// attempt that is under way ends, and its result is dropped.
 type CompleteStep struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1817,7 +1817,7 @@ func (x *DeleteRun) GetNumber() uint64 {
 	return 0
 }
 
-// DismissForgottenFailures lowers a workflow's count of forgotten failures. From feature level 6 on.
+// DismissForgottenFailures lowers a workflow's count of forgotten failures.
 type DismissForgottenFailures struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
@@ -1941,9 +1941,9 @@ type StartBulkRepair struct {
 	Group   string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	Dismiss bool   `protobuf:"varint,3,opt,name=dismiss,proto3" json:"dismiss,omitempty"`
 	Note    string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
-	// The kinds of risks that it takes: see RepairRisk. It skips a run with any other. From feature level 6 on.
+	// The kinds of risks that it takes: see RepairRisk. It skips a run with any other.
 	Accept []string `protobuf:"bytes,5,rep,name=accept,proto3" json:"accept,omitempty"`
-	// Leaves out the runs that have failed after this point. From feature level 7 on.
+	// Leaves out the runs that have failed after this point.
 	Cutoff        *BulkCutoff `protobuf:"bytes,6,opt,name=cutoff,proto3" json:"cutoff,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2196,26 +2196,26 @@ type AdvanceRun struct {
 	// have: the run takes no more from some number on.
 	Unreceived      uint64 `protobuf:"varint,10,opt,name=unreceived,proto3" json:"unreceived,omitempty"`
 	UnreceivedBytes uint64 `protobuf:"varint,11,opt,name=unreceived_bytes,json=unreceivedBytes,proto3" json:"unreceived_bytes,omitempty"`
-	// Names of the signals that the code waits for, for people. From feature level 2 on.
+	// Names of the signals that the code waits for, for people.
 	AwaitedSignals []string `protobuf:"bytes,12,rep,name=awaited_signals,json=awaitedSignals,proto3" json:"awaited_signals,omitempty"`
 	// Of a run's first advance: the rules by which its code is called from then on; 0: 1. Only
-	// workers that know them get the run. From feature level 2 on.
+	// workers that know them get the run.
 	Rules uint32 `protobuf:"varint,13,opt,name=rules,proto3" json:"rules,omitempty"`
 	// Refuses the advance by check_failed if signals, updates or a cancel have come that it does
-	// not consume. From feature level 2 on.
+	// not consume.
 	Strict bool `protobuf:"varint,14,opt,name=strict,proto3" json:"strict,omitempty"`
-	// The trace of the runs that the records start, as in StartRun. From feature level 4 on.
+	// The trace of the runs that the records start, as in StartRun.
 	Traceparent string `protobuf:"bytes,16,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	Tracestate  string `protobuf:"bytes,17,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	// The version of the code, with rules. If the run has moved to another one, the advance is
 	// another worker's.
 	Version uint32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
-	// The unreceived signals by name, for at most 100 names. From feature level 5 on.
+	// The unreceived signals by name, for at most 100 names.
 	Unread []*UnreadSignals `protobuf:"bytes,31,rep,name=unread,proto3" json:"unread,omitempty"`
-	// What the run leaves undone if it ends now; at most 32 items. From feature level 6 on.
+	// What the run leaves undone if it ends now; at most 32 items.
 	Unfinished []*UnfinishedWork `protobuf:"bytes,32,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
 	// Of a run's first advance, in nanoseconds. The run's timeout then cancels it, and stops it only after this
-	// time. Its timeout also covers the runs that continue it. From feature level 7 on.
+	// time. Its timeout also covers the runs that continue it.
 	GracePeriod   int64 `protobuf:"varint,40,opt,name=grace_period,json=gracePeriod,proto3" json:"grace_period,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2569,7 +2569,7 @@ type RunRecord struct {
 	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	Time int64  `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"`
 	Data string `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	// The hashes of the code's new calls, for the event's attribute callids. From feature level 5 on.
+	// The hashes of the code's new calls, for the event's attribute callids.
 	CallIds string `protobuf:"bytes,6,opt,name=call_ids,json=callIds,proto3" json:"call_ids,omitempty"`
 	// Types that are valid to be assigned to Do:
 	//
@@ -2848,7 +2848,6 @@ type RunRecord_End struct {
 }
 
 type RunRecord_AskPermit struct {
-	// From feature level 4 on.
 	AskPermit *AskPermit `protobuf:"bytes,21,opt,name=ask_permit,json=askPermit,proto3,oneof"`
 }
 
@@ -3123,7 +3122,7 @@ type SendRunRequest struct {
 	Stream  string                 `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
 	Event   *CloudEvent            `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
 	Timeout int64                  `protobuf:"varint,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// The 16 bytes of the call's hash, the same for all its attempts. From feature level 5 on.
+	// The 16 bytes of the call's hash, the same for all its attempts.
 	Call          []byte `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3203,9 +3202,8 @@ type AwaitRunEvent struct {
 	// Values by name: subject, source, an extension, or a JSON pointer into the data.
 	Match string `protobuf:"bytes,4,opt,name=match,proto3" json:"match,omitempty"`
 	// Events after this position count, also those that were committed before; 0: from now on.
-	// From feature level 2 on.
 	After uint64 `protobuf:"varint,5,opt,name=after,proto3" json:"after,omitempty"`
-	// Only events of streams that begin so. From feature level 3 on.
+	// Only events of streams that begin so.
 	StreamPrefix  string `protobuf:"bytes,6,opt,name=stream_prefix,json=streamPrefix,proto3" json:"stream_prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3289,7 +3287,7 @@ type StartChildRun struct {
 	Start   *StartRun              `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
 	OnClose StartChildRun_OnClose  `protobuf:"varint,3,opt,name=on_close,json=onClose,proto3,enum=edri.v1.StartChildRun_OnClose" json:"on_close,omitempty"`
 	// If the id belongs to a child that is ending, and whose parent has continued as this run, start when that child
-	// has ended. From feature level 7 on.
+	// has ended.
 	WaitForId     bool `protobuf:"varint,4,opt,name=wait_for_id,json=waitForId,proto3" json:"wait_for_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3477,7 +3475,7 @@ type EndRun struct {
 	Insist bool `protobuf:"varint,6,opt,name=insist,proto3" json:"insist,omitempty"`
 	// How many signals went ahead by AdvanceRun.carry, of CONTINUED; those of others are void.
 	Carried uint64 `protobuf:"varint,7,opt,name=carried,proto3" json:"carried,omitempty"`
-	// Of FAILED: the error is an outcome of the business, and needs no repair. From feature level 6 on.
+	// Of FAILED: the error is an outcome of the business, and needs no repair.
 	Expected      bool `protobuf:"varint,8,opt,name=expected,proto3" json:"expected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

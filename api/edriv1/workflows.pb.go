@@ -1048,7 +1048,7 @@ type WorkflowRun struct {
 	Failing *FailingStep `protobuf:"bytes,40,opt,name=failing,proto3" json:"failing,omitempty"`
 	// The fault of its code that has paused it, such as an exception; cut after 300 bytes.
 	Fault string `protobuf:"bytes,60,opt,name=fault,proto3" json:"fault,omitempty"`
-	// The principal who has paused it; empty: nobody with a name. From feature level 5 on.
+	// The principal who has paused it; empty: nobody with a name.
 	PausedBy string `protobuf:"bytes,50,opt,name=paused_by,json=pausedBy,proto3" json:"paused_by,omitempty"`
 	// The same for a cancel, also before a worker has seen it.
 	CanceledBy string `protobuf:"bytes,51,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
@@ -1946,8 +1946,8 @@ func (x *RunOutcomes) GetOutcomes() []*RunOutcome {
 	return nil
 }
 
-// WorkRequest is what a worker says. The first names it. Fields from 8 on, which nodes of the
-// first release refuse there, come in the header Edri-Worker-Bin: base64 of a WorkRequest.
+// WorkRequest is what a worker says. The first names it. Its fields from 8 on come in the
+// header Edri-Worker-Bin: base64 of a WorkRequest.
 type WorkRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Worker    string                 `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
@@ -1962,10 +1962,8 @@ type WorkRequest struct {
 	// Of the first: the newest rules by which the worker calls the code of runs, see AdvanceRun.
 	Rules uint32 `protobuf:"varint,8,opt,name=rules,proto3" json:"rules,omitempty"`
 	// Numbers of runs of rules 2 whose entries it wants to have, all that have come.
-	Asked []uint64 `protobuf:"varint,11,rep,packed,name=asked,proto3" json:"asked,omitempty"`
-	// From feature level 2 on, which a worker knows by the first run that it is assigned: leaders
-	// of before end a stream that has it.
-	Load *WorkLoad `protobuf:"bytes,9,opt,name=load,proto3" json:"load,omitempty"`
+	Asked []uint64  `protobuf:"varint,11,rep,packed,name=asked,proto3" json:"asked,omitempty"`
+	Load  *WorkLoad `protobuf:"bytes,9,opt,name=load,proto3" json:"load,omitempty"`
 	// Of the first: a secret that names a worker in another language, over all its hosts.
 	Instance string `protobuf:"bytes,20,opt,name=instance,proto3" json:"instance,omitempty"`
 	// Of the first: the instance has come from another host. The leader ends its earlier stream,
@@ -1973,7 +1971,7 @@ type WorkRequest struct {
 	Resumes bool `protobuf:"varint,21,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	// Of the first: the language and version of its SDK, such as "go 1.2.0".
 	Sdk string `protobuf:"bytes,30,opt,name=sdk,proto3" json:"sdk,omitempty"`
-	// Of the first: the rules with which the worker begins runs, if they are above 5. From feature level 7 on.
+	// Of the first: the rules with which the worker begins runs, if they are above 5.
 	FirstRules    uint32 `protobuf:"varint,31,opt,name=first_rules,json=firstRules,proto3" json:"first_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

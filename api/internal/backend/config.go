@@ -74,7 +74,6 @@ type Node interface {
 
 	Leader() (serverID, apiURL string)
 	ServerID() string
-	ReachesAPIs() bool
 	DialAPI(ctx context.Context, serverID string) (net.Conn, error)
 
 	access.Proposer

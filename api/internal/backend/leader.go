@@ -71,16 +71,11 @@ func (s *Service) LeaderElsewhere(header http.Header) (url string, err error) {
 	if epoch := header.Get(epochHeader); epoch != "" && epoch != s.Epoch().String() {
 		return "", event.Errorf(event.CodeUnavailable, "this node belongs to another cluster than %s, which passed the call on", header.Get(ProxiedHeader))
 	}
-	id, url := s.Config.Node.Leader()
-	switch {
-	case id == "" || id == s.Config.Node.ServerID() || header.Get(ProxiedHeader) != "":
+	id, _ := s.Config.Node.Leader()
+	if id == "" || id == s.Config.Node.ServerID() || header.Get(ProxiedHeader) != "" {
 		return "", nil
-	case s.Config.Node.ReachesAPIs():
-		return "http://" + id + MemberHost, nil
-	case url == "":
-		return "", event.Errorf(event.CodeUnavailable, "the leader's API address is not known yet; try again")
 	}
-	return strings.TrimRight(url, "/"), nil
+	return "http://" + id + MemberHost, nil
 }
 
 // A new leader takes commits, and says that it is ready, a moment before its router and its engine

@@ -55,7 +55,7 @@ func (g Directory) Current() (string, error) {
 }
 
 // Named returns the directory that the file CURRENT names, or "" in an empty data directory. CURRENT has no checksum,
-// because earlier versions could not read one. Instead, its content is checked against the directories that exist.
+// because edri 0.7.0 could not read one. Instead, its content is checked against the directories that exist.
 func (g Directory) Named() (string, error) {
 	name, err := os.ReadFile(g.CurrentPath())
 	if errors.Is(err, fs.ErrNotExist) {

@@ -105,13 +105,13 @@ func TestProposerCoalescesWhatWaitsWhileTwoEntriesFly(t *testing.T) {
 	fake := &fakeRaft{entries: make(chan fakeFuture, 8)}
 	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
 	r := newRecorder()
-	if err := p.Enqueue(items(r, 1, 10), 0); err == nil || err.Code != event.CodeNotLeader {
+	if err := p.Enqueue(items(r, 1, 10), 7); err == nil || err.Code != event.CodeNotLeader {
 		t.Fatalf("before leading: got %v, want not_leader", err)
 	}
 	p.SetTerm(7)
 	enqueue := func(n, size int) {
 		t.Helper()
-		if err := p.Enqueue(items(r, n, size), 0); err != nil {
+		if err := p.Enqueue(items(r, n, size), 7); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -154,7 +154,7 @@ func TestAnEntryWaitsBesideACrowdedOneUntilItIsFull(t *testing.T) {
 		p.SetTerm(7)
 		enqueue := func(n, size, wantEntries int) {
 			t.Helper()
-			if err := p.Enqueue(items(newRecorder(), n, size), 0); err != nil {
+			if err := p.Enqueue(items(newRecorder(), n, size), 7); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
@@ -184,7 +184,7 @@ func TestProposerTellsAtOnceOfUnknownOutcomesWhereTheyCanBeAskedForAgain(t *test
 	r := newRecorder()
 	list := items(r, 3, 10)
 	list[1].Repeatable = true
-	if err := p.Enqueue(list, 0); err != nil {
+	if err := p.Enqueue(list, 7); err != nil {
 		t.Fatal(err)
 	}
 	entry := <-fake.entries
@@ -206,16 +206,16 @@ func TestProposerRefusesWhatItsQueueCannotHold(t *testing.T) {
 	p.SetTerm(7)
 	r := newRecorder()
 	for range proposerDepth {
-		if err := p.Enqueue(items(r, 1, 1), 0); err != nil {
+		if err := p.Enqueue(items(r, 1, 1), 7); err != nil {
 			t.Fatal(err)
 		}
 		f := <-fake.entries
 		defer func() { f.err <- nil }()
 	}
-	if err := p.Enqueue(items(r, 1, maxQueuedBytes), 0); err != nil {
+	if err := p.Enqueue(items(r, 1, maxQueuedBytes), 7); err != nil {
 		t.Fatalf("the first in an empty queue: %v", err)
 	}
-	if err := p.Enqueue(items(r, 1, 1), 0); err == nil || err.Code != event.CodeOverloaded {
+	if err := p.Enqueue(items(r, 1, 1), 7); err == nil || err.Code != event.CodeOverloaded {
 		t.Errorf("a full queue: got %v, want overloaded", err)
 	}
 	p.SetTerm(0)
