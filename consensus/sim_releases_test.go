@@ -58,20 +58,16 @@ func eachRelease(t *testing.T, test func(c releasedCluster)) {
 func TestDataOfAReleaseOpensWithUnequalLogTails(t *testing.T) {
 	eachRelease(t, func(c releasedCluster) {
 		voters := c.unpackOnEachNode()
-		c.changeTail("n1", voters, func(tail []*raft.Log) []*raft.Log { return tail })
-		c.changeTail("n3", voters, func(tail []*raft.Log) []*raft.Log { return tail[:len(tail)/2] })
-		c.changeTail("n2", voters, func(tail []*raft.Log) []*raft.Log {
-			uncommitted := *tail[len(tail)-1]
-			uncommitted.Index++
-			return append(tail, &uncommitted)
-		})
+		c.extendLog("n1", voters, false)
+		c.extendLog("n2", voters, true)
+		c.cutLog("n3")
 		c.start("n3")
 		c.start("n1")
 		c.must(alone(add("after", "1")))
 		c.awaitLevel(feature.Floor)
 		c.start("n2")
 		c.awaitLevel(feature.Newest)
-		c.join("n4") // it applies the whole log, from the first level on
+		c.join("n4")
 		c.eventuallyMembers("n1 n2 n3 n4")
 		c.expectWhole("data.txt")
 	})
@@ -148,26 +144,37 @@ func (c releasedCluster) unpackOnEachNode() (voters raft.Configuration) {
 	return voters
 }
 
-// changeTail rewrites the last term's entries in a node's Raft log. It replaces the term's first entry, which is empty,
-// with a configuration of the voters. So the release's commands keep their indexes.
-func (c releasedCluster) changeTail(name string, voters raft.Configuration, change func(tail []*raft.Log) []*raft.Log) {
-	journal, err := raftlog.Open(filepath.Join(c.dir, name, datadir.RaftDir), raftlog.Config{})
+// openLog opens the Raft log of a node that does not run, and returns its last entry.
+func (c releasedCluster) openLog(name string) (entries *raftlog.Log, last raft.Log) {
+	entries, err := raftlog.Open(filepath.Join(c.dir, name, datadir.RaftDir), raftlog.Config{})
 	c.ok(err)
-	last, err := journal.LastIndex()
+	index, err := entries.LastIndex()
 	c.ok(err)
-	var tail []*raft.Log
-	for index := last; len(tail) == 0 || tail[0].Type != raft.LogNoop; index-- {
-		entry := new(raft.Log)
-		c.ok(journal.GetLog(index, entry))
-		tail = slices.Insert(tail, 0, entry)
+	c.ok(entries.GetLog(index, &last))
+	return entries, last
+}
+
+// extendLog appends the entry that makes the nodes one cluster. With uncommitted, a command follows that no other node has.
+func (c releasedCluster) extendLog(name string, voters raft.Configuration, uncommitted bool) {
+	entries, last := c.openLog(name)
+	c.ok(entries.StoreLog(&raft.Log{Index: last.Index + 1, Term: last.Term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(voters)}))
+	if uncommitted {
+		last.Index += 2
+		c.ok(entries.StoreLog(&last))
 	}
-	if len(tail) < 4 {
-		c.Fatalf("the tail has only %d entries", len(tail))
+	c.ok(entries.Close())
+}
+
+// cutLog deletes the later half of the entries that a node's state lacks.
+func (c releasedCluster) cutLog(name string) {
+	found, err := consensus.Inspect(c.Context(), filepath.Join(c.dir, name))
+	c.ok(err)
+	entries, last := c.openLog(name)
+	if last.Index < found.Meta.Index+2 {
+		c.Fatalf("the state has index %d, and the log ends at %d", found.Meta.Index, last.Index)
 	}
-	tail[0].Type, tail[0].Data = raft.LogConfiguration, raft.EncodeConfiguration(voters)
-	c.ok(journal.DeleteRange(tail[0].Index, last))
-	c.ok(journal.StoreLogs(change(tail)))
-	c.ok(journal.Close())
+	c.ok(entries.DeleteRange((found.Meta.Index+last.Index)/2+1, last.Index))
+	c.ok(entries.Close())
 }
 
 func (c releasedCluster) gunzip(name string) []byte {

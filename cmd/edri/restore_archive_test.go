@@ -142,6 +142,17 @@ func TestTheArchiveOfEachLevelRestores(t *testing.T) {
 	}
 }
 
+func TestARestoreSaysWhetherItHoldsTheLevel(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint32]string{
+		feature.Archive: fmt.Sprintf("The data has feature level %d.", feature.Floor),
+		feature.Newest:  fmt.Sprintf("already had feature level %d", feature.Newest),
+	} {
+		r := emptyMachine(t)
+		r.says(exitOK, r.restoreInto(t.TempDir(), "--hold-feature-level --archive "+goldenArchive(t, level)), want)
+	}
+}
+
 func TestARefusedRestoreLeavesTheDirectoryForTheNext(t *testing.T) {
 	t.Parallel()
 	r, place := emptyMachine(t), goldenArchive(t, feature.Archive)

@@ -123,6 +123,15 @@ func (c *Cluster) arguments(n *Node, others ...string) []string {
 // Join starts one more node, which joins the others. Further arguments are for it
 // alone.
 func (c *Cluster) Join(args ...string) (*Node, error) {
+	n, err := c.Add(args...)
+	if err != nil {
+		return nil, err
+	}
+	return n, n.Start()
+}
+
+// Add is like Join, but does not start the node.
+func (c *Cluster) Add(args ...string) (*Node, error) {
 	addresses, err := FreeAddresses(2)
 	if err != nil {
 		return nil, fmt.Errorf("join cluster: %w", err)
@@ -130,7 +139,7 @@ func (c *Cluster) Join(args ...string) (*Node, error) {
 	n := c.newNode(addresses[0], addresses[1])
 	n.args = c.arguments(n, append([]string{"--join", strings.Join(c.URLs(), ",")}, args...)...)
 	c.nodes = append(c.nodes, n)
-	return n, n.Start()
+	return n, nil
 }
 
 // Move gives every node other ports. None may run. Those of the first set are

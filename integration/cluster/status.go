@@ -34,6 +34,23 @@ type Status struct {
 type Member struct {
 	ServerID string `json:"serverId"`
 	APIURL   string `json:"apiUrl"`
+	Pulse    Pulse  `json:"pulse"`
+}
+
+// Pulse has the newest hash that a member has saved of its state, and the Raft index at which it did.
+type Pulse struct {
+	StateIndex uint64 `json:"stateIndex,string"`
+	StateHash  uint64 `json:"stateHash,string"`
+}
+
+// OwnPulse returns the pulse of the node that has answered.
+func (s Status) OwnPulse() Pulse {
+	for _, m := range s.Members {
+		if m.ServerID == s.NodeID {
+			return m.Pulse
+		}
+	}
+	return Pulse{}
 }
 
 // askTimeout bounds one question to a node, which may be paused.

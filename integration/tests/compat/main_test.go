@@ -3,9 +3,10 @@
 //
 //   - The stored data of every release opens: stored_data_test.go.
 //   - The last release's cluster is upgraded under the load of its own clients: upgrade_test.go.
+//   - With a held feature level, that upgrade can be taken back: rollback_test.go.
 //   - The last release's manual works with today's code: pages_test.go, and exceptions_test.go for deliberate breaks.
 //
-// make soak adds the manual's other pages, and nodes of older releases beside today's.
+// make soak adds the manual's other pages, and the upgrade of older releases with downtime.
 package compat_test
 
 import (

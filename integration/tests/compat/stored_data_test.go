@@ -16,6 +16,7 @@ import (
 // storedDataTests has the tests that open the recordings of the releases, by package.
 var storedDataTests = map[string]string{
 	"./core":      "TestEntriesOfReleasesHaveTheirEffects",
+	"./consensus": "TestDataOfAReleaseOpensWithUnequalLogTails TestNodesJoinTheRestoredBackupOfARelease",
 	"./server":    "TestDataDirectoryOfAReleaseOpensWhole TestBackupOfAReleaseIsRestored",
 	"./cmd/edri":  "TestTheArchiveOfEachLevelRestores",
 	"./workflows": "TestRecordedHistoriesReplay",

@@ -27,17 +27,18 @@ func TestCompatRollingUpgrade(t *testing.T) {
 // upgrade is a cluster that began with the last release, under the load of that release's clients. It reads the cluster
 // with the release's command line, so it works whichever version the nodes run.
 type upgrade struct {
-	t     *testing.T
-	nodes []*cluster.Node
-	load  *releasedLoad
+	t       *testing.T
+	cluster *cluster.Cluster
+	nodes   []*cluster.Node
+	load    *releasedLoad
 }
 
 // startUnderLoad starts the nodes and the clients. Each worker also gets a run that stays open until finish.
-func startUnderLoad(t *testing.T) *upgrade {
+func startUnderLoad(t *testing.T, nodeArgs ...string) *upgrade {
 	needsInterpreters(t)
 	programs := buildReleasedClients(t)
-	c := startReleased(t, harness.Within(t, compileTime), lastRelease.commit)
-	u := &upgrade{t: t, nodes: c.Nodes(), load: startReleasedLoad(t, programs, c.URLs())}
+	c := startReleased(t, harness.Within(t, compileTime), lastRelease.commit, nodeArgs...)
+	u := &upgrade{t: t, cluster: c, nodes: c.Nodes(), load: startReleasedLoad(t, programs, c.URLs())}
 	for _, worker := range workers {
 		u.load.edri("workflow", "start", worker, "--id", longRun(worker), "--input", `"`+longRun(worker)+`"`)
 	}
@@ -55,16 +56,22 @@ func (u *upgrade) restartAs(n *cluster.Node, program string, args ...string) {
 // awaitLevel waits until each node reports the feature level.
 func (u *upgrade) awaitLevel(level uint32) {
 	u.t.Helper()
-	ctx := harness.Within(u.t, 30*time.Second)
 	for _, n := range u.nodes {
-		harness.WaitUntil(u.t, ctx, func() bool {
-			s, err := n.Status(ctx)
-			if err == nil && s.FeatureLevel > level {
-				u.t.Fatalf("%s has feature level %d, want %d", n.Name, s.FeatureLevel, level)
-			}
-			return err == nil && s.FeatureLevel == level
-		})
+		awaitLevelAt(u.t, n, level)
 	}
+}
+
+// awaitLevelAt waits until a node reports the feature level. It fails at once for a higher level.
+func awaitLevelAt(t *testing.T, n *cluster.Node, level uint32) {
+	t.Helper()
+	ctx := harness.Within(t, 30*time.Second)
+	harness.WaitUntil(t, ctx, func() bool {
+		s, err := n.Status(ctx)
+		if err == nil && s.FeatureLevel > level {
+			t.Fatalf("%s has feature level %d, want %d", n.Name, s.FeatureLevel, level)
+		}
+		return err == nil && s.FeatureLevel == level
+	})
 }
 
 // ordersPerPhase is more than one, because a client's first order may have begun in the phase before.

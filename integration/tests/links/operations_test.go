@@ -197,28 +197,3 @@ func restoreInto(t *testing.T, c *cluster.Cluster, backup string) {
 	harness.Must(t, c.StartAll(ctx))
 	harness.Must(t, c.WaitReady(ctx))
 }
-
-// The link waits while the other side runs the release without links, and loses nothing.
-func TestALinkWaitsUntilTheOtherSideIsUpgraded(t *testing.T) {
-	t.Parallel()
-	if !harness.Soak() {
-		t.Skip("compiles another version: run make soak, or set EDRI_SOAK=1")
-	}
-	c := harness.Prepare(t, 3)
-	program := harness.BuildReleased(t, harness.Within(t, 10*time.Minute), "7da67d52")
-	for _, n := range c.Nodes() {
-		n.SetProgram(program)
-	}
-	hq, edge := linkedOf(t, "hq", c), newLinked(t, "edge", 1)
-	hq.restart()
-	if out := harness.Edri(t, hq.address(), nil, "links", "ls", "--timeout", "5s"); out.Code == 0 || !strings.Contains(out.Stderr, "upgrade") {
-		t.Errorf("links ls at the release: got %+v, want the advice to upgrade", out)
-	}
-	edge.do("links create hq --send order.* --to " + hq.address())
-	for _, n := range c.Nodes() {
-		edge.order(10)
-		edge.awaitLink("hq", client.LinkStopped, "upgrade")
-		harness.RestartAs(t, hq.ctx, n, "edri-server")
-	}
-	hq.hasOrders(edge)
-}

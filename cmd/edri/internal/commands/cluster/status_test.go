@@ -48,3 +48,19 @@ func TestANewLeaderSaysWhenTheKilledLeaderLastAnswered(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStatusNamesTheHoldersThatAnyNodeKnows(t *testing.T) {
+	t.Parallel()
+	free := client.Status{FeatureLevel: 7}
+	held := client.Status{FeatureLevel: 7, FeatureLevelHeldBy: []string{"n2.x", "n3.x"}}
+	want := "\nThe feature level is held at 7 by n2.x, n3.x (setting hold-feature-level).\n"
+	if got := holdText([]explain.Node{{Status: free}, {Status: held}, {Status: held}}); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := holdText([]explain.Node{{Status: free}}); got != "" {
+		t.Errorf("without a hold: got %q", got)
+	}
+	if got := levelText(held); got != "7, held" {
+		t.Errorf("the column LEVEL has %q", got)
+	}
+}

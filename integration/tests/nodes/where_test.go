@@ -1,4 +1,4 @@
-package compat_test
+package nodes_test
 
 import (
 	"context"
@@ -108,30 +108,5 @@ func TestAWhereHasNoGapAndNoRepeatWhenItsNodeIsKilled(t *testing.T) {
 	}
 	if !slices.Equal(causes, want) {
 		t.Errorf("the subscription handled %v, %v; want %v", causes, reviews.Err(), want)
-	}
-}
-
-func testReleasedNodesNeverAnswerUnfiltered(t *testing.T) {
-	ctx := harness.Within(t, 10*time.Minute)
-	c := startReleased(t, ctx, "20dfe90b")
-	want := appendHalfWanted(t, ctx, harness.Connect(t, c.URLs()...), 2, 0)
-	q := client.Query{From: 1, Where: whereWanted}
-	refused := harness.Connect(t, c.URLs()...).OpenRead(ctx, q)
-	defer refused.Close()
-	if refused.Next() || event.CodeOf(refused.Err()) != event.CodeInvalid || !strings.Contains(refused.Err().Error(), "upgrade") {
-		t.Errorf("a read from released nodes: got %v, want the advice to upgrade", refused.Err())
-	}
-	harness.RestartAs(t, ctx, c.Nodes()[2], "edri-server")
-	for _, n := range c.Nodes() {
-		read := harness.Connect(t, n.URL()).OpenRead(ctx, q)
-		expectNextPositions(t, "read", read, want)
-		read.Close()
-		tail := harness.Connect(t, n.URL()).OpenTail(ctx, q)
-		expectNextPositions(t, "tail", tail, want)
-		tail.Close()
-		_, err := harness.Connect(t, n.URL()).CreateSubscription(ctx, event.Subscription{Name: "review", Where: whereWanted}, managers.Start{})
-		if event.CodeOf(err) != event.CodeInvalid {
-			t.Errorf("a subscription beside released nodes: got %v, want invalid", err)
-		}
 	}
 }
