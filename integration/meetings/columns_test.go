@@ -25,7 +25,7 @@ type column struct {
 	happen func(*site)
 }
 
-// upgrade can only come first, since a feature level never goes down.
+// upgrade begins at the floor. It can only come first, since a feature level never goes down.
 var upgrade = column{"upgrade", func(s *site) {
 	s.interrupt()
 	s.stopNode()
@@ -33,12 +33,6 @@ var upgrade = column{"upgrade", func(s *site) {
 	s.startNode()
 	s.goOn("new")
 }}
-
-// upgrades begin at the last four releases.
-var upgrades = []column{upgrade, {"upgrade from 5", upgrade.happen}, {"upgrade from 6", upgrade.happen}, {"upgrade from 7", upgrade.happen}}
-
-// firstLevels has the feature level at which each upgrade begins.
-var firstLevels = map[string]uint32{upgrade.name: 4, "upgrade from 5": 5, "upgrade from 6": 6, "upgrade from 7": 7}
 
 var columns = []column{
 	{"restore", func(s *site) {

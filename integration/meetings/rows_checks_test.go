@@ -5,29 +5,21 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 )
 
 // streamChecks orders and books pieces under conditions on the stream of orders, which some columns delete.
 func streamChecks() row {
 	r := deliveries("stream checks")
-	orderUnchecked := r.order
 	r.program = func(s *site) {
-		w, mayCheck := s.world, s.level >= feature.CheckStream
+		w := s.world
 		s.handle(billing, ordered, func(ctx context.Context, piece string) (managers.Effects, error) {
 			effects, err := w.bill(ctx, piece)
-			if mayCheck {
-				effects.CheckStream(orders, event.ExpectExists)
-			}
+			effects.CheckStream(orders, event.ExpectExists)
 			return effects, err
 		})
 	}
 	r.order = func(s *site, p *piece) {
-		if s.level < feature.CheckStream {
-			orderUnchecked(s, p)
-			return
-		}
 		head, err := s.Stream(s.ctx, orders, client.ReadOptions{})
 		if event.CodeOf(err) != event.CodeNotFound {
 			check(err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -23,11 +22,5 @@ func openWork() row {
 		return s.background(func(ctx context.Context) error { return runner.Run(ctx, c) })
 	})
 	r.retry = cleanups().retry
-	r.senseless = map[string]string{}
-	for _, c := range upgrades {
-		if firstLevels[c.name] < feature.Defaults07 {
-			r.senseless[c.name] = "the defaults of 0.7 need feature level 7"
-		}
-	}
 	return r
 }

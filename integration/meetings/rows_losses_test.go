@@ -8,22 +8,18 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 )
 
 // idle is the name of a subscription without members, and of its stream.
 const idle = "idle"
 
-// recordedLosses purges an event that a subscription needs, as soon as the feature level records that. Each later order
-// expects the loss in the list.
+// recordedLosses purges an event that a subscription needs. Each later order expects the loss in the list.
 func recordedLosses() row {
 	r := deliveries("recorded losses")
 	order, remove := r.order, r.remove
 	r.order = func(s *site, p *piece) {
-		if s.level >= feature.RecordedLosses {
-			s.expectLoss()
-		}
+		s.expectLoss()
 		order(s, p)
 	}
 	r.remove = func(s *site) {

@@ -59,6 +59,5 @@ func cleanups() row {
 		check(s.RetryRun(s.ctx, id, ""))
 	}
 	r.repeat = func(s *site, p *piece) { s.resetRun(p.name, workflows.Canceled) }
-	r.senseless = map[string]string{upgrade.name: "a run that began below feature level 5 does not wait for its branches"}
 	return r
 }

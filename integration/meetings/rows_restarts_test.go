@@ -6,7 +6,6 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -31,11 +30,6 @@ func restartedAnswers() row {
 			return err
 		})
 		s.stops = append(s.stops, s.background(func(ctx context.Context) error { return m.Run(ctx, c) }))
-	}
-	for _, c := range upgrades {
-		if firstLevels[c.name] < feature.Defaults07 {
-			r.senseless[c.name] = "the defaults of 0.7 need feature level 7"
-		}
 	}
 	return r
 }

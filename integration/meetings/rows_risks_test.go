@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -25,7 +24,7 @@ func riskyRepairs() row {
 			must(s.failingRental().Start(s.ctx, s.Client, deposit, workflows.StartOptions{ID: rental}))
 			s.awaitRun(rental, workflows.Failed)
 		}
-		if s.level >= feature.RepairRisks && len(s.stops) > 0 {
+		if len(s.stops) > 0 {
 			s.await("a bulk retry that skips the rental, or its count as forgotten", s.keepsRental)
 		}
 		order(s, p)
@@ -54,7 +53,7 @@ func (w *world) failingRental() *workflows.Function[string, string] {
 
 func (s *site) keepsRental() bool {
 	number, err := s.StartBulkRepair(s.ctx, workflows.BulkRepair{Workflow: rental}, "")
-	if err != nil { // an upgraded cluster may not have its new level yet
+	if err != nil { // the caller tries again
 		return false
 	}
 	repair := must(explain.FollowBulk(s.ctx, s.Client, rental, number, func(workflows.BulkProgress) bool { return true }))

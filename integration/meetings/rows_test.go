@@ -263,7 +263,6 @@ func suspendedTunnels() row {
 			return s.bank.count(next.name) > 0 && strings.HasPrefix(must(s.TunnelInfo(s.ctx, begun.tunnel)).Reason, "suspended")
 		})
 	}
-	r.senseless["upgrade"] = "the released level suspends no tunnel"
 	return r
 }
 

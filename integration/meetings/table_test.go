@@ -1,7 +1,6 @@
 package meetings
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -39,7 +38,7 @@ func TestTable(t *testing.T) {
 		if short && r.name != "deliveries" {
 			continue
 		}
-		for _, c := range slices.Concat(columns, upgrades) {
+		for _, c := range append(slices.Clone(columns), upgrade) {
 			t.Run(r.name+"/"+c.name, func(t *testing.T) {
 				if why := r.senseless[c.name]; why != "" {
 					t.Skip("nothing to check: " + why)
@@ -60,7 +59,7 @@ func TestSequences(t *testing.T) {
 		draw := func() column { return possible[random.IntN(len(possible))] }
 		for range *sequences {
 			first, second, third := draw(), draw(), draw()
-			if random.IntN(4) == 0 && r.senseless[upgrade.name] == "" {
+			if random.IntN(4) == 0 {
 				first = upgrade
 			}
 			t.Run(fmt.Sprintf("%s/%s,%s,%s", r.name, first.name, second.name, third.name), func(t *testing.T) { meet(t, r, first, second, third) })
@@ -97,7 +96,11 @@ func meet(t *testing.T, r row, sequence ...column) {
 	defer cancel()
 	w := &world{T: t, ctx: ctx, row: r, bank: newBank(t)}
 	w.archived = slices.ContainsFunc(sequence, func(c column) bool { return c.name == restoreToATime })
-	s := w.newSite(cmp.Or(firstLevels[sequence[0].name], feature.Newest))
+	level := uint32(feature.Newest)
+	if sequence[0].name == upgrade.name {
+		level = feature.Floor
+	}
+	s := w.newSite(level)
 	defer s.showIfFailed()
 	s.work("first")
 	for _, c := range sequence {

@@ -135,7 +135,7 @@ func (a *Archiver) Follow(told Progress) {
 func (a *Archiver) Released() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.idle != "" || a.progress.Stopped {
+	if a.idle == Restored || a.progress.Stopped { // below the floor, the archive of old data may still lack entries
 		return math.MaxUint64
 	}
 	return a.progress.Index
