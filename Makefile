@@ -299,8 +299,8 @@ generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto, and the consol
 
 # Two packages write the page of the commands, so the tests run one after the other.
 .PHONY: reference
-reference: ## Write docs/reference from the code: commands, settings, metrics, alarms, warnings, defaults, error codes and site keys
-	EDRI_REFERENCE=write $(GO) test -p 1 -vet=off -count=1 -run '^TestReferenceOf' ./internal/base/warnings ./internal/base/defaults ./integration/reference ./cmd/edri-server ./cmd/edri
+reference: ## Write docs/reference from the code: commands, settings, metrics, alarms, warnings, error codes and site keys
+	EDRI_REFERENCE=write $(GO) test -p 1 -vet=off -count=1 -run '^TestReferenceOf' ./internal/base/warnings ./integration/reference ./cmd/edri-server ./cmd/edri
 
 .PHONY: packages
 packages: ## Write PACKAGES.md from the packages' docs

@@ -15,7 +15,6 @@ import (
 	report "github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 // rates are the results of one round, by names for people.
@@ -31,7 +30,7 @@ func (b *bench) versions(ctx context.Context) (err error) {
 	if b.old == "" {
 		return errors.New("-old: name the folder of the other version's edri and edri-server")
 	}
-	both := [2]contender{1: {defaults: defaults.V07.String()}}
+	var both [2]contender
 	if b.oldSDK != "" {
 		if both[0].languages, err = languagesIn(ctx, b.oldSDK); err != nil {
 			return err
@@ -66,7 +65,7 @@ func (b *bench) chosenTrials() (trials []trial, _ error) {
 		"appends":    {b.appendRates},
 		"keys":       {b.keyRates},
 		"deliveries": {b.deliveryRates, b.sdkEventRates},
-		"runs":       {b.runRates, b.declaredRunRates, b.sdkRunRates},
+		"runs":       {b.runRates, b.signaledRunRates, b.sdkRunRates},
 		"searches":   b.searchTrials(),
 	}
 	for name := range strings.SplitSeq(b.rates, ",") {
@@ -83,7 +82,6 @@ type contender struct {
 	cluster   *cluster.Cluster
 	env       []string   // further environment of the command line, as NAME=value
 	languages []language // whose rates are measured too
-	defaults  string     // the declaration for declaredRunRates
 }
 
 // A trial measures some rates once. It is short, so that both contenders meet the machine at one speed.
@@ -202,7 +200,7 @@ func (b *bench) sdkRunRates(ctx context.Context, c contender, found rates) error
 }
 
 func (b *bench) inEachLanguage(c contender, measure func(*languageBench, language) error) error {
-	caller, err := client.New(client.Config{Servers: c.cluster.URLs()})
+	caller, err := client.New(client.Config{Servers: c.cluster.URLs(), AllowOlderNodes: true})
 	if err != nil {
 		return err
 	}

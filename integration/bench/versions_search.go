@@ -52,7 +52,7 @@ func (b *bench) searchTrials() (trials []trial) {
 }
 
 func (b *bench) storeOrders(ctx context.Context, c *cluster.Cluster) error {
-	caller, err := client.New(client.Config{Servers: c.URLs()})
+	caller, err := client.New(client.Config{Servers: c.URLs(), AllowOlderNodes: true})
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (b *bench) work(ctx context.Context, flows ...workflows.Defined) (*worker, 
 }
 
 func startWorker(ctx context.Context, servers []string, cfg workflows.Config, flows ...workflows.Defined) (*worker, error) {
-	c, err := client.New(client.Config{Servers: servers})
+	c, err := client.New(client.Config{Servers: servers, AllowOlderNodes: true})
 	if err != nil {
 		return nil, err
 	}

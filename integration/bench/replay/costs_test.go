@@ -159,7 +159,7 @@ func running(t *testing.T, c *client.Client) work {
 		}
 		return n, err
 	})
-	runner, err := workflows.NewRunner(workflows.Config{Defaults: "0.7"}, flow)
+	runner, err := workflows.NewRunner(workflows.Config{}, flow)
 	must(t, err)
 	inBackground(t, func() error { return runner.Run(t.Context(), c) })
 	return func() event.Position {

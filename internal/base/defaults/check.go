@@ -8,10 +8,10 @@ import (
 	"github.com/edri-io/edri/internal/base/release"
 )
 
-// Oldest is the first release with today's behaviour.
+// Oldest is the first release with today's behavior.
 const Oldest = "0.7"
 
-// Check returns an error unless this release has the behaviour that a program declares. It accepts the empty string,
+// Check returns an error unless this release has the behavior that a program declares. It accepts the empty string,
 // and each release from Oldest up to this one.
 func Check(declared string) error {
 	switch {

@@ -1,9 +1,5 @@
-// Package defaults names the versions of the defaults that a program can declare, and lists their differences.
+// Package defaults checks that the releases of a program, its SDK and its nodes fit together.
 //
-// The defaults of 0.7 apply only to programs that declare them. Later corrections apply to all programs, and
-// CHANGELOG.md lists them. Only SDKs and the gateway read a declaration.
-// They turn it into options, and no state machine sees it.
-//
-// A released version never gains a difference. No environment variable sets the version, so that a program behaves
-// the same on every machine.
+// The option defaults names the oldest release whose behavior a program or a site needs, like the go line of a module.
+// It selects no behavior. An SDK also needs nodes that apply the rules on which it relies.
 package defaults

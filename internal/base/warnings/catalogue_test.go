@@ -12,8 +12,6 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v4"
-
-	"github.com/edri-io/edri/internal/base/defaults"
 )
 
 const (
@@ -28,8 +26,8 @@ type subject struct {
 }
 
 type entry struct {
-	Code, Error, Meaning, Remedy, Text string
-	In                                 []string
+	Code, Meaning, Remedy, Text string
+	In                          []string
 }
 
 var places = map[string]string{"go": "Go", "python": "Python", "typescript": "TypeScript", "host": "workers in all languages", "cli": "the command line", "gateway": "the gateway"}
@@ -75,9 +73,6 @@ func TestEntriesAreComplete(t *testing.T) {
 				t.Errorf("the code %q is malformed, or is listed twice", e.Code)
 			}
 			seen[e.Code] = true
-			if _, err := defaults.Parse(e.Error); err != nil {
-				t.Errorf("%s: %v", e.Code, err)
-			}
 			if !strings.HasSuffix(e.Meaning, ".") || !strings.HasSuffix(e.Remedy, ".") {
 				t.Errorf("%s needs a meaning and a remedy, in whole sentences", e.Code)
 			}
@@ -92,8 +87,8 @@ func TestReferenceOfWarnings(t *testing.T) {
 	subjects := readCatalogue(t)
 	for file, want := range map[string]string{
 		"internal/base/warnings/codes.go":                     goTable(t, usedIn(subjects, "go", "host", "cli", "gateway")),
-		"sdk/python/edri/_internal/defaults/warning_codes.py": pythonTable(usedIn(subjects, "python", "host")),
-		"sdk/typescript/src/defaults/warning-codes.ts":        typeScriptTable(usedIn(subjects, "typescript", "host")),
+		"sdk/python/edri/_internal/warnings/warning_codes.py": pythonTable(usedIn(subjects, "python", "host")),
+		"sdk/typescript/src/checks/warning-codes.ts":          typeScriptTable(usedIn(subjects, "typescript", "host")),
 		"docs/reference/warnings.md":                          page(t, subjects),
 	} {
 		if got, _ := os.ReadFile(root + file); string(got) == want {
@@ -120,12 +115,9 @@ func goName(code string) (name string) {
 
 func goTable(t *testing.T, entries []entry) string {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "// %s\n\npackage warnings\n\nimport \"github.com/edri-io/edri/internal/base/defaults\"\n\nvar (\n", generated)
+	fmt.Fprintf(&b, "// %s\n\npackage warnings\n\nvar (\n", generated)
 	for _, e := range entries {
 		fmt.Fprintf(&b, "%s = Warning{Code: %q", goName(e.Code), e.Code)
-		if e.Error != "" {
-			fmt.Fprintf(&b, ", errorFrom: defaults.V%s", strings.ReplaceAll(e.Error, ".", ""))
-		}
 		if e.Text != "" {
 			fmt.Fprintf(&b, ", Text: %q", e.Text)
 		}
@@ -138,22 +130,19 @@ func goTable(t *testing.T, entries []entry) string {
 	return string(source)
 }
 
-// lines returns the three lists of an SDK's table. The formats are for a code, and for a code with a value.
-func lines(entries []entry, code, pair string) (codes, mistakes, texts string) {
+// lines returns the two lists of an SDK's table. The formats are for a code, and for a code with a value.
+func lines(entries []entry, code, pair string) (codes, texts string) {
 	for _, e := range entries {
 		codes += fmt.Sprintf(code, e.Code)
-		if e.Error != "" {
-			mistakes += fmt.Sprintf(pair, e.Code, e.Error)
-		}
 		if e.Text != "" {
 			texts += fmt.Sprintf(pair, e.Code, e.Text)
 		}
 	}
-	return codes, mistakes, texts
+	return codes, texts
 }
 
 func pythonTable(entries []entry) string {
-	codes, mistakes, texts := lines(entries, "    %q,\n", "    %q: %q,\n")
+	codes, texts := lines(entries, "    %q,\n", "    %q: %q,\n")
 	return fmt.Sprintf(`# %s
 """The codes of the SDK's warnings."""
 
@@ -162,31 +151,23 @@ from typing import Literal
 Code = Literal[
 %s]
 
-# The version of the defaults from which each mistake is an error.
-ERROR_FROM: dict[Code, str] = {
-%s}
-
 # The messages that several languages share.
 TEXTS: dict[Code, str] = {
 %s}
-`, generated, codes, mistakes, texts)
+`, generated, codes, texts)
 }
 
 func typeScriptTable(entries []entry) string {
-	codes, mistakes, texts := lines(entries, "\n  | %q", "  %q: %q,\n")
+	codes, texts := lines(entries, "\n  | %q", "  %q: %q,\n")
 	return fmt.Sprintf(`// %s
 
 /** The codes of the SDK's warnings. */
 export type WarningCode =%s;
 
-/** The version of the defaults from which each mistake is an error. */
-export const errorFrom: Partial<Record<WarningCode, string>> = {
-%s};
-
 /** The messages that several languages share. */
 export const texts = {
 %s};
-`, generated, codes, mistakes, texts)
+`, generated, codes, texts)
 }
 
 // page returns the page of the reference. Its introduction is written by hand.
@@ -201,15 +182,11 @@ func page(t *testing.T, subjects []subject) string {
 	for _, s := range subjects {
 		fmt.Fprintf(b, "\n## %s\n", s.Title)
 		for _, e := range s.Warnings {
-			kind := "Advice"
-			if e.Error != "" {
-				kind = "Mistake (an error from " + e.Error + ")"
-			}
 			var where []string
 			for _, place := range e.In {
 				where = append(where, places[place])
 			}
-			fmt.Fprintf(b, "\n### %s\n\n*%s. Reported by: %s.*\n\n%s %s\n", e.Code, kind, strings.Join(where, ", "), e.Meaning, e.Remedy)
+			fmt.Fprintf(b, "\n### %s\n\n*Reported by: %s.*\n\n%s %s\n", e.Code, strings.Join(where, ", "), e.Meaning, e.Remedy)
 		}
 	}
 	return b.String() + "\n<!-- end -->\n"

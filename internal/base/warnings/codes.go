@@ -2,8 +2,6 @@
 
 package warnings
 
-import "github.com/edri-io/edri/internal/base/defaults"
-
 var (
 	ActionReplaced          = Warning{Code: "action-replaced"}
 	BucketNotCreated        = Warning{Code: "bucket-not-created"}
@@ -12,7 +10,7 @@ var (
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}
 	ContinuedDespiteError   = Warning{Code: "continued-despite-error"}
-	CronStepTooLarge        = Warning{Code: "cron-step-too-large", errorFrom: defaults.V07, Text: "a cron step exceeds its field, so the schedule fires more often: use an interval"}
+	CronStepTooLarge        = Warning{Code: "cron-step-too-large", Text: "a cron step exceeds its field, so the schedule fires more often: use an interval"}
 	CSVColumnType           = Warning{Code: "csv-column-type"}
 	CSVEncoding             = Warning{Code: "csv-encoding"}
 	CSVLayout               = Warning{Code: "csv-layout"}
@@ -25,7 +23,7 @@ var (
 	DoubtfulWhere           = Warning{Code: "doubtful-where"}
 	DroppedStepOption       = Warning{Code: "dropped-step-option"}
 	EarlierTunnelInput      = Warning{Code: "earlier-tunnel-input"}
-	EmptyValue              = Warning{Code: "empty-value", errorFrom: defaults.V07}
+	EmptyValue              = Warning{Code: "empty-value"}
 	ErrorDetailsTooLarge    = Warning{Code: "error-details-too-large"}
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
@@ -44,7 +42,7 @@ var (
 	LateWatch               = Warning{Code: "late-watch"}
 	ListIgnoresAt           = Warning{Code: "list-ignores-at"}
 	LiteralStar             = Warning{Code: "literal-star"}
-	LossyValue              = Warning{Code: "lossy-value", errorFrom: defaults.V07}
+	LossyValue              = Warning{Code: "lossy-value"}
 	QuerySetsCheckbox       = Warning{Code: "query-sets-checkbox"}
 	RepairRisk              = Warning{Code: "repair-risk"}
 	RetentionOverlap        = Warning{Code: "retention-overlap"}

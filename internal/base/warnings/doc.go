@@ -5,13 +5,12 @@
 //	code     the warning's name, which programs use to silence it, and which never changes
 //	in       where it is used: any of go, python, typescript, host, cli and gateway. The host is the Go code that
 //	         runs workflows and handlers for all three languages
-//	error    for a mistake: the version of the defaults from which it is an error
 //	meaning  what has happened, for the reference
 //	remedy   what to do about it, for the reference
 //	text     the message, if several languages would otherwise repeat it
 //
-// A mistake is certain, and is seen before anything is stored. Every other warning is advice, and is never an error.
-// No replay depends on a warning.
+// A warning is about code that may be right. A mistake that is certain is a plain error instead. No replay depends on
+// a warning.
 //
 // make reference writes codes.go, the tables of the Python and TypeScript SDKs, and docs/reference/warnings.md from
 // the catalogue.

@@ -59,7 +59,7 @@ func TestEachCodeIsUsedWhereItsEntrySays(t *testing.T) {
 
 // The type checkers also refuse an unknown code, but they skip some files.
 func TestTheSDKsUseOnlyCodesOfTheCatalogue(t *testing.T) {
-	call := regexp.MustCompile(`(?:warn\w*|refuse_mistake)\(\s*(?:[\w.#()]+,\s*)*"([a-z]+(?:-[a-z0-9]+)+)"`)
+	call := regexp.MustCompile(`warn\w*\(\s*(?:[\w.#()]+,\s*)*"([a-z]+(?:-[a-z0-9]+)+)"`)
 	for _, place := range []string{"python", "typescript"} {
 		entries := usedIn(readCatalogue(t), place, "host")
 		calls := call.FindAllStringSubmatch(sourceOf(t, place), -1)

@@ -10,11 +10,6 @@ warnings:
     meaning: A list of keys ignores the option `At`, and returns the current values.
     remedy: Read each earlier value with `Get`.
 
-  - code: late-watch
-    in: [go]
-    meaning: A watch could not connect when it was created, so it lacks the changes until its first connection.
-    remedy: Declare the defaults of 0.7, or begin the watch at a position.
-
   - code: incomplete-purge
     in: [go]
     meaning: A purge by prefix may have left streams that you may not read.
@@ -39,8 +34,3 @@ warnings:
     in: [go]
     meaning: A retry would lose the effects that a tunnel's handler adds to `EffectsFrom` for a message.
     remedy: Pass these effects to `Commit`.
-
-  - code: tunnel-partial-summary
-    in: [go]
-    meaning: A retry answers after its `Receive` loop, but has not received the messages that earlier attempts handled.
-    remedy: Declare the defaults of 0.7, or read the messages with `Next`.

@@ -22,12 +22,12 @@ warnings:
 
   - code: value-changed-later
     in: [python]
-    meaning: An effect gets the latest state of an object, and not the state that it had when you passed it. Without the defaults of 0.7, so does a compensation.
+    meaning: An effect gets the latest state of an object, and not the state that it had when you passed it. In an older run, so does a compensation.
     remedy: Pass a copy of the object.
 
   - code: handler-error-in-step
     in: [python]
-    meaning: A step raises `Problem`, or `Reject` without the defaults of 0.7. Neither ends its retries.
+    meaning: A step raises `Problem`, which does not end its retries.
     remedy: Raise `edri.Failure` with `final=True`.
 
   - code: error-class-lost

@@ -1,12 +1,5 @@
 title: Schedules
 warnings:
-  - code: cron-step-too-large
-    in: [go, python, typescript, cli]
-    error: "0.7"
-    meaning: A step in a cron expression exceeds its field. `*/90 * * * *` fires every hour, and not every 90 minutes.
-    remedy: Use an interval instead of a cron expression.
-    text: "a cron step exceeds its field, so the schedule fires more often: use an interval"
-
   - code: catch-up-skipped
     in: [go, python, typescript, cli]
     meaning: The schedule fires all missed times at once, so its overlap policy skips most of them.

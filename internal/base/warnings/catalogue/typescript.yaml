@@ -1,11 +1,5 @@
 title: TypeScript
 warnings:
-  - code: workflows-on-bun
-    in: [typescript]
-    error: "0.7"
-    meaning: A worker runs workflows on Bun. If a step fails before the workflow awaits it, Bun may end the process.
-    remedy: Run the worker with Node.js.
-
   - code: unlisted-queue
     in: [typescript]
     meaning: Only a call of `ctx.run` names this queue, so the worker could not set its limits when it started.

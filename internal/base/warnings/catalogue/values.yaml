@@ -2,26 +2,13 @@ title: Values and options
 warnings:
   - code: lossy-value
     in: [go, python, typescript]
-    error: "0.7"
-    meaning: A part of a value would not arrive, such as a private field.
+    meaning: A part of a value would not arrive, such as a private field. That is an error, except in an [older run](compatibility/older-runs.md), and for an error's details in Go.
     remedy: Send the data in a type that JSON can hold. See [Values](sdk/values.md).
 
   - code: changed-value
     in: [go, python, typescript]
     meaning: A value may arrive in another form than you sent it, for example as a rounded number.
     remedy: Use a type that keeps the value, or silence the code if the receiver does not need the exact form.
-
-  - code: doubtful-option
-    in: [python, typescript]
-    error: "0.7"
-    meaning: An option has a value that the call ignores or misreads.
-    remedy: Pass the type that the message names.
-
-  - code: empty-value
-    in: [go, python, typescript, cli]
-    error: "0.7"
-    meaning: An empty value, such as an empty list of types, removes a condition, so the call would apply to everything.
-    remedy: Skip the call if the value is empty. To select everything, leave the option out.
 
   - code: error-field-lost
     in: [python, typescript]

@@ -40,22 +40,7 @@ warnings:
     meaning: A tunnel's handler commits before it has read or sent a new message, so a retry can repeat the writes with new ids.
     remedy: Commit after a message, or give the events and runs your own ids.
 
-  - code: tunnel-repeats-replies
-    in: [host]
-    meaning: A retry saves its progress before it has repeated all earlier replies, so the caller may get some twice.
-    remedy: Declare the defaults of 0.7, or commit after each message.
-
-  - code: tunnel-reply-before-commit
-    in: [host]
-    meaning: A commit was refused after the tunnel's handler had replied.
-    remedy: Declare the defaults of 0.7, or pass a reply that depends on the commit to that commit.
-
   - code: tunnel-reply-after-commit
     in: [host]
     meaning: A tunnel's handler replies after it has committed the message, so a failure can lose the reply.
     remedy: Send the reply before the commit, or pass it to the commit.
-
-  - code: tunnel-reads-ahead
-    in: [host]
-    meaning: A tunnel's handler seems to read ahead, so a retry loses the messages in the handler's own queue.
-    remedy: Declare the defaults of 0.7, and let each commit name the last message that it covers.

@@ -10,11 +10,6 @@ warnings:
     meaning: A retry or reset takes a [risk](../operate/workflows/risks.md) that the call has not accepted.
     remedy: Preview the repair, and accept the risks that you want to take.
 
-  - code: query-of-old-run
-    in: [python, typescript]
-    meaning: A query went to a run that has continued as new.
-    remedy: Declare the defaults of 0.7, or pass the run's id to ask the latest run.
-
   - code: dropped-step-option
     in: [go, python, typescript]
     meaning: The options of a call replace an option that the step declares.

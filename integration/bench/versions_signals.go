@@ -21,15 +21,15 @@ var approvedSteps = workflows.Define("bench-approved", 1, func(ctx workflows.Con
 	return n, err
 })
 
-// declaredRunRates measures runs with and without a signal, with the contender's defaults. The worker is in this
+// signaledRunRates measures runs with and without a signal. The worker is in this
 // process, so both clusters get today's library.
-func (b *bench) declaredRunRates(ctx context.Context, c contender, found rates) (err error) {
-	caller, err := client.New(client.Config{Servers: c.cluster.URLs()})
+func (b *bench) signaledRunRates(ctx context.Context, c contender, found rates) (err error) {
+	caller, err := client.New(client.Config{Servers: c.cluster.URLs(), AllowOlderNodes: true})
 	if err != nil {
 		return err
 	}
 	defer caller.Close()
-	w, err := startWorker(ctx, c.cluster.URLs(), workflows.Config{Defaults: c.defaults}, approvedSteps)
+	w, err := startWorker(ctx, c.cluster.URLs(), workflows.Config{}, approvedSteps)
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (b *bench) declaredRunRates(ctx context.Context, c contender, found rates) 
 		if _, err := closedLoop(inFlight, b.duration/4, run); err != nil {
 			return err
 		}
-		if found["runs with the newest defaults, "+name], err = closedLoop(inFlight, b.duration, run); err != nil {
+		if found["runs of a Go worker, "+name], err = closedLoop(inFlight, b.duration, run); err != nil {
 			return err
 		}
 	}
