@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
+	"github.com/edri-io/edri/internal/base/release"
 	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/tunnels"
@@ -108,7 +110,7 @@ func (cfg Config) forBackend() backend.Config {
 		Rates:        cfg.Rates,
 		Host:         cfg.Host,
 		Limits:       cfg.Limits,
-		Version:      cfg.Version,
+		Version:      cmp.Or(cfg.Version, "v"+release.Version),
 		Metrics:      cfg.Metrics,
 		Registerer:   cfg.Registerer,
 		Lifetime:     cfg.Lifetime,

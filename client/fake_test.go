@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +51,7 @@ type fakeCluster struct {
 
 	mu        sync.Mutex
 	epoch     []byte
-	version   string // empty: as for a caller that may not read the status
+	version   string // empty: 0.8
 	leader    int    // index in nodes, -1: none
 	next      uint64
 	sessions  map[uint64]*fakeSession
@@ -216,7 +217,7 @@ func (n *fakeNode) status(context.Context, *connect.Request[edriv1.StatusRequest
 	case c.asked <- struct{}{}:
 	default:
 	}
-	s := &edriv1.StatusResponse{Members: n.cluster.membersLocked(), Epoch: c.epoch, NodeId: "n" + strconv.Itoa(n.index), Ready: true, Version: c.version}
+	s := &edriv1.StatusResponse{Members: n.cluster.membersLocked(), Epoch: c.epoch, NodeId: "n" + strconv.Itoa(n.index), Ready: true, Version: cmp.Or(c.version, "0.8")}
 	if c.leader >= 0 {
 		s.LeaderId = "n" + strconv.Itoa(c.leader)
 		s.LeaderUrl = c.nodes[c.leader].url

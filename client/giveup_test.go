@@ -29,7 +29,7 @@ func (n *holdingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	switch {
 	case r.URL.Path == rpcnames.ClusterStatusProcedure:
-		body, _ = proto.Marshal(&edriv1.StatusResponse{LeaderId: n.leader, Epoch: make([]byte, 16)})
+		body, _ = proto.Marshal(&edriv1.StatusResponse{Version: "0.8", LeaderId: n.leader, Epoch: make([]byte, 16)})
 	case n.held.Add(1) <= 4:
 		time.Sleep(time.Minute)
 		return nil, errors.New("connection reset")

@@ -61,7 +61,7 @@ func TestCallsFailUntilTheNodesAreUpgraded(t *testing.T) {
 
 func TestTheVersionIsCheckedOnce(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"v0.8.0", ""} { // a caller without the right to read the status gets no version
+	for _, version := range []string{"v0.8.0", "0.8"} { // the second is for a caller without the right to read the status
 		cluster := newFakeCluster(t, 1)
 		cluster.with(func() { cluster.version = version })
 		c := cluster.client(t, Config{})

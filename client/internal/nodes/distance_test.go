@@ -32,7 +32,7 @@ func (z *zones) RoundTrip(r *http.Request) (*http.Response, error) {
 	z.mu.Lock()
 	z.requests++
 	ms := z.ms[id[0]-'a']
-	status := &edriv1.StatusResponse{NodeId: id, LeaderId: cmp.Or(z.leader, "c"), Ready: true, Epoch: []byte("e")}
+	status := &edriv1.StatusResponse{NodeId: id, Version: "0.8", LeaderId: cmp.Or(z.leader, "c"), Ready: true, Epoch: []byte("e")}
 	if id == "c" && z.changeC != nil {
 		z.changeC(status)
 	}

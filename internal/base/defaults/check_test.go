@@ -41,10 +41,13 @@ func TestCheckRefusesOtherValues(t *testing.T) {
 
 func TestCheckNodeRefusesOnlyAnEarlierRelease(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"", "v0.8.0", "0.8.1", "v0.10.0", "v1.0.0-rc1", release.Version} {
+	for _, version := range []string{"0.8", "v0.8.0", "0.8.1", "v0.10.0", "v1.0.0-rc1", release.Version} {
 		if err := defaults.CheckNode("http://n1", version); err != nil {
 			t.Errorf("%q: %v", version, err)
 		}
+	}
+	if err := defaults.CheckNode("http://n1", ""); err == nil {
+		t.Error("a node that hides its version is accepted")
 	}
 	const want = "node http://n1 runs edri 0.7.0, but this SDK needs 0.8 or later: upgrade the nodes first"
 	err := defaults.CheckNode("http://n1", "v0.7.0")

@@ -1,6 +1,7 @@
 package defaults
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/edri-io/edri/event"
@@ -16,13 +17,13 @@ type OldNodeError struct {
 	Version string // as the node's status has it, such as "v0.7.0"
 }
 
-// CheckNode returns an *OldNodeError if a node's version is before OldestNode. It accepts the empty version, which a
-// node reports to a caller that may not read its status.
+// CheckNode returns an *OldNodeError if a node's version is before OldestNode. Only such a node reports no
+// version to a caller that may not read its status.
 func CheckNode(url, version string) error {
-	if version == "" || IsAtLeast(version, OldestNode) {
+	if IsAtLeast(version, OldestNode) {
 		return nil
 	}
-	return &OldNodeError{URL: url, Version: version}
+	return &OldNodeError{URL: url, Version: cmp.Or(version, "0.7.0 or earlier")}
 }
 
 // Error names the node, both versions and the remedy.

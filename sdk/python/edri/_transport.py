@@ -103,8 +103,8 @@ class Transport:
             return
         asking = Tries(tries.left(), tries.stopping)  # a lost answer here casts no doubt on the caller's write
         status = await self.call("Cluster/Status", {}, asking)
-        version = status.get("version", "").removeprefix("v")  # it is empty if the caller may not read the status
-        if version and is_before(version, _OLDEST_NODE):
+        version = status.get("version", "").removeprefix("v") or "0.7.0 or earlier"  # only these hide it from some callers
+        if is_before(version, _OLDEST_NODE):
             problem = f"node {self.current.url} runs edri {version}, but this SDK needs {_OLDEST_NODE} or later"
             raise NodeTooOld("invalid", f"{problem}: upgrade the nodes first")
         self.has_checked_version = True

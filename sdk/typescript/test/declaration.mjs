@@ -35,8 +35,13 @@ test("with a node of 0.7.0, a client fails and a worker waits", async (t) => {
   await client.get("k");
 });
 
-test("a client checks the node only once, also if the node hides its version", async (t) => {
-  for (const version of ["v0.8.0", undefined]) {
+test("a node that hides its version is older", async (t) => {
+  const proxy = await startProxy(t, { version: "" });
+  await rejects(connect(t, { servers: proxy.url }).get("k"), /runs edri 0.7.0 or earlier/);
+});
+
+test("a client checks the node only once", async (t) => {
+  for (const version of ["v0.8.0", "0.8"]) {
     const proxy = await startProxy(t, { version });
     const client = connect(t, { servers: proxy.url });
     for (const key of ["a", "b", "c"]) await client.get(key);

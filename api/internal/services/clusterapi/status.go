@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
@@ -91,10 +92,11 @@ func addWaitingLinks(s *backend.Service, response *edriv1.StatusResponse) error 
 	return err
 }
 
-// wayToLeader is the part of the status without which no client finds the cluster's nodes.
+// wayToLeader is the part of the status without which no client finds the cluster's nodes. Its version is only as exact
+// as the check of an SDK needs.
 func wayToLeader(status consensus.Status) *edriv1.StatusResponse {
 	response := &edriv1.StatusResponse{
-		NodeId: status.ServerID, Role: status.Role, LeaderId: status.LeaderID, LeaderUrl: status.LeaderURL,
+		NodeId: status.ServerID, Version: defaults.OldestNode, Role: status.Role, LeaderId: status.LeaderID, LeaderUrl: status.LeaderURL,
 		Ready: status.NotReady == "", FeatureLevel: status.FeatureLevel,
 	}
 	if !status.Epoch.IsZero() {

@@ -56,8 +56,12 @@ class Releases(Case):
             self.is_old = False
             self.assertIsNone(self.client.get(self.name))
 
-    def test_a_client_asks_once_and_accepts_a_status_without_a_version(self):
-        for version in "v0.8.0", "v0.10.1", "v1.0.0", "":
+    def test_a_node_that_hides_its_version_is_older(self):
+        with self.node_of(""):
+            self.assertRaisesRegex(edri.Error, "runs edri 0.7.0 or earlier", self.client.get, self.name)
+
+    def test_a_client_asks_once(self):
+        for version in "v0.8.0", "v0.10.1", "v1.0.0", "0.8":
             self.asked = 0
             with self.node_of(version), edri.Client() as client:
                 for _ in range(3):
