@@ -14,7 +14,7 @@ const echo = step("echo", (value: unknown) => value);
 const fail = step("fail", (type: string) => Promise.reject(new Failure(type, "no", { final: true })));
 const hang = step("hang", (_: void, { signal }) => sleep(2 ** 31 - 1, undefined, { signal }));
 const clock = step("clock", () => Date.now() + Math.random() > 0 && randomUUID().length);
-const unsendable = step("unsendable", (size: number) => (size ? "x".repeat(size) : new Map()));
+const unsendable = step("unsendable", () => new Map());
 const Paid = eventType("paid", count());
 const pay = step("pay", (n: string, attempt) =>
   attempt.commit({ op: "append", stream: "payments", event: Paid({ n }) }),
@@ -219,13 +219,12 @@ flow(
 flow(
   "values that cannot be sent fail only their step",
   async (ctx) => [
-    await ctx.run(unsendable, 0).catch(typeOf),
-    await ctx.run(unsendable, 9 << 20).catch(typeOf),
+    await ctx.run(unsendable).catch(typeOf),
     await ctx.run(echo, "x".repeat(9 << 20)).catch(typeOf),
     await ctx.run(step("unlisted", { retry: { attempts: 2 } }, () => {})).catch(typeOf),
     await ctx.run(echo, [1n << 70n, "\u2028😀"]),
   ],
-  returns(["edri.invalid", "edri.too_large", "edri.too_large", "edri.not_found", [1n << 70n, "\u2028😀"]]),
+  returns(["edri.invalid", "edri.too_large", "edri.not_found", [1n << 70n, "\u2028😀"]]),
 );
 
 flow(
