@@ -6,25 +6,23 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
-// countedAttempts returns a stage with a new leader, and with n attempts of one call whose effect ids are counted.
-func countedAttempts(t *testing.T, n int) *stage {
+func TestAttemptsComeOneAtATimeWhileIDsAreCounted(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
-	s.countIDs(s.subscribe("clerks", patientClerks()))
-	for range n {
-		s.attemptWithin(ids.Hash{1}, time.Minute)
-	}
+	g := s.subscribe("clerks", patientClerks())
+	s.countIDs(g)
+	s.lead(ops.SetIDForm, routerop.SetForm{Generation: g, Span: rows.Span{From: 100, Form: rows.FormHashed}}.Encode())
 	s.elect()
-	return s
-}
-
-func TestAttemptsComeOneAtATimeWhileIDsAreCounted(t *testing.T) {
-	s := countedAttempts(t, 2)
 	warnings := s.countLogged("has a new effect id")
 	c := s.join("clerks", "c", 10)
 	s.wait(adoptionTime + leaseTick)
+	s.attempt(ids.Hash{1})
+	s.attempt(ids.Hash{1})
 	c.gets("1")
 	c.says(1, edriv1.Settle_NAK)
 	s.wait(asideTime + leaseTick)
@@ -35,7 +33,11 @@ func TestAttemptsComeOneAtATimeWhileIDsAreCounted(t *testing.T) {
 }
 
 func TestACallKeepsItsIDWhenIDsBecomeHashed(t *testing.T) {
-	s := countedAttempts(t, 1)
+	t.Parallel()
+	s := newStage(t)
+	s.countIDs(s.subscribe("clerks", patientClerks()))
+	s.attemptWithin(ids.Hash{1}, time.Minute)
+	s.elect()
 	c := s.join("clerks", "c", 10)
 	s.wait(adoptionTime + leaseTick)
 	want := c.key(1)

@@ -133,7 +133,7 @@ func TestAFilterHoldsFromWhereTheLeaderHasLooked(t *testing.T) {
 	m.gets("7")
 	m.acks(1, 4, 7)
 	s.wait(checkpointTick)
-	s.expectState("s", "cursor 7;;")
+	s.expectState("s", "cursor 8;;") // 8 announces the events that the new filter skips
 }
 
 // The change and the event both arrive after the dispatcher has taken its notes.

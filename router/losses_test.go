@@ -109,16 +109,3 @@ func TestRetentionTellsOfDeadLettersThatLoseTheirEvents(t *testing.T) {
 	retain()
 	h.wantNotices(`"dead":1 "by":"retention"`)
 }
-
-func TestOlderNodesGetAPurgeWithoutLosses(t *testing.T) {
-	t.Parallel()
-	h := newHall(t)
-	h.publishTypes("order")
-	h.subscribe("s", holding())
-	plan := h.planPurge(1)
-	if len(plan.Losses) != 1 {
-		t.Errorf("the losses are %+v", plan.Losses)
-	}
-	h.Apply(plan.Commit(0))
-	h.wantNotices()
-}

@@ -139,10 +139,7 @@ func TestAnErasureEmptiesTheReasonsOfEventsThatAreGone(t *testing.T) {
 	h.Must(park("s", g, 3, "public"))
 	h.Must(nak("s", g, 4, "public"))
 	h.Apply(core.PurgeCommit("gone", 3, 2, 0))
-	if got := h.leftovers(); got != nil {
-		t.Errorf("before its feature level: got %v", got)
-	}
-	h.Apply(core.FeatureCommit(feature.EraseReasons, 0))
+	h.Apply(core.FeatureCommit(feature.Floor, 0))
 	before, list := h.state("s"), h.leftovers()
 	for _, l := range append(list, list...) { // as two nodes propose them
 		h.lead(l.Op, l.Body)

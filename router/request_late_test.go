@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router/internal/requests"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -12,7 +13,7 @@ import (
 
 func TestAHandlersLateResponseAnswersARequestWithoutAKey(t *testing.T) {
 	t.Parallel()
-	for want, s := range map[string]*stage{"answered[3]": newLinkedStage(t), "expired[]": newLinkedStage(t)} {
+	for want, s := range map[string]*stage{"answered[3]": newLinkedStage(t), "expired[]": newStageAt(t, feature.Calls-1)} {
 		s.subscribe("clerks", patientClerks())
 		c := s.join("clerks", "c", 10)
 		p := s.ask("q", time.Minute)

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -634,13 +635,17 @@ func (p *plant) finish(a *workflows.Assign) {
 	}
 }
 
-// slowNode is a node whose commits take until a test says so.
+// slowNode is a node whose notes of lost workers take until a test says so.
 type slowNode struct {
 	*plant
 	pending []func()
 }
 
 func (s *slowNode) Enqueue(op uint32, body []byte, done func(*event.Error)) {
+	if op != ops.LoseRuns {
+		s.plant.Enqueue(op, body, done)
+		return
+	}
 	s.pending = append(s.pending, func() { s.plant.Enqueue(op, body, done) })
 }
 

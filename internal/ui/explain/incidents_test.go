@@ -41,7 +41,6 @@ var alarmsByIncident = map[string][]string{
 		`subscription "a" [has no free slot] for new tunnels`,
 		`subscription "a": [its target takes no events]`,
 		`subscription "a" skips 2 events [that its earlier filter selected]`,
-		`subscription "a": the event at position 4 [may have had two effect ids]`,
 		`subscription "a" [may have repeated the effects of a request]`,
 	},
 	"failing-runs": {
@@ -65,7 +64,6 @@ var alarmsByIncident = map[string][]string{
 		`link hq is down: no route`,
 		`link hq has skipped 1 event [whose source and id]`,
 		`link "hq" [cannot forward the requests]`,
-		`link hq [takes requests to a cluster with feature level] 4`,
 	},
 	"refused-webhooks": {
 		`the gateway's route POST /x [refuses webhooks] with 401`,

@@ -32,7 +32,7 @@ func WarnOfRepeatedSteps(ctx context.Context, s *backend.Service, commit []byte)
 			continue
 		}
 		if err := checkResumeLocally(ctx, s, run); event.CodeOf(err) == event.CodeCheckFailed {
-			s.Config.Logger.Warn("a commit asks to repeat an at-most-once step, possibly without a confirmation",
+			s.Config.Logger.Warn("a commit asks to repeat an at-most-once step",
 				"run", run.Id, "principal", auth.CallerOf(ctx).Principal, "why", err)
 		}
 	}
