@@ -635,14 +635,15 @@ func (p *plant) finish(a *workflows.Assign) {
 	}
 }
 
-// slowNode is a node whose notes of lost workers take until a test says so.
+// slowNode is a node whose commits take until a test says so.
 type slowNode struct {
 	*plant
 	pending []func()
+	only    uint32 // unless 0, all other operations are committed at once
 }
 
 func (s *slowNode) Enqueue(op uint32, body []byte, done func(*event.Error)) {
-	if op != ops.LoseRuns {
+	if s.only != 0 && op != s.only {
 		s.plant.Enqueue(op, body, done)
 		return
 	}
@@ -657,7 +658,7 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: replayrules.Defaults07, Busy: true}))
 	o.elect()
-	node := &slowNode{plant: o.plant}
+	node := &slowNode{plant: o.plant, only: ops.LoseRuns}
 	o.d.node = node
 	b := o.join("b", 9)
 	o.pass(adoptionTime)
