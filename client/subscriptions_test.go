@@ -48,9 +48,10 @@ func TestSubscriptionsTravelWhole(t *testing.T) {
 	_, err = c.CreateSubscription(ctx, want, managers.Start{})
 	wantCode(t, err, event.CodeExists)
 	changed := event.Subscription{Name: "sub"}
-	if err := c.Subscribe(ctx, changed, managers.Start{First: true}); err != nil {
+	if err := c.Subscribe(ctx, changed, managers.Start{Now: true}); err != nil {
 		t.Errorf("subscribe: %v", err)
 	}
+	changed.OnLoss = event.OnLossAlarm
 	if got, err := c.Subscription(ctx, "sub", Linearizable); err != nil || !reflect.DeepEqual(got.Subscription, changed) {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -77,7 +78,7 @@ func TestSubscriptionsTravelWhole(t *testing.T) {
 	wantCode(t, err, event.CodeInvalid)
 
 	starts := cluster.router.creates
-	if len(starts) != 3 || starts[0].Start.GetPosition() != 9 || !starts[1].Start.GetNow() || !starts[2].Start.GetFirst() ||
+	if len(starts) != 3 || starts[0].Start.GetPosition() != 9 || !starts[1].Start.GetFirst() || !starts[2].Start.GetNow() ||
 		!starts[2].Ensure || starts[1].Ensure || cluster.router.seeks[0].Start.GetTime() != at.UnixNano() {
 		t.Errorf("sent %v and %v", starts, cluster.router.seeks)
 	}

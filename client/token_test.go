@@ -171,6 +171,7 @@ func TestATokenIsNeverShown(t *testing.T) {
 		"a server of another age": {Servers: []string{httptestURL(t)}, Token: sends(secret)},
 	} {
 		cfg.Logger, cfg.GiveUpAfter = logger, 50*time.Millisecond
+		cfg.AllowOlderNodes = true // otherwise the check of the version fails before a commit is tried
 		c, err := New(cfg)
 		if err != nil {
 			t.Fatal(err)

@@ -83,8 +83,8 @@ func TestManyLargeAdvancesAtOnce(t *testing.T) {
 	}
 }
 
-// Effects too large for any message are refused at once, as the cluster would: their step
-// fails, and the session goes on.
+// Effects too large for any message are refused at once, as the cluster would: their run
+// is paused, and the session goes on.
 func TestAdvanceThatNoMessageHasRoomFor(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -105,30 +105,26 @@ func testTooLargeAdvance(t *testing.T, settings map[string]string) {
 		}
 		return n, nil
 	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
-	wide := workflows.Define("wide", 1, func(ctx workflows.Context, n int) (string, error) {
-		_, err := emit.Do(ctx, n)
-		if refused, ok := errors.AsType[*workflows.Error](err); ok { // uncaught, it would pause the run
-			return refused.Type + ": " + refused.Message, nil
-		}
-		return "", err
-	})
+	wide := workflows.Define("wide", 1, func(ctx workflows.Context, n int) (int, error) { return emit.Do(ctx, n) })
 	var said warnings
 	ctx, c := workerAt(t, servertest.Node(t, settings), workflows.Config{Name: "w", Logger: said.logger()}, wide)
-	for _, n := range []string{"1", "3", "5", "12"} {
-		if _, _, err := c.StartRun(ctx, workflows.Start{ID: n, Type: "wide", Input: []byte(n)}); err != nil {
+	for _, n := range []string{"3", "5", "12", "1"} {
+		id, _, err := c.StartRun(ctx, workflows.Start{ID: n, Type: "wide", Input: []byte(n)})
+		if err != nil {
 			t.Fatal(err)
 		}
-		o, err := c.WaitRun(ctx, client.RunID{ID: n})
-		fits, caught := n == "1" || n == "3" && settings == nil, string(o.Result)
-		switch {
-		case err != nil || o.Status != workflows.Completed:
-			t.Fatal(n, err, o.Status, o.Err)
-		case fits && caught != `""`, !fits && !(strings.Contains(caught, workflows.ErrorRefused) && strings.Contains(caught, "commit in bytes")):
-			t.Errorf("%s: the code caught %s", n, caught)
+		var r client.Run
+		until(t, ctx, func() bool {
+			r, err = c.Run(ctx, id, client.Linearizable)
+			return err != nil || r.Paused || r.Status != workflows.Running
+		})
+		fits := n == "1" || n == "3" && settings == nil
+		if err != nil || r.Paused == fits || fits && r.Status != workflows.Completed {
+			t.Errorf("%s: the run is %+v, %v", n, r, err)
 		}
 	}
-	if s := said.String(); s != "" {
-		t.Errorf("the worker warns: %s", s)
+	if s := said.String(); !strings.Contains(s, "commit in bytes") || strings.Contains(s, "session") {
+		t.Errorf("the worker logs %q, want only the refusals", s)
 	}
 }
 

@@ -98,7 +98,8 @@ func TestPayloadsAroundTheLimit(t *testing.T) {
 			return fmt.Sprint(len(s) + 2 - n)
 		}
 		news := workflows.NextEvent(ctx, workflows.Match{Type: "news", Values: map[string]string{"subject": fmt.Sprint(n)}})
-		list := []string{said(make.Do(ctx, n)), said(child.RunChild(ctx, n))}
+		// A step's result beyond the limit would pause the run, which package workflows tests.
+		list := []string{said(make.Do(ctx, min(n, most))), said(child.RunChild(ctx, n))}
 		if n <= most {
 			list = append(list, said(workflows.Signals[string](ctx, "s").Receive(ctx)))
 		}
@@ -134,7 +135,7 @@ func TestPayloadsAroundTheLimit(t *testing.T) {
 		}
 		want := `"0 0 0 -"`
 		if n > most {
-			want = fmt.Sprintf(`"edri.too_large edri.too_large %d e"`, n)
+			want = fmt.Sprintf(`"-1 edri.too_large %d e"`, n)
 		}
 		o, err := c.WaitRun(ctx, id)
 		if err != nil || string(o.Result) != want {
