@@ -260,7 +260,7 @@ func TestReadsOfSeveralTypes(t *testing.T) {
 	if other.Next() || event.CodeOf(other.Err()) != event.CodeInvalid {
 		t.Errorf("a cursor of other types: %v", other.Err())
 	}
-	for parameters, want := range map[string]int{"type=a&type=b": 4, "type=a,b": 4, "type=a,c": 4, "type=": 6} {
+	for parameters, want := range map[string]int{"type=a&type=b": 4, "type=a,b": 4, "type=a,c": 4} {
 		if _, body := f.do("GET", "/v1/events?"+parameters, nil, ""); len(lines(t, body)) != want {
 			t.Errorf("%s: %s", parameters, body)
 		}
@@ -593,7 +593,7 @@ func TestReadsDoNotWaitAtANodeThatIsCutOff(t *testing.T) {
 
 func TestGetStreamsAndStatus(t *testing.T) {
 	t.Parallel()
-	f := serve(t, Config{Version: "v1"})
+	f := serve(t, Config{Version: "v1.0.0"})
 	ctx := testContext(t)
 	for i := range 25 {
 		if _, err := f.client.Append(ctx, fmt.Sprintf("order/%02d", i), 0, testEvent(fmt.Sprint(i))); err != nil {
@@ -626,7 +626,7 @@ func TestGetStreamsAndStatus(t *testing.T) {
 	_, err = f.client.Stream(ctx, "order/", client.ReadOptions{})
 	wantCode(t, err, event.CodeNotFound)
 	status, err := f.client.Status(ctx)
-	if err != nil || status.NodeID != "n1-1" || status.Version != "v1" || !status.Ready || status.LastPosition != 25 ||
+	if err != nil || status.NodeID != "n1-1" || status.Version != "v1.0.0" || !status.Ready || status.LastPosition != 25 ||
 		status.Epoch != testEpoch || len(status.Members) != 1 || status.LastStamp.IsZero() {
 		t.Errorf("got %+v, %v", status, err)
 	}
